@@ -23,7 +23,7 @@ import org.steelworks.core.testkit.Faults;
 class CheckpointKeeperActorTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
 
-    /** A durability request that the test completes by hand. */
+    /** A request to sync the ledger through a step. The test completes the future manually. */
     private record Request(long step, CompletableFuture<Long> answer) {}
 
     private final LinkedBlockingQueue<Request> gate = new LinkedBlockingQueue<>();
@@ -65,7 +65,7 @@ class CheckpointKeeperActorTest {
 
     private Request awaitLedgerRequest() throws InterruptedException {
         Request request = gate.poll(5, TimeUnit.SECONDS);
-        assertThat(request).as("the ledger was asked within 5 s").isNotNull();
+        assertThat(request).as("ledger sync request within 5 s").isNotNull();
         return request;
     }
 

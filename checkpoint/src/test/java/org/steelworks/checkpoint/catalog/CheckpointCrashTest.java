@@ -18,7 +18,10 @@ import org.steelworks.checkpoint.testkit.PowerCut;
 import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.testkit.Faults;
 
-/** Simulates a power cut at every operation of a save. Either the old or the new checkpoint must survive. */
+/**
+ * Tests checkpoint crash safety by simulating a power cut at every I/O operation of a save. Either the old or the new
+ * checkpoint must survive.
+ */
 class CheckpointCrashTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
     private static final RecoveryRule.Requirements WANTED =
@@ -61,8 +64,8 @@ class CheckpointCrashTest {
             assertThat(after.list("")).containsExactly("step-00000020");
             assertThat(newestValid(after)).isEqualTo(20);
         }
-        assertThat(old).as("cuts that left the old one").isGreaterThan(20);
-        assertThat(fresh).as("cuts that left the new one").isGreaterThan(2);
+        assertThat(old).as("power cuts that recovered the old checkpoint").isGreaterThan(20);
+        assertThat(fresh).as("power cuts that recovered the new checkpoint").isGreaterThan(2);
     }
 
     @Test
@@ -89,7 +92,7 @@ class CheckpointCrashTest {
             save(after, 30, 2);
             assertThat(newestValid(after)).isEqualTo(30);
         }
-        assertThat(torn).as("published without its bytes").isGreaterThan(100);
+        assertThat(torn).as("checkpoints published with unsynced data").isGreaterThan(100);
     }
 
     private static long newestValid(CrashingStore store) throws IOException {
@@ -114,7 +117,7 @@ class CheckpointCrashTest {
         for (long freeBytes = 0; freeBytes < checkpointBytes; freeBytes += 97) {
             store.limitBytes(checkpointBytes + freeBytes);
             assertThatThrownBy(() -> save(store, 20, 1))
-                    .as("room for %d bytes", freeBytes)
+                    .as("%d bytes free", freeBytes)
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("No space left");
             assertThat(newestValid(store)).isEqualTo(10);

@@ -18,7 +18,10 @@ import org.steelworks.checkpoint.testkit.SampleState;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** Damages one file of the newest checkpoint. Recovery must report that file and fall back to the older checkpoint. */
+/**
+ * Tests recovery when one file of the newest checkpoint is corrupt. Recovery must report that file and fall back to the
+ * older checkpoint.
+ */
 @ExtendWith(SeedExtension.class)
 @Faults({50, 51})
 class CheckpointDamageTest {

@@ -67,7 +67,9 @@ class CheckpointPublisherTest {
         }
     }
 
-    /** Computed by a Python script with hashlib and struct from the formula of {@link SampleState#value}. */
+    /**
+     * The expected hashes were computed in Python (hashlib and struct) from the formula in {@link SampleState#value}.
+     */
     @Test
     void shouldMatchTheReferenceHashes() throws IOException {
         CheckpointFolder checkpoint = save(store, 20, 3, TWO_MEMBERS).checkpoint();

@@ -20,7 +20,7 @@ class FloatConversionTest {
         "7f800000, 7f80",
         "00000001, 0000",
         "80000000, 8000",
-        "7f800001, 7fc0", // a NaN whose payload is cut stays a NaN
+        "7f800001, 7fc0", // a NaN stays NaN when its payload is truncated
         "ffc00000, ffc0"
     })
     void shouldRoundToNearestWithTiesToEven(String fp32, String bfloat16) {

@@ -32,7 +32,10 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
-/** The expected files come from the gguf package; {@code tools/make_gguf_cases.py} writes them. */
+/**
+ * Tests GGUF export against reference files. {@code tools/make_gguf_cases.py} generates them with Python's gguf
+ * package.
+ */
 class GgufExportTest {
 
     private static final GgufVocabulary VOCABULARY = new GgufVocabulary(

@@ -19,7 +19,7 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.tensor.DType;
 
-/** Imports models in Steel-LLM's published layout: {@code model_type qwen2} with {@code auto_map}. */
+/** Tests importing models in Steel-LLM's published layout: {@code model_type qwen2} with {@code auto_map}. */
 @Tag("goldens")
 class GoldenImportTest {
     @TempDir

@@ -12,7 +12,9 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.DType;
 
 class ModelCardTest {
-    /** AutoTokenizer reads config.json too, and asks before it runs the code that the file names. */
+    /**
+     * AutoTokenizer also reads config.json and, without trust_remote_code, prompts before running custom model code.
+     */
     @Test
     void shouldTrustTheModellingFileForTheTokenizerToo() {
         ModelSpec steel = SampleState.TINY.toBuilder()

@@ -28,7 +28,7 @@ class ModelImportTest {
     @TempDir
     Path folder;
 
-    /** A copy of a resource model that a test may change. */
+    /** Copies a model from the test resources so that a test can modify it. */
     private Path copy(String name) throws IOException {
         Path copy = Files.createDirectories(folder.resolve(name));
         try (var files = Files.list(TinyModels.folder(name))) {

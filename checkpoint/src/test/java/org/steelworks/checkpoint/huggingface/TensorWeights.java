@@ -9,11 +9,11 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 
-/** Weights that are in memory already: one fp32 tensor per parameter name. */
+/** An in-memory weight source with one fp32 tensor per parameter name. */
 final class TensorWeights implements WeightSource {
     private final Map<String, HostTensor> byName = new HashMap<>();
 
-    /** Weights of the given tensors; their bytes are not copied. */
+    /** Wraps the tensors without copying them. */
     TensorWeights(List<HostTensor> tensors) {
         for (HostTensor tensor : tensors) {
             if (tensor.dtype() != DType.F32) {

@@ -96,12 +96,12 @@ public final class CrashingStore implements Store {
         file.durable = file.content;
     }
 
-    /** The file's present bytes. */
+    /** Returns a copy of the file's current content. */
     public synchronized byte[] bytes(String path) throws IOException {
         return file(path).content.clone();
     }
 
-    /** The disk after the power came back. */
+    /** Simulates a reboot and returns a new store with the data that survived. */
     public synchronized CrashingStore reopen() {
         CrashingStore after = new CrashingStore(random.nextLong());
         Map<FileNode, FileNode> files = new IdentityHashMap<>();

@@ -61,7 +61,7 @@ public final class SampleState {
         return ((element * 7 + vector * 13L + part.ordinal() * 29L + step * 3) % 4093) * 0.25f;
     }
 
-    /** Lends the state of a step. */
+    /** Returns a source of the weights and Adam moments at the given step. */
     public static BucketSource source(long step) {
         return (bucket, use) -> use.accept(
                 bytes(step, bucket, StatePart.WEIGHTS),

@@ -30,7 +30,7 @@ class AeronSettingsTest {
                         .getConfig("steel.aeron")
                         .root()
                         .keySet())
-                // bind is a key of steel.node
+                // Minus one, because bind is configured under steel.node.
                 .hasSize(AeronSettings.class.getRecordComponents().length - 1);
     }
 

@@ -135,7 +135,7 @@ class CommonFilesSystemTest {
         Process filler = start("hang", "filling");
         List<Process> users = users(2);
         advance(users);
-        // this process starts while the others reach the lock
+        // Starting a third process gives the first two time to block on the lock.
         users.addAll(users(1));
         advance(users.subList(2, 3));
 

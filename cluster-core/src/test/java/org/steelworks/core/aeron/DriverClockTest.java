@@ -11,7 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.ManualClock;
 
-/** A wall-clock jump must not cause liveness timeouts in the driver or its clients (fault 61). */
+/**
+ * Tests that {@link DriverClock} ignores wall-clock jumps, which would cause liveness timeouts in the media driver or
+ * its clients (fault 61).
+ */
 @Faults(61)
 class DriverClockTest {
     private static final long HOUR_MS = TimeUnit.HOURS.toMillis(1);

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** The driver lives in another process, as it does for workers. */
+/**
+ * Tests that peers detect a killed media driver and that the next driver removes its folder. The driver runs in a
+ * separate process, as in production.
+ */
 @InterruptAfter(90)
 @Faults(43)
 class DriverKillSystemTest {

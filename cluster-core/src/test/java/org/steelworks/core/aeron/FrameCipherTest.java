@@ -58,7 +58,7 @@ class FrameCipherTest {
 
             assertThat(decrypt(member, first)).isEqualTo(frame);
             assertThat(decrypt(member, second)).isEqualTo(frame);
-            assertThat(first).as("equal frames do not look alike").isNotEqualTo(second);
+            assertThat(first).as("equal plaintexts have different ciphertexts").isNotEqualTo(second);
             assertThat(decrypt(outsider, first)).isNull();
             for (int i = 0; i < first.length; i += 1 + first.length / 50) {
                 byte[] changed = first.clone();

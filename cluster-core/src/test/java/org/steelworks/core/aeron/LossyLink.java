@@ -13,7 +13,7 @@ public final class LossyLink implements LinkFaults {
     private final Map<Fault, Integer> drawn = new EnumMap<>(Fault.class);
 
     /**
-     * @param probabilities the probability of each fate, summing to at most 1; other chunks pass unchanged
+     * @param probabilities the probability of each fault, summing to at most 1; other chunks pass unchanged
      * @param delayNs how long delayed chunks are held
      */
     public LossyLink(Random random, Map<Fault, Double> probabilities, long delayNs) {
@@ -34,7 +34,7 @@ public final class LossyLink implements LinkFaults {
         return delayNs;
     }
 
-    /** How often a fate was drawn. */
+    /** Returns how many times the fault was injected. */
     public int drawn(Fault fate) {
         return drawn.getOrDefault(fate, 0);
     }

@@ -61,7 +61,7 @@ class PeerLinkTest {
             link.close(true, System.nanoTime());
         }
         assertThat(outcomes).hasSize(ITEMS).containsOnly(Outcome.LOGGED);
-        // 2 MB through terms of 512 KiB
+        // Sending 2 MB through 512 KiB terms reopens the stream about four times.
         assertThat(counters.get(Counter.REOPENED)).isBetween(3L, 5L);
     }
 

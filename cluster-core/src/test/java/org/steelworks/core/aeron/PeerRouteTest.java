@@ -24,7 +24,10 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** Workers of different machines, with a real media driver and real sockets. */
+/**
+ * Tests TCP and UDP routing between workers on different simulated machines, using a real media driver and real
+ * sockets.
+ */
 @InterruptAfter(90)
 class PeerRouteTest {
     private static final int ITEM = 1_000_000;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** The sender is another process, and is killed while its items are being read. */
+/** Tests reading shared-memory items before and after the sending process is killed. */
 @InterruptAfter(90)
 class SharedMemoryKillSystemTest {
     @TempDir

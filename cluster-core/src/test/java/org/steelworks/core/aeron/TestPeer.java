@@ -59,7 +59,7 @@ final class TestPeer implements ChunkSink, AutoCloseable {
         return new TestPeer(new PeerId(name), settings, driver, inbox, faults, false);
     }
 
-    /** A worker on a machine of its own. */
+    /** Opens a worker peer whose endpoint has its own machine name. */
     static TestPeer worker(String name, int stream, int port, AeronSettings settings, Path driver, LinkFaults faults) {
         return new TestPeer(
                 new PeerId(name), settings, driver, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
@@ -76,7 +76,7 @@ final class TestPeer implements ChunkSink, AutoCloseable {
                 second);
     }
 
-    /** Lets the stations work in turn on this thread until the condition holds. */
+    /** Polls each peer's data plane on this thread until the condition holds. */
     static void await(String description, BooleanSupplier condition, TestPeer... stations) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         IdleStrategy idle = stations[0].idle();
@@ -120,7 +120,7 @@ final class TestPeer implements ChunkSink, AutoCloseable {
         expected.put(key, length);
     }
 
-    /** The next chunk for this station makes its sink throw. */
+    /** Makes {@link #destination} throw {@code failure} for all incoming items from now on. */
     void poison(RuntimeException failure) {
         poison = failure;
     }

@@ -27,7 +27,9 @@ class FrameCodecTest {
     private static final long OFFSET = 640;
     private static final byte[] CHUNK = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13};
 
-    /** Packed by another program from the byte diagram, its CRC32C computed bit by bit. */
+    /**
+     * The expected frame in hex, encoded by an independent program from the documented layout, with a bitwise CRC32C.
+     */
     private static final String GOLDEN =
             "48000100495302002681292303000000efcdab89674523f10700000000000000141a99be1c000000"
                     + "e80300000000000080020000000000000d0000000200000029000000" + "0400000003000000ffffffff"
@@ -139,7 +141,7 @@ class FrameCodecTest {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         assertThat(decode(golden)).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.isLocation()).isFalse();
-        assertThat(decodeForged(13, (byte) 1)).as("a place of 13 bytes").isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeForged(13, (byte) 1)).as("a location payload of 13 bytes").isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRejection.KIND);
     }

@@ -17,7 +17,9 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** Golden bytes were packed by another program from the schema. */
+/**
+ * Tests the encoding of control message payloads. An independent program generated the golden bytes from the schema.
+ */
 @InterruptAfter(60)
 @ExtendWith(SeedExtension.class)
 class PayloadCodecTest {

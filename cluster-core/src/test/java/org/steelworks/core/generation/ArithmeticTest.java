@@ -18,7 +18,9 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.testkit.TestModels;
 
 class ArithmeticTest {
-    /** Commit c1eb0f9b wrote V2 into the rows of every run, and named it only in the fingerprints of DPO and GRPO. */
+    /**
+     * Commit c1eb0f9b stored arithmetic version V2 for every run, but included it only in DPO and GRPO fingerprints.
+     */
     @ParameterizedTest
     @CsvSource({
         "qwen2, , V1, V1",

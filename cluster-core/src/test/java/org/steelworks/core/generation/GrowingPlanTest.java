@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sequences of holder plans, in which all transfers of one plan complete before the next. */
+/**
+ * Tests how successive {@link HolderPlan}s rebalance bucket replicas. All transfers of one plan complete before the
+ * next plan is computed.
+ */
 class GrowingPlanTest {
     private int[] elements;
     private List<BitSet> heldBuckets = new ArrayList<>();
@@ -71,7 +74,10 @@ class GrowingPlanTest {
         }
     }
 
-    /** Checks that the plan keeps enough complete copies. Returns the elements that it transfers. */
+    /**
+     * Computes and applies the next plan, asserting that it keeps enough existing replicas. Returns the number of
+     * elements transferred.
+     */
     private long plan(Machines machines, int replicas) {
         List<BitSet> next = new ArrayList<>();
         for (List<BitSet> sets : List.of(heldBuckets, placement, next)) {

@@ -23,13 +23,13 @@ class HolderPlanTest {
      */
     @ParameterizedTest
     @CsvSource({
-        // no member has state: even shares
+        // no member has state, so the buckets are split evenly
         "10 10, 1, '|', 0 1",
-        // by size: one large bucket weighs as much as three small ones
+        // balanced by size: one large bucket equals three small ones
         "30 10 10 10, 1, '|', 0 1 1 1",
         // a holder keeps its bucket, and the other member takes the unheld one
         "10 10, 1, '|0', 1 0",
-        // a bucket moves to the member without any, and its holder keeps it meanwhile
+        // a bucket moves to the empty member, and the old holder keeps it during the transfer
         "10 10 10, 1, '0 1 2|', 0+1 0 0",
         // nothing moves for a small gain
         "100 1 95, 1, '0 1|2', 0 0 1",
@@ -57,7 +57,7 @@ class HolderPlanTest {
         "10, 2, '0|0|0|', 0+2",
         // copies on different machines do not move
         "10, 2, '|0||0', 1+3",
-        // no third machine
+        // with three replicas on two machines, two replicas share a machine
         "10, 3, '|0||0', 1+3+0"
     })
     void shouldSpreadTheHoldersOfABucketOverMachines(

@@ -23,7 +23,10 @@ class RecoveryPlanTest {
                 step, true, step, 1.0, 1.0, 1.0, 1e-3, new Digest128(step, step), null, null, null, List.of());
     }
 
-    /** A member that decided {@code step} in generation 3 and has prepared {@code prepared} in {@code preparedIn}. */
+    /**
+     * Returns the report of a member that decided {@code step} in generation 3 and prepared step {@code prepared} in
+     * generation {@code preparedIn}.
+     */
     private static StopReport report(long step, long prepared, long preparedIn, int... buckets) {
         return new StopReport(
                 step,

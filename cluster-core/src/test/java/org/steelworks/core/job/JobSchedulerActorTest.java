@@ -239,7 +239,7 @@ class JobSchedulerActorTest {
         assertThat(((Refused) submitElsewhere(absolute, "another name")).cause())
                 .isEqualTo(Cause.KEY_REUSED);
         assertThat(((Refused) submitElsewhere(RECIPE, "my run")).cause())
-                .as("relative paths name other files there")
+                .as("relative paths resolve differently on the other node")
                 .isEqualTo(Cause.KEY_REUSED);
     }
 
@@ -346,7 +346,7 @@ class JobSchedulerActorTest {
         kit.shutdownTestKit();
         startScheduler();
         Accepted next = (Accepted) submit("key-1", RECIPE, null);
-        assertThat(next.created()).as("its key is forgotten too").isTrue();
+        assertThat(next.created()).as("the idempotency key is deleted with the job").isTrue();
         assertThat(next.job().id().value()).isEqualTo("pretrain-0002");
     }
 
@@ -362,7 +362,7 @@ class JobSchedulerActorTest {
         kit.shutdownTestKit();
         startScheduler();
         RunRequest second = launched();
-        assertThat(second.newChapter()).as("no step came yet").isTrue();
+        assertThat(second.newChapter()).as("no step has been recorded yet").isTrue();
         second.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
         await(JobState.RUNNING);
         kit.shutdownTestKit();
@@ -393,7 +393,7 @@ class JobSchedulerActorTest {
         assertThat(figures()).containsExactly(20L, 6L, 1L, 7L);
     }
 
-    /** Step, generation, workers and lost steps of the first job. */
+    /** Returns the first job's step, generation, worker count and lost steps. */
     private List<Long> figures() {
         scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
         JobView job = ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job();
@@ -431,7 +431,7 @@ class JobSchedulerActorTest {
         JobScheduler.AddData add = new JobScheduler.AddData(FIRST, List.of("/more"), "1", answers.getRef());
         scheduler.tell(add);
         assertThat(answers.receiveMessage(DEADLINE))
-                .as("nobody here changes the data of a job that waits")
+                .as("the test launcher does not support data changes for queued jobs")
                 .isEqualTo(new JobAnswer.Refused(
                         JobAnswer.Cause.INVALID_ARGUMENT,
                         "job pretrain-0001 does not train",
@@ -565,7 +565,7 @@ class JobSchedulerActorTest {
         assertThat(again.dir()).isEqualTo(moved);
         assertThat(again.recipe().spec().cluster().minWorkers()).isEqualTo(2);
         assertThat(((Accepted) submit("key-1", RECIPE, null)).created())
-                .as("the first request is still known")
+                .as("the original submission is still deduplicated")
                 .isFalse();
         kit.shutdownTestKit();
         holdInterruptedJobs = false;
@@ -605,7 +605,7 @@ class JobSchedulerActorTest {
         assertThat(((Refused) revise(RECIPE, folder)).cause()).isEqualTo(Cause.NOT_FOUND);
         JobView job = submitted();
 
-        assertThat(revise(RECIPE, Path.of(job.dir()))).as("the same text").isInstanceOf(Accepted.class);
+        assertThat(revise(RECIPE, Path.of(job.dir()))).as("an unchanged recipe").isInstanceOf(Accepted.class);
         assertThat(((Refused) revise(RECIPE, folder.resolve("moved"))).cause()).isEqualTo(Cause.WRONG_STATE);
     }
 }

@@ -26,7 +26,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.testkit.TestModels;
 
-/** Tests recovery of jobs whose start was interrupted by the end of the previous scheduler. */
+/** Tests recovery of jobs that were still starting when the previous scheduler stopped. */
 class JobStartsActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(40);
     private static final ModelSpec MODEL = TestModels.small().build();

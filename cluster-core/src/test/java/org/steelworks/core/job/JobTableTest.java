@@ -50,7 +50,7 @@ class JobTableTest {
         assertThat(table.all()).isEmpty();
         assertThat(table.submission("key")).isNull();
         assertThat(table.nextId("pretrain").value()).isEqualTo("pretrain-0002");
-        assertThat(table.order(JOB)).as("pages go on behind it").isEqualTo(1);
+        assertThat(table.order(JOB)).as("a deleted job still works as a pagination cursor").isEqualTo(1);
         assertThat(table.order(new JobId("none"))).isZero();
         table.apply(new JobEvent.Submitted(
                 1, 7, "pretrain-0002", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));

@@ -40,7 +40,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.Faults;
 
-/** Injects journal failures into a scheduler that has an active run. */
+/** Tests the job scheduler when its journal fails during an active run. */
 @Faults(55)
 class JournalOutageActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -161,7 +161,7 @@ class JournalOutageActorTest {
         assertThat(notice.reason().english()).contains("No space left on device");
         scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
         assertThat(((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job().state())
-                .as("jobs are shown as they were")
+                .as("reads return the state from before the outage")
                 .isEqualTo(JobState.STARTING);
         run.replyTo()
                 .tell(new RunUpdate.UnitProgress(

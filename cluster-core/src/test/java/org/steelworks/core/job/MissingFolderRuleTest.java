@@ -16,7 +16,7 @@ class MissingFolderRuleTest {
     void shouldLetRunsBeginThatHaveNothingToLose() {
         assertThat(MissingFolderRule.refusal("/runs/a", 0, true)).isEmpty();
         assertThat(MissingFolderRule.refusal("/runs/a", 7, false))
-                .as("nobody else had it")
+                .as("no other node had the folder")
                 .isEmpty();
     }
 }

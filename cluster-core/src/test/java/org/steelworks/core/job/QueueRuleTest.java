@@ -107,7 +107,7 @@ class QueueRuleTest {
                         tooLarge,
                         capacity,
                         new WorkerQuotaUsage()))
-                .as("a job waits that the cluster is too small for")
+                .as("the queued job is too large for the cluster")
                 .hasSize(2);
     }
 
@@ -130,11 +130,14 @@ class QueueRuleTest {
                 .containsOnly(Map.entry(
                         B, "the job waits for another run of the token 'ada', which may have 3 workers at once"));
         assertThat(QueueRule.scaleUp(runs, decision, queue, capacity, shares))
-                .as("what is free goes to whom it may")
+                .as("free workers go to owners with quota left")
                 .containsExactly(new Grant(new JobId("s"), 5));
     }
 
-    /** Jobs are written as priority:min-max in order of submission, grants as the workers given, "-" for none. */
+    /**
+     * {@code jobs} lists each job as priority:minWorkers-maxWorkers, in submission order. {@code grants} lists the
+     * number of workers granted to each job, or "-" if the job stays queued.
+     */
     @ParameterizedTest(name = "{0} with {1} of {2} free, {3} running: {4}")
     @CsvSource({
         "'', 4, 4, 0, ''",
@@ -175,7 +178,7 @@ class QueueRuleTest {
                 .collect(Collectors.joining(" "));
         assertThat(granted).isEqualTo(grants);
         assertThat(reasonTexts(decision))
-                .as("everybody else has a reason")
+                .as("every job left in the queue has a reason")
                 .hasSize(queue.size() - decision.grants().size());
     }
 

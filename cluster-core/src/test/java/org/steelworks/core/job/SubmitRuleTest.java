@@ -35,7 +35,7 @@ class SubmitRuleTest {
         return new JobScheduler.Submit(key, recipe, "r.yaml", "/work", dir, name, 3, null, null);
     }
 
-    /** One job, queued in /busy under the key "used". */
+    /** Returns a table with one queued job, which has the folder /busy and the idempotency key "used". */
     private static JobTable table() {
         JobTable table = new JobTable();
         JobScheduler.Submit first = submit("used", "text", "/busy", "first");
@@ -148,7 +148,7 @@ class SubmitRuleTest {
         JobOwner ada = new JobOwner("ada", 2, 0);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
         assertThat(asked(table, ada.forPipelineStages()))
-                .as("counts with its pipeline")
+                .as("a pipeline stage does not count as a separate job")
                 .isInstanceOf(SubmitRule.New.class);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);
 
@@ -161,9 +161,9 @@ class SubmitRuleTest {
                 .satisfies(answer -> assertThat(answer.reason()).contains("needs 2 workers"));
         RunSpec pipeline = new RunSpec.Pipeline(null);
         assertThat(asked(table, new JobOwner("eve", 0, 1), new Recipe(pipeline, List.of(), List.of(recipe))))
-                .as("a stage needs more")
+                .as("a stage exceeds the worker quota")
                 .isInstanceOf(SubmitRule.Refuse.class);
         table.apply(new JobEvent.Succeeded(1, 9, "pretrain-0002", 20));
-        assertThat(asked(table, ada)).as("one has ended").isInstanceOf(SubmitRule.New.class);
+        assertThat(asked(table, ada)).as("a finished job frees quota").isInstanceOf(SubmitRule.New.class);
     }
 }

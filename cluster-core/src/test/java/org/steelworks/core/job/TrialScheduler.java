@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 
-/** A job scheduler with a real database, whose runs do nothing. */
+/** A test fixture that runs a job scheduler with a real database and no-op runs. */
 final class TrialScheduler implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(40);
 

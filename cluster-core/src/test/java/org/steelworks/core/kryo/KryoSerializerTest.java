@@ -164,8 +164,9 @@ class KryoSerializerTest {
 
     @Test
     void shouldKeepTheEncodingStable() throws Exception {
-        // Class id 506 + 2 as a variable-length integer; then the components by name: count 3 and the range's 16 and 40
-        // in zigzag, a 1 for "not null" before the range, and text whose last byte has its high bit set.
+        // The bytes are the class id (506 + 2) as a varint, then the components in name order: count (3), a non-null
+        // marker (1), the range (16 and 40) and text. The integers are zigzag-encoded. The last byte of the text has
+        // its high bit set.
         String bytes = "fc03" + "06" + "01" + "20" + "50" + "61e2";
 
         assertThat(HexFormat.of().formatHex(serializer.toBinary(new Small(3, new LeafRange(16, 40), "ab"))))

@@ -35,7 +35,7 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** Sends the largest messages of a run with the maximum number of buckets between two actor systems. */
+/** Tests that a run's largest messages, at the maximum bucket count, can be sent between two actor systems. */
 @InterruptAfter(120)
 @ExtendWith(SeedExtension.class)
 class LargeMessageTest {

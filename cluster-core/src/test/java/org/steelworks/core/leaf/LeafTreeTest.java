@@ -12,7 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.leaf.LeafTree.Node;
 
-/** Pins the tree shapes as literals, because a different shape would change the floating-point results. */
+/**
+ * Tests the summation order of the reduction tree. The expected shapes are literals, because a different shape would
+ * change the floating-point results.
+ */
 class LeafTreeTest {
     private static final String SUM = "(%s+%s)";
 

@@ -20,15 +20,15 @@ import org.steelworks.core.node.DowningRule.Role;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * Property tests over random clusters, link failures and views. A failure reports its seed, and {@code -Dsteel.seed=N}
- * starts from that seed.
+ * Tests {@link DowningRule}, the split-brain resolver, on random clusters, link failures and partial views. To "down" a
+ * node is to evict it from the cluster. A failure reports its seed, and {@code -Dsteel.seed=N} starts from that seed.
  */
 @Faults({35, 36, 37, 38})
 class DowningRuleTest {
     private static final long STABLE_MS = 7_000;
     private static final int CLUSTERS = 2_000;
 
-    /** A cluster in a random order of age, and the links that are really broken. */
+    /** A random cluster, with its members listed oldest first, and the true state of its links. */
     private static final class World {
         private final long seed;
         private final Random random;

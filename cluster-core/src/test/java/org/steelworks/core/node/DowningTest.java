@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** Cuts links between real cluster members in one process. A fast counterpart of {@code MachineBurstsSystemTest}. */
+/**
+ * Tests split-brain resolution by cutting links between real cluster members in one process. A fast counterpart of
+ * {@code MachineBurstsSystemTest}.
+ */
 @Faults({35, 36, 37})
 class DowningTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -100,7 +103,7 @@ class DowningTest {
         await("the node leaves by itself").atMost(DEADLINE).until(Cluster.get(system)::isTerminated);
     }
 
-    /** Lets the cluster run for a time in which the node must stay a member. */
+    /** Asserts that the node stays in the cluster for the whole duration. */
     private static void assertStaysMember(ActorSystem system, Duration time) {
         await().during(time).atMost(DEADLINE).until(() -> !Cluster.get(system).isTerminated());
     }
@@ -114,7 +117,7 @@ class DowningTest {
         }
         systems.forEach(system -> awaitMembers(system, 6));
 
-        // reachability never stays the same for stable-after
+        // Lose workers at intervals shorter than stable-after, so that reachability never stabilizes.
         for (ActorSystem worker : workers) {
             isolate(worker);
             assertStaysMember(control, STABLE_AFTER.multipliedBy(2).dividedBy(3));

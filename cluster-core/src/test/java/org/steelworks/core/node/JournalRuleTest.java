@@ -20,7 +20,7 @@ class JournalRuleTest {
                 .contains("steel.jobs.database.kind")
                 .contains("postgresql");
         assertThat(refusal("alpha", "alpha", List.of(new ControlNode("beta", "beta", "", false))))
-                .as("the older one stays")
+                .as("the older node is accepted")
                 .isEmpty();
     }
 
@@ -48,7 +48,7 @@ class JournalRuleTest {
         assertThat(JournalRule.rejectionReason(younger, List.of(new ControlNode("alpha", "shared", "b2", true))))
                 .isEmpty();
         assertThat(JournalRule.rejectionReason(younger, List.of(new ControlNode("alpha", "shared", "", true))))
-                .as("it has a folder of its own")
+                .as("the other node reports no shared folder")
                 .isEmpty();
     }
 

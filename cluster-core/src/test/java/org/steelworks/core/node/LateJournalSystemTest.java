@@ -64,7 +64,7 @@ class LateJournalSystemTest {
         try (PostgresServer server = PostgresServer.start()) {
             server.stop();
             assertThatThrownBy(() -> Node.start(settings(server.url(), true), incarnation -> Behaviors.empty()))
-                    .as("nobody else can have the jobs")
+                    .as("a standalone node needs its journal to start")
                     .hasMessageContaining("cannot be opened");
 
             try (Node node = Node.start(settings(server.url(), false), incarnation -> Behaviors.empty())) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
-/** Kills, restarts and stops a node process in a cluster with two stable nodes. */
+/** Tests cluster membership while one node process is killed, restarted and stopped. Two other nodes keep running. */
 @Faults({31, 32})
 class NodeProcessSystemTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -76,7 +76,7 @@ class NodeProcessSystemTest {
         return process;
     }
 
-    /** Incarnations of members that are up, by name. */
+    /** Returns the incarnation UID of each member that is up, by node name. */
     private static Map<String, Long> up(Node observer) {
         Map<String, Long> up = new HashMap<>();
         for (Member member : Cluster.get(observer.system()).state().getMembers()) {

@@ -22,7 +22,7 @@ class NodeSettingsTest {
     @TempDir
     Path folder;
 
-    /** Every deployment key of a node, with another value than its default. */
+    /** Returns a non-default value for every node, cluster and jobs setting. */
     private Map<String, Object> changed() throws Exception {
         Path password = Files.writeString(folder.resolve("password"), "canary");
         Map<String, Object> values = new LinkedHashMap<>();
@@ -56,7 +56,7 @@ class NodeSettingsTest {
         return values;
     }
 
-    /** Settings without which a key has no effect. */
+    /** Returns the other settings that {@code key} needs in order to take effect. */
     private Map<String, Object> prerequisites(String key, Map<String, Object> changed) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (key.startsWith("steel.cluster.tls")) {

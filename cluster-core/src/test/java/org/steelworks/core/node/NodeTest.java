@@ -83,7 +83,7 @@ class NodeTest {
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("steel.http.host needs TLS");
 
-        assertThat(starts).as("no new system follows").hasValue(1);
+        assertThat(starts).as("the actor system is not restarted").hasValue(1);
     }
 
     @Test
@@ -147,7 +147,7 @@ class NodeTest {
                 long startNs = System.nanoTime();
                 second.close();
                 assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                        .as("its end does not wait for its next try, which is 15 s away")
+                        .as("close() does not wait for the join retry in 15 s")
                         .isLessThan(Duration.ofSeconds(8));
             }
             assertThat(first.incarnation()).isEqualTo(1);

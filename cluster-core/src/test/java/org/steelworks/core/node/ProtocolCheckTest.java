@@ -29,7 +29,7 @@ class ProtocolCheckTest {
 
         assertThat(new ProtocolCheck().check(joining, MEMBER)).isEqualTo(Valid.getInstance());
         assertThat(JoinRefusals.now())
-                .as("what the member shows")
+                .as("rejections reported by the existing member")
                 .filteredOn(refusal -> refusal.node().equals("check-2"))
                 .singleElement()
                 .satisfies(refusal ->

@@ -45,9 +45,11 @@ import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
 
 /**
- * Stops, resumes and deletes a job in random order while workers die, coordinators crash and the scheduler restarts.
- * The last accepted command must determine how the job ends, and a concurrent job must be unaffected. Uses the real
- * scheduler, journal and coordinators. {@code -Dsteel.orders=N} runs N random sequences.
+ * Tests job commands during failure recovery. A job is stopped, resumed and deleted in random order while workers die,
+ * coordinators crash and the scheduler restarts. The last accepted command must determine how the job ends, and a
+ * concurrent job must be unaffected.
+ *
+ * <p>Uses the real scheduler, journal and coordinators. {@code -Dsteel.orders=N} runs N random sequences.
  */
 @ExtendWith(SeedExtension.class)
 @Faults(69)
@@ -242,7 +244,7 @@ class JobsInRecoveryActorTest {
             }
             step = Math.min(LAST - 10, step + random.nextInt(4));
             advance(step);
-            // Vary the point in the recovery at which the next change arrives.
+            // Vary the point in the recovery at which the next action happens.
             Thread.sleep(random.nextInt(60));
         }
         crash(job, false);

@@ -13,7 +13,10 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** A run at the limits of layers, experts, buckets and leaves is read and planned in half of a 256 MiB heap. */
+/**
+ * Tests that a run with the maximum numbers of layers, experts, buckets and leaves can be parsed and planned in 128
+ * MiB, half of a 256 MiB heap.
+ */
 @InterruptAfter(120)
 class LargestRunSystemTest {
     private static final String MODEL =

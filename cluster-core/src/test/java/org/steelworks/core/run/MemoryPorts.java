@@ -23,7 +23,10 @@ import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 
-/** In-memory run storage that outlives coordinators. Writes are durable at once unless the test holds them back. */
+/**
+ * In-memory run storage whose contents survive coordinator restarts. Writes are durable immediately unless the test
+ * defers them.
+ */
 final class MemoryPorts implements RunStorage {
     /** The simulated disk that successive coordinators of a run share. */
     static final class Disk {

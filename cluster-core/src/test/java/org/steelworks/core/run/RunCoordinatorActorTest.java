@@ -287,7 +287,7 @@ class RunCoordinatorActorTest {
         launch(2, 2);
         awaitRunning(3);
         assertThat(read(() -> disk.place.generation()))
-                .as("what was changed while no coordinator was there")
+                .as("data changes made while the coordinator was down")
                 .isEqualTo(3);
         assertThat(read(() -> disk.events.stream()
                         .filter(event ->
@@ -476,7 +476,7 @@ class RunCoordinatorActorTest {
 
         workers.get(1).doubt();
 
-        // a worker that registers late joins in a further generation
+        // A worker that registers late joins in a later generation.
         await().atMost(DEADLINE)
                 .until(
                         this::status,
@@ -680,7 +680,7 @@ class RunCoordinatorActorTest {
         assertThat(status().claimed()).isEqualTo(2);
 
         coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(3)));
-        // the third one enters after a step
+        // The third worker joins only after a step completes.
         AtomicLong step = new AtomicLong();
         await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500)).until(() -> {
             advance(Math.min(step.incrementAndGet(), LAST - 1));

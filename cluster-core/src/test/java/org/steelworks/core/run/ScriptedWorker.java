@@ -32,14 +32,17 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
 /**
- * A fake slot and worker process in one actor, for coordinator tests. It follows the protocols, decides steps on
- * request, and produces the same synthetic results as every other scripted worker.
+ * A fake slot and worker process in one actor, for coordinator tests. It implements the slot and worker protocols,
+ * completes steps on request, and produces the same synthetic results as every other scripted worker.
  */
 final class ScriptedWorker {
     /** Another run may claim the slot once the current run's coordinator has been gone this long. */
     private static final long ORPHAN_NS = 1_000_000_000L;
 
-    /** Decides and reports the steps up to {@code through}. At the last step, the worker also finishes and saves. */
+    /**
+     * Completes and reports the steps up to {@code through}. After the last step, the worker also reports that it has
+     * finished and saved its checkpoint part.
+     */
     private record Advance(long through) {}
 
     /** Simulates a kill and restart of the process. */
@@ -56,7 +59,7 @@ final class ScriptedWorker {
     private final int buckets;
     private final ActorRef<Object> ref;
 
-    // owned by the actor
+    // accessed only by the actor
     private ActorRef<SlotProtocol.FromSlot> coordinator;
     private RunSetup setup;
     private long orphanNs = -1;

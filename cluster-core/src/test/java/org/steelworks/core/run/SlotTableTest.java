@@ -65,10 +65,10 @@ class SlotTableTest {
         assertThat(slots.toClaim(2, 5 * SECOND / 10)).as("half a second later").containsExactly(a, b);
         occupy(a, 0, SECOND);
         assertThat(slots.toClaim(2, 2 * SECOND)).containsExactly(b);
-        assertThat(slots.toClaim(2, 5 * SECOND)).as("b said nothing for 5 s").containsExactly(c);
+        assertThat(slots.toClaim(2, 5 * SECOND)).as("the claim on b timed out after 5 s").containsExactly(c);
         occupy(c, 2, 6 * SECOND);
         assertThat(slots.toClaim(2, 11 * SECOND)).isEmpty();
-        assertThat(slots.toClaim(3, 11 * SECOND)).as("b has rested").containsExactly(b);
+        assertThat(slots.toClaim(3, 11 * SECOND)).as("the backoff for b has expired").containsExactly(b);
     }
 
     @Test
@@ -95,7 +95,7 @@ class SlotTableTest {
         assertThat(slots.toClaim(1, 30 * SECOND)).containsExactly(b);
         occupy(b, 1, 31 * SECOND);
         assertThat(slots.surplus(1, Set.of(), 31 * SECOND))
-                .as("let go once the spare is there")
+                .as("released once the spare has registered")
                 .containsExactly(a);
     }
 
@@ -138,7 +138,7 @@ class SlotTableTest {
                                 + worker(1) + ": another libtorch");
         slots.updateSlots(Set.of(b));
         assertThat(slots.refusalsIfAllRefused()).hasToString(worker(1) + ": another libtorch");
-        assertThat(slots.toClaim(1, 100 * SECOND)).as("never asked again").isEmpty();
+        assertThat(slots.toClaim(1, 100 * SECOND)).as("a refused slot is never claimed again").isEmpty();
         assertThat(List.of(slots.heldCount(), slots.claims().size())).containsExactly(0, 0);
     }
 
@@ -151,7 +151,7 @@ class SlotTableTest {
         slots.keptOut(a, Reason.plain("a firewall"), SECOND);
         assertThat(slots.waitReason(1).english()).endsWith("refused: " + worker(0) + ": a firewall");
         assertThat(slots.refusalsIfAllRefused().english())
-                .as("it may be mended")
+                .as("an unreachable worker is not refused permanently")
                 .isEmpty();
         assertThat(slots.toClaim(1, 60 * SECOND)).isEmpty();
         assertThat(slots.toClaim(1, 61 * SECOND)).containsExactly(a);

@@ -38,8 +38,8 @@ class OutcomeRuleTest {
 
     @Test
     void shouldWeightTargetsEquallyWhenNormalizingByToken() {
-        // The reduced gradient averages 2 leaves, which sum over 1 and 9 targets. The mean over all 10 targets is a
-        // fifth of that.
+        // The reduced gradient is the sum over 1 + 9 target tokens, divided by 2 leaves. The per-token mean is 2/10 of
+        // that.
         Decision decision = decide(true, 0.4, new double[] {2, 18}, new long[] {1, 9}, 16);
 
         assertThat(decision.loss()).isEqualTo(2);
@@ -47,7 +47,7 @@ class OutcomeRuleTest {
         assertThat(decision.gradientScale()).isEqualTo(0.4 / (0.8 + 1e-6) * 0.2);
     }
 
-    /** min(1, bound / (norm + 1e-6)); a bound of 0 clips nothing. */
+    /** The scale is min(1, maxNorm / (norm + 1e-6)). A maximum norm of 0 disables clipping. */
     @ParameterizedTest
     @CsvSource({"0.36, 1, 1", "25, 1, 0.19999996000000799", "1, 1, 0.999999000001", "1e12, 0, 1"})
     void shouldClipByTheNormOfTheWholeGradient(double square, double bound, double scale) {

@@ -42,7 +42,7 @@ final class SimCoordinator implements CoordinatorPort {
     private final SimWorld world;
     private CoordinatorMachine machine;
     private long incarnation;
-    /** The simulated file contents of each reported part. */
+    /** The simulated file contents of each reported checkpoint part. */
     private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> files = new IdentityHashMap<>();
     /** The checkpoint that is being collected or published, or null. */
     private Save save;
@@ -92,7 +92,7 @@ final class SimCoordinator implements CoordinatorPort {
         startingChapter = false;
         startNs = world.now();
         if (world.journal != null) {
-            // Sometimes the successor runs on another node, which also moves the feed.
+            // Sometimes the new coordinator runs on another node, which also moves the data feed.
             machine.takeover().recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
         machine.takeover().data(world.dataPlace, world.pendingDataChanges > 0);
@@ -163,7 +163,7 @@ final class SimCoordinator implements CoordinatorPort {
         whenAwake(() -> machine.onDataChanged(world.now()));
     }
 
-    /** Moves the feed to another node, in any phase. */
+    /** Moves the data feed to another node, in any phase. */
     void feedMoved() {
         whenAwake(
                 () -> machine.onFeedMoved(Reason.plain("the training data now comes from another node"), world.now()));
@@ -406,7 +406,10 @@ final class SimCoordinator implements CoordinatorPort {
         kill(member);
     }
 
-    /** A worker that is only cut off, or wakes up in time, returns with the state that it had. */
+    /**
+     * Kills the worker only if it is paused 2 seconds later. A worker that is only partitioned, or resumes in time,
+     * rejoins with its state intact.
+     */
     @Override
     public void expelIfSilent(Member member, Reason reason) {
         expelled.add(member);

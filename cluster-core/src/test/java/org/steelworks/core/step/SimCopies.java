@@ -20,7 +20,7 @@ final class SimCopies {
     /** For each copy, the generation in which it was freed. */
     private final Map<Copy, Long> freedIn = new HashMap<>();
 
-    /** Current copies that were freed because their bucket had moved. */
+    /** The number of up-to-date copies that were freed because their bucket moved to another worker. */
     int moved;
 
     SimCopies(SimWorld world) {

@@ -4,7 +4,9 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** How long each kind of device and disk operation takes in one schedule. Durations are drawn on a logarithmic scale. */
+/**
+ * The duration of each kind of device and disk operation in one simulation run. Durations are sampled log-uniformly.
+ */
 final class SimDurations {
     enum Operation {
         COMPUTE,
@@ -29,7 +31,7 @@ final class SimDurations {
     private final Map<Operation, Long> durations = new EnumMap<>(Operation.class);
     private final boolean slow;
 
-    /** @param slow whether durations range from 1 ms to 30 minutes, not only to 20 ms */
+    /** @param slow if true, durations range from 1 ms to 30 minutes; otherwise from 1 ms to 20 ms */
     SimDurations(long seed, boolean slow) {
         this.slow = slow;
         SplittableRandom random = new SplittableRandom(~seed);
@@ -42,7 +44,9 @@ final class SimDurations {
         return durations.get(operation);
     }
 
-    /** The factor by which faults are spread out, so that they fall into all operations. */
+    /**
+     * Returns the multiplier for the time between faults, so that faults hit every operation even when steps are slow.
+     */
     long stretch() {
         return slow ? 1 + durations.values().stream().mapToLong(ns -> ns).sum() / SHORT_STEP_NS : 1;
     }

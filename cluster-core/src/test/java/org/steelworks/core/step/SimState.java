@@ -42,7 +42,7 @@ final class SimState {
         weights[bucket] = weight;
     }
 
-    /** The optimizer: weights depend on the moment, so a stale moment gives another weight. */
+    /** Simulates an optimizer step. The weight depends on the moment, so a stale moment produces a wrong weight. */
     void update(int bucket, long reduced, Decision decision) {
         if (decision.apply()) {
             moments[bucket] = SimValues.mix(moments[bucket] * 7 + reduced);

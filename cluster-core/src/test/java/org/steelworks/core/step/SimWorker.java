@@ -36,10 +36,13 @@ import org.steelworks.core.step.SimDurations.Operation;
 final class SimWorker implements StepPort {
     private static final long MS = 1_000_000L;
 
-    /** A node of one bucket's tree. */
+    /** A node of one bucket's gradient reduction tree. */
     private record BucketNode(int bucket, LeafTree.Node node) {}
 
-    /** A reference to a root in another process's shared memory, which outlives that process. */
+    /**
+     * A reference to a partial gradient sum (a subtree root) in another process's shared memory. The memory outlives
+     * that process.
+     */
     private record Remote(Map<BucketNode, Long> memory, long[] version, long sentVersion) {}
 
     /** A reference to a reduced bucket in another process's shared memory, which outlives that process. */
@@ -77,7 +80,7 @@ final class SimWorker implements StepPort {
     private boolean poisoned;
 
     private SimState state;
-    /** The buckets held when the generation began. Empty unless its base is the members' memory. */
+    /** The buckets held when the generation began. Empty unless the generation resumes from in-memory state. */
     private BitSet heldAtBase;
 
     private Map<BucketNode, Long> ownRoots;
@@ -85,7 +88,7 @@ final class SimWorker implements StepPort {
     private Map<BucketNode, Long> sums;
 
     private Map<BucketNode, Long> inbox;
-    /** Roots that are read from another worker's memory at summation time. */
+    /** Partial gradient sums that are read from another worker's memory at summation time. */
     private Map<BucketNode, Remote> remote;
 
     private long[] reduced;
@@ -288,8 +291,8 @@ final class SimWorker implements StepPort {
     }
 
     /**
-     * Returns the held buckets that will take part in a replica comparison. A former holder has only compute weights by
-     * then.
+     * Returns the held buckets that will take part in a replica comparison. Excludes buckets that are moving away,
+     * because only their compute weights will remain.
      */
     private BitSet compared() {
         BitSet copies = machine.heldBuckets();
@@ -428,7 +431,7 @@ final class SimWorker implements StepPort {
                 losses[0] = Double.NaN;
             }
         });
-        // Roots become ready and are sent bucket by bucket, before the computation ends.
+        // Partial gradient sums become ready and are sent bucket by bucket, before the backward pass ends.
         for (int b = world.values.buckets - 1; b >= 0; b--) {
             int bucket = b;
             onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
@@ -572,7 +575,8 @@ final class SimWorker implements StepPort {
     }
 
     /**
-     * Stores a reduced bucket in shared memory if local peers read it, and otherwise over one of this worker's roots.
+     * Stores a reduced gradient in shared memory if local peers read it. Otherwise it overwrites one of this worker's
+     * partial sums.
      */
     private void keepReduced(int bucket, long result) {
         boolean isShared = world.sharedMemory && readByOthers(bucket);

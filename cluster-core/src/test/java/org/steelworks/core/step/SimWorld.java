@@ -17,8 +17,9 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 
 /**
- * Runs one seeded schedule in virtual time, with worker slots, a coordinator and links that drop, duplicate and delay
- * messages. It injects kills, hangs and partitions, and compares every effect with the reference run as it happens.
+ * A deterministic simulation of the step protocol. Runs one seeded schedule in virtual time, with workers, a
+ * coordinator and links that drop, duplicate and delay messages. It injects kills, hangs and partitions, and checks
+ * every result against a fault-free reference run.
  */
 final class SimWorld {
     private static final long MS = 1_000_000L;
@@ -91,17 +92,17 @@ final class SimWorld {
     final boolean sharedMemory;
     /** The number of shared-memory reads that found their data invalidated. */
     int staleReads;
-    /** Whether the state of a bucket takes long to copy. */
+    /** Whether bucket state transfers are slow. */
     final boolean slowCopies;
-    /** Sums that ended while the backward pass was running. */
+    /** The number of gradient reductions that finished during the backward pass. */
     long earlySums;
-    /** The steps after which a chapter began. The new chapter does not run their missed validation. */
+    /** The last step of each finished chapter. A validation missed at such a step is never rerun. */
     private final Set<Long> chapterEnds = new HashSet<>();
     /** The number of bucket states received during training. */
     int backgroundCopies;
-    /** Loads on a machine that has only a part of the checkpoint. */
+    /** The number of checkpoint loads on a machine that stores only part of the checkpoint. */
     int partialLoads;
-    /** Roots that were added up before they left their machine. */
+    /** The number of gradient reductions done within a machine before sending to another machine. */
     int sums;
 
     /** The number of reports of an overdue step. */
@@ -148,7 +149,7 @@ final class SimWorld {
     private long order;
     long events;
 
-    /** A schedule with faults. */
+    /** Creates a schedule with random faults. */
     SimWorld(long seed) {
         this(seed, true, seed % SLOW_EVERY == 1, false);
     }
@@ -158,12 +159,15 @@ final class SimWorld {
         return new SimWorld(seed, false, false, false);
     }
 
-    /** No faults and no joins. */
+    /** Creates a fault-free schedule in which training starts only when all workers have joined. */
     static SimWorld steady(long seed, boolean slow) {
         return new SimWorld(seed, false, slow, true);
     }
 
-    /** Long operations, and a new generation for the same workers now and then. */
+    /**
+     * Creates a fault-free schedule with slow operations, in which the same workers form new generations at random
+     * times.
+     */
     static SimWorld withNewGenerations(long seed) {
         SimWorld world = steady(seed, true);
         world.forbidsRepeats = true;
@@ -197,7 +201,7 @@ final class SimWorld {
         random = new SplittableRandom(seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
-        // few replicas, more buckets than workers, and late joiners: buckets have to move
+        // Force rebalancing with few replicas, more buckets than workers, and workers that join late.
         boolean growing = disturbed && !slow && seed % GROWING_EVERY == 2;
         int maxCount = growing ? (slots + 1) / 2 : slots;
         replicas = 1 + random.nextInt(maxCount);
@@ -426,7 +430,7 @@ final class SimWorld {
         queue.add(new Event(nowNs + delayNs, order++, action));
     }
 
-    /** Prints what happens when one schedule is run alone. */
+    /** Prints a trace line if {@code -Dsteel.seed} is set. */
     void trace(java.util.function.Supplier<String> line) {
         if (TRACE) {
             System.out.println(nowNs / MS + " ms " + line.get());
@@ -464,7 +468,10 @@ final class SimWorld {
         return random.nextInt(50) == 0 ? random.nextInt(200) * MS : 100_000 + random.nextInt(3_000_000);
     }
 
-    /** A message between coordinator (-1) and a worker: in order per pair, at most once. */
+    /**
+     * Sends a control message between the coordinator (-1) and a worker. Delivery is at most once and in order per
+     * link.
+     */
     void message(int from, int to, Runnable delivery) {
         if (isCut(from, to) || chance(lossRate)) {
             return;

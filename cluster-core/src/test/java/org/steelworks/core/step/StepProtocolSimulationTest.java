@@ -9,13 +9,15 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * Thousands of seeded schedules of delay, loss, duplication, kill, hang, partition, rejoin and changed data against both halves
- * of the step protocol. A failure names its seed; {@code -Dsteel.seed=N} runs that schedule alone,
- * {@code -Dsteel.schedules=N} more of them.
+ * Tests the worker and coordinator sides of the step protocol in thousands of seeded simulations with message delay,
+ * loss and duplication, kills, hangs, partitions, rejoins and data changes.
+ *
+ * <p>A failure reports its seed. {@code -Dsteel.seed=N} runs only that schedule, and {@code -Dsteel.schedules=N} sets
+ * the number of schedules.
  */
 class StepProtocolSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("steel.schedules", 3_000);
-    /** Schedules whose operations take up to 30 minutes. */
+    /** The number of schedules whose operations take up to 30 minutes of virtual time. */
     private static final int SLOW_SCHEDULES = Math.max(10, SCHEDULES / 400);
 
     /** Models a prompt whose completions are very long. */
@@ -26,11 +28,11 @@ class StepProtocolSimulationTest {
             SimWorld world = SimWorld.undisturbed(seed);
             world.run();
             multiWorkerSchedules += world.slots > 1 ? 1 : 0;
-            assertThat(world.overdue).as("complaints with seed %s", seed).isZero();
-            assertThat(world.reportedSlow).as("slow ones with seed %s", seed).isEmpty();
+            assertThat(world.overdue).as("overdue reports with seed %s", seed).isZero();
+            assertThat(world.reportedSlow).as("workers reported as slow with seed %s", seed).isEmpty();
         }
         assertThat(multiWorkerSchedules)
-                .as("schedules in which one waits for another")
+                .as("schedules with several workers")
                 .isGreaterThan(100);
     }
 
@@ -116,7 +118,7 @@ class StepProtocolSimulationTest {
                 reported += world.reportedSlow.size();
             }
         }
-        assertThat(reported).as("runs long enough for it").isGreaterThan(80);
+        assertThat(reported).as("runs in which the straggler was reported").isGreaterThan(80);
     }
 
     @Test
@@ -140,7 +142,7 @@ class StepProtocolSimulationTest {
             flips += world.flips;
         }
         assertThat(fixedSeed != null || flips > 100)
-                .as("%s bits changed", flips)
+                .as("%s bit flips injected", flips)
                 .isTrue();
     }
 
@@ -192,23 +194,23 @@ class StepProtocolSimulationTest {
                     .as("schedules that lost every holder of a bucket")
                     .isPositive();
             assertThat(dropped).as("frames of other generations").isPositive();
-            assertThat(staleReads).as("places read too late").isPositive();
-            assertThat(bf16Sums).as("bf16 sums of relays under faults").isPositive();
-            assertThat(earlySums).as("sums during the backward pass").isPositive();
-            assertThat(sums).as("roots added up before they left their machine").isPositive();
+            assertThat(staleReads).as("stale shared-memory reads").isPositive();
+            assertThat(bf16Sums).as("intra-machine bf16 reductions under faults").isPositive();
+            assertThat(earlySums).as("reductions overlapped with the backward pass").isPositive();
+            assertThat(sums).as("intra-machine reductions").isPositive();
             assertThat(backgroundCopies)
-                    .as("buckets whose state was copied while steps went on")
+                    .as("bucket states copied during training")
                     .isGreaterThan(SCHEDULES / 2);
             assertThat(movedBuckets)
                     .as("copies freed after their bucket had moved")
                     .isGreaterThan(SCHEDULES / 2);
-            assertThat(partialLoads).as("loads of a part of a checkpoint").isGreaterThan(SCHEDULES / 50);
+            assertThat(partialLoads).as("partial checkpoint loads").isGreaterThan(SCHEDULES / 50);
             assertThat(resumedValidations)
-                    .as("validations that a stop cut short, made up")
+                    .as("interrupted validations completed later")
                     .isPositive();
-            assertThat(stops).as("stops with a checkpoint, resumed").isPositive();
+            assertThat(stops).as("resumes after a stop with a checkpoint").isPositive();
             assertThat(suspends)
-                    .as("ends of the coordinator's node, gone on after")
+                    .as("resumes after a shutdown of the coordinator's node")
                     .isPositive();
             assertThat(notFinite)
                     .as("runs ended by a step that is never finite")

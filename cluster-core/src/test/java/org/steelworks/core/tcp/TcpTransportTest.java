@@ -30,12 +30,12 @@ import org.steelworks.core.tcp.FaultyWire.Fault;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** Real sockets on loopback. */
+/** Tests {@link TcpTransport} over real loopback sockets. */
 @InterruptAfter(90)
 @Faults(41)
 class TcpTransportTest {
     private static final int STREAM = 7;
-    /** Two whole records and a part of a third. */
+    /** An item size that spans two full records and part of a third. */
     private static final int ITEM_BYTES = 600_001;
 
     private final List<AutoCloseable> open = new ArrayList<>();
@@ -108,7 +108,7 @@ class TcpTransportTest {
         TcpLink link =
                 opened(new Endpoint("", 1), wire(receiver, Fault.SLOW, 1000).port());
 
-        // one record, which fits the socket buffers and takes longer than the limit for a stall
+        // One record fits in the socket buffers, but takes longer than the stall timeout to arrive.
         send(link, key(1), bytes(RecordHeader.MAX_BODY, 1));
         await(() -> !link.isInFlight(key(1)));
 
@@ -271,7 +271,8 @@ class TcpTransportTest {
         TcpLink link = opened(new Endpoint("", 1), receiver.port);
         FrameKey state = FrameKey.state(1, 1, 1, 0, 1);
 
-        // larger than the socket buffers, which fill while this thread grants no memory
+        // The state exceeds the socket buffers, which fill up until this thread polls the receiver and allocates a
+        // destination.
         send(link, state, ByteBuffer.allocateDirect(48 << 20));
         send(link, key(2), bytes(ITEM_BYTES, 2));
         await(() -> receiver.complete.size() == 2);
@@ -318,7 +319,7 @@ class TcpTransportTest {
     private void await(BooleanSupplier condition) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).as("waiting for 30 s").isNegative();
+            assertThat(System.nanoTime() - deadlineNs).as("condition met within 30 s").isNegative();
             LockSupport.parkNanos(1_000_000);
             endpoints.forEach(end -> end.transport.doWork());
             links.forEach(link -> link.doWork(nowNs()));
@@ -329,7 +330,7 @@ class TcpTransportTest {
         return System.nanoTime() + skippedNs;
     }
 
-    /** Items with a negative bucket are unwanted. */
+    /** Returns the frame key of a bucket. The test receiver discards items with a negative bucket index. */
     private static FrameKey key(int bucket) {
         return FrameKey.weights(1, 1, 1, 0, bucket);
     }
@@ -340,7 +341,7 @@ class TcpTransportTest {
         return ByteBuffer.allocateDirect(length).put(bytes).flip();
     }
 
-    /** One secret for each letter. */
+    /** Returns one 32-byte secret per letter. An empty string disables encryption. */
     private static List<SecretKeySpec> secrets(String letters) {
         return letters.chars()
                 .mapToObj(letter -> {

@@ -86,7 +86,10 @@ class WrongRecordTest implements Fuzzed, TcpSink {
         return new RecordCipher(() -> KEYS, (secret, epoch) -> secret);
     }
 
-    /** Adds valid checksums or tags to any headers and bodies, so that wrong fields reach the code behind those checks. */
+    /**
+     * Adds valid checksums or authentication tags to arbitrary records, so that invalid fields get past the integrity
+     * checks.
+     */
     private static byte[] onWire(byte[] records, RecordCipher seal) {
         ByteBuffer in = ByteBuffer.wrap(records);
         ByteBuffer out = ByteBuffer.allocate(2 * records.length);

@@ -13,7 +13,7 @@ import java.util.List;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 
-/** Readers of JSON lines for the operators' tests. */
+/** Loads JSON test cases and creates operators for the data-cleaning tests. */
 final class Cases {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -21,10 +21,11 @@ import org.steelworks.text.FastTextCases;
 import org.steelworks.text.PerplexityCases;
 
 /**
- * Properties that every registered operator must have on any text.
+ * Tests properties that every registered operator must satisfy on any text.
  *
- * <p>New operators are tested automatically with their defaults. If the defaults are unusable, list parameters here. A
- * mapper must be idempotent, unless a text is listed on which Data-Juicer's version is not.
+ * <p>New operators are tested automatically with their defaults. If the defaults are unusable, add parameters to
+ * {@code PARAMETERS}. A mapper must be idempotent unless {@code CHANGED_TWICE} has a counterexample for Data-Juicer's
+ * version.
  */
 final class EveryOperatorTest {
     private static final int ROUNDS = 150;

@@ -16,7 +16,7 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.document.Document;
 
-/** No text, however broken, makes an operator throw or take long. */
+/** Tests that data-cleaning operators neither throw nor run slowly on malformed text. */
 @Faults(53)
 final class HostileTextTest {
     private static final String SPECIAL_CHARS =
@@ -72,7 +72,7 @@ final class HostileTextTest {
             assertThat(punctuation.map(once))
                     .as("seed %d round %d", seed, round)
                     .isSameAs(once);
-            // One line without carriage returns is repaired until it is stable.
+            // The mapper repairs a single line without carriage returns until it reaches a fixed point.
             String line = repair.map(input.replaceAll("[\r\n\u2028\u2029<]", ""));
             if (line.indexOf('\n') < 0 && line.indexOf('<') < 0) {
                 assertThat(repair.map(line)).as("seed %d round %d", seed, round).isSameAs(line);

@@ -63,7 +63,7 @@ final class InventedCasesTest {
             if (expected.has(keep)) {
                 Verdict verdict = filter.evaluate(testCase.get("text").asText());
                 double value = expected.get("value").asDouble();
-                // Both sides divide two whole numbers once, so only the printing of doubles may differ.
+                // Both implementations compute one ratio of integers, so only the formatting of doubles can differ.
                 assertThat(verdict.value()).as(testCase.get("source").asText()).isCloseTo(value, within(1e-9 * value));
                 assertThat(verdict.keep())
                         .as(testCase.get("source").asText())
@@ -76,7 +76,8 @@ final class InventedCasesTest {
 
     @Test
     void shouldMatchTheReferenceLibrariesOnRandomTexts() {
-        // Made by ftfy 6.3.1, OpenCC 1.1.9, Python's regex module with Data-Juicer's patterns, and counting n-grams.
+        // The expected values come from ftfy 6.3.1, OpenCC 1.1.9, Python's regex module with Data-Juicer's patterns,
+        // and direct n-gram counts.
         Map<String, Operator> operators = Map.of(
                 "fix_unicode_mapper", Cases.operator("fix_unicode_mapper", ""),
                 "clean_links_mapper", Cases.operator("clean_links_mapper", ""),

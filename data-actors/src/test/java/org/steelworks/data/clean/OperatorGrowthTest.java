@@ -45,7 +45,7 @@ final class OperatorGrowthTest {
     /** Each operator is tested on every Nth fragment and on a mix of all. Set this to 1 to test every fragment. */
     private static final int STRIDE = Integer.getInteger("steel.growth.stride", 6);
 
-    /** Repeated to any length. */
+    /** Fragments that are repeated to build worst-case inputs of any length. */
     private static final List<String> FRAGMENTS = List.of(
             // bytes and characters
             "a",
@@ -70,7 +70,7 @@ final class OperatorGrowthTest {
             "Σ",
             "İ",
             "ẞ",
-            // addresses
+            // email and IP addresses
             "@",
             "a@",
             "a.a@",
@@ -105,7 +105,7 @@ final class OperatorGrowthTest {
             ")",
             "(a(b",
             "(a(b)",
-            // mark-up
+            // HTML
             "<",
             "<a",
             "<a ",
@@ -175,7 +175,7 @@ final class OperatorGrowthTest {
             "&NotEqualTilde;",
             "&lt;p&gt;",
             "&lt;lt;",
-            // encodings
+            // mojibake
             "Ã",
             "Ã ",
             "Ã©",
@@ -192,7 +192,7 @@ final class OperatorGrowthTest {
             "Ã\u00AD\u00A0",
             "ˆ",
             "㎜",
-            // programs and macros
+            // code comments and LaTeX macros
             "/*",
             "*/",
             "/* copyright */",
@@ -227,7 +227,7 @@ final class OperatorGrowthTest {
             "\\[",
             "```\n",
             "  a = 1;\n",
-            // escapes
+            // ANSI escape sequences
             "\u001B",
             "\u001B[",
             "\u001B[1;",

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.text.html.HtmlText;
 
-/** Every case of the golden folder, and the cases of Data-Juicer's own operator tests. */
+/** Tests the cleaning operators against Data-Juicer's golden outputs and the cases of its unit tests. */
 @Tag("goldens")
 final class OperatorParityTest {
     private final Path goldens = Path.of(System.getProperty("steel.goldens"));
@@ -79,7 +79,8 @@ final class OperatorParityTest {
             } else {
                 Verdict verdict = ((Filter) operator).evaluate(texts.get(id));
                 double value = line.get("stats").get(verdict.statistic()).asDouble();
-                // The relative bound covers the printing of doubles; both sides divide two whole numbers once.
+                // The tolerance only covers decimal formatting: both implementations do a single division of two
+                // integers.
                 assertThat(verdict.value()).as(id).isCloseTo(value, within(1e-9 * value));
                 assertThat(verdict.keep()).as(id).isEqualTo(line.get("keep").asBoolean());
             }
@@ -181,7 +182,7 @@ final class OperatorParityTest {
             if (field.getKey().equals("remove_regex")) {
                 parameters.add("ignore_special_character: " + !field.getValue().isNull());
             } else if (!List.of("pattern", "mode", "model_key", "pat", "cpat").contains(field.getKey())) {
-                // The recording has the operator's field name for rep_len.
+                // The golden file stores rep_len under its Python attribute name, n.
                 String parameter = field.getKey().equals("n") ? "rep_len" : field.getKey();
                 parameters.add(parameter + ": " + field.getValue());
             }

@@ -14,7 +14,7 @@ import org.steelworks.data.clean.dedup.SimHashDeduplicator;
 import org.steelworks.data.clean.dedup.TextNormalizer;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 
-/** Short examples of each operator's behaviour, with Data-Juicer's output as the expected value. */
+/** Tests each operator on short examples, with Data-Juicer's output as the expected value. */
 final class OperatorVectorsTest {
 
     static Stream<JsonNode> vectors() {

@@ -29,7 +29,7 @@ final class OwnTextTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                // less than
+                // angle brackets that are not HTML tags
                 "The loop runs while i<n holds, and the smaller one wins where a<b and c>d.",
                 "Write for (int i=0;i<n;i++) and keep a List<String> of names, or a Map<Key, Value>.",
                 "If p<q and q<r then p<r; copy it with cp <source> <target> and you are done.",
@@ -42,13 +42,13 @@ final class OwnTextTest {
                 "The night was at -5 degrees in the whole valley. The night was at 5 degrees in the whole valley.",
                 "4.1.2.3 Managing the storage of a house\nSee also 4.1.2.4 on the next page, where the cellar is described.",
                 "Version 17.4.1.2 replaces version 16.0.3.1 on all the machines of the school.",
-                // joined characters
+                // zero-width joiners and non-joiners
                 "The family \uD83D\uDC68\u200D\uD83D\uDC69\u200D\uD83D\uDC67 went out with the dog \uD83D\uDC15\u200D\uD83E\uDDBA, all of them glad \u2764\uFE0F\u200D\uD83D\uDD25.",
                 "می\u200Cخواهم به خانه بروم و کتاب بخوانم",
                 // Chinese punctuation
                 "春天来了。孩子们问：“花开了吗？”老师说：“开了！看，那边（河边）就是。”",
                 "《红楼梦》、《西游记》……都是名著；你读过哪一本？——我都读过～那么这个周末我们去图书馆借书吧",
-                // labels
+                // labels that resemble URL schemes, and typographic punctuation
                 "Ingredients:flour and water and salt\nTime:half an hour until it is brown",
                 "I said \u201Cwait\u201D \u2013 and he didn\u2019t listen to any of it \u2026",
             })

@@ -29,7 +29,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 
-/** A fake worker that requests blocks and stores them. Not thread-safe. */
+/** A fake worker that requests token blocks from the data feed and stores them. Not thread-safe. */
 final class FakeFeedWorker implements ChunkSink, AutoCloseable {
     private static final PeerId FEED = new PeerId("feed");
 
@@ -97,7 +97,7 @@ final class FakeFeedWorker implements ChunkSink, AutoCloseable {
         return received.get(FrameKey.block(run.tag(), generation, step, FrameKey.NONE, leaf));
     }
 
-    /** Keys of all blocks, repeated ones too, in order. */
+    /** Returns the keys of all received blocks in arrival order, including duplicates. */
     List<FrameKey> arrivals() {
         return arrivals;
     }

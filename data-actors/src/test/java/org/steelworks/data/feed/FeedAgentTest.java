@@ -43,14 +43,17 @@ import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.data.shard.ShardFiles;
 import org.steelworks.data.shard.format.TokenType;
 
-/** The shards hold the tokens 0, 1, 2, …, so with block length b, sample s is s·b … s·b + b - 1. */
+/**
+ * Tests that {@link FeedAgent} serves token blocks to workers. The shards hold the tokens 0, 1, 2, …, so with block
+ * length b, sample s is s·b … s·b + b - 1.
+ */
 @InterruptAfter(90)
 @ExtendWith(SeedExtension.class)
 class FeedAgentTest {
     private static final RunId RUN = new RunId("run-1");
     private static final int BLOCK = 5;
 
-    /** 8 sequences a step, 2 a leaf, 4 leaves. */
+    /** 8 sequences per step, split into 4 leaves of 2 sequences. */
     private static final FeedPlan PLAN = new FeedPlan(8, 2, 1);
 
     @TempDir
@@ -198,7 +201,7 @@ class FeedAgentTest {
         assertThat(other.tokens(RUN, 1, 3, 2)).isEqualTo(counting(100, 10));
         assertThat(other.tokens(RUN, 2, 3, 2)).isEqualTo(counting(100, 10));
         assertThat(other.tokens(RUN, 2, 5, 3)).isEqualTo(counting(190, 10));
-        assertThat(one.tokens(RUN, 2, 6, 0)).as("the second pass").isEqualTo(counting(0, 10));
+        assertThat(one.tokens(RUN, 2, 6, 0)).as("the second epoch").isEqualTo(counting(0, 10));
         assertThat(one.arrivals()).filteredOn(key -> key.generation() == 1).allMatch(key -> key.leaf() == 0);
         assertThat(failures).isEmpty();
     }
@@ -274,7 +277,7 @@ class FeedAgentTest {
         }
         FeedCounters counters = agent.counters();
         assertThat(counters.get(Counter.TURNED_AWAY))
-                .as("of the slow member's step 3")
+                .as("rejected requests for the slow member's step 3")
                 .isPositive();
         long logged = counters.get(Counter.LOGGED);
         assertThat(counters.get(Counter.READ) - logged).as("leaves in buffers").isLessThanOrEqualTo(4);

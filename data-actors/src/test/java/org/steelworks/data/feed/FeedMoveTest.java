@@ -52,7 +52,7 @@ class FeedMoveTest {
     private FakeFeedWorker worker;
     private List<List<ListedShard>> listed;
 
-    /** A machine that feeds: its driver, its agent, and the supervisor of the run. */
+    /** A simulated data node with its own media driver, feed agent and shard supervisor. */
     private final class Machine implements AutoCloseable {
         private final MediaDriverOwner driver;
         private final FeedAgent agent;
@@ -168,7 +168,7 @@ class FeedMoveTest {
         }
         try (Machine next = new Machine("machine-2")) {
             assertThat(next.open("other"))
-                    .as("a machine whose shards are others does not feed the run")
+                    .as("a machine with different shards is rejected")
                     .isInstanceOfSatisfying(ShardSupervisor.OpenFailed.class, refused -> assertThat(refused.reason())
                             .contains("shared-more/b.bin is missing", "data.json"));
             assertThat(next.open("copy")).isInstanceOf(ShardSupervisor.Opened.class);
@@ -183,7 +183,7 @@ class FeedMoveTest {
             assertThat(blocks(2, 4)).isEqualTo(blocks(1, 4));
         }
         assertThat(first)
-                .as("a pass over all 32 blocks")
+                .as("one epoch over all 32 blocks")
                 .doesNotHaveDuplicates()
                 .hasSize(32);
         try (RunShards reference = RunShards.open(request("shared"), ShardCopies.NONE)) {

@@ -31,7 +31,7 @@ import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ListingRule;
 import org.steelworks.data.shard.ShardListing;
 
-/** Sends the feed messages of a run with 100,000 shards between two actor systems. */
+/** Tests that the feed messages of a run with 100,000 shards can be sent between two actor systems. */
 @InterruptAfter(120)
 @ExtendWith(SeedExtension.class)
 class LongListingTest {

@@ -40,7 +40,10 @@ import org.steelworks.data.shard.ShardFiles;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.TokenType;
 
-/** Nodes with media drivers of their own that feed one run over UDP, each from its own copy of the shards. */
+/**
+ * Tests how the run feeder selects a data node and fails over. Each node has its own media driver and copy of the
+ * shards, and serves batches over UDP.
+ */
 @InterruptAfter(120)
 class RunFeederActorTest {
     private static final RunId RUN = new RunId("run-1");
@@ -59,7 +62,7 @@ class RunFeederActorTest {
     private TestProbe<RunFeeder.Report> reports;
     private final List<Node> nodes = new ArrayList<>();
 
-    /** A node that feeds: its driver, its agent, its host. */
+    /** A simulated data node with its own media driver, feed agent and feed host. */
     private final class Node implements AutoCloseable {
         private final String name;
         private final MediaDriverOwner driver;
@@ -177,7 +180,7 @@ class RunFeederActorTest {
         Node later = new Node("data-2", true);
         feeder(coordinatorNode, request());
         assertThat(nodeOf(next(RunFeeder.Ready.class).source()))
-                .as("all have answered by then")
+                .as("the only node with shards is selected")
                 .isSameAs(first);
 
         later.withShards();
@@ -337,7 +340,7 @@ class RunFeederActorTest {
         assertThat(second.reason().english())
                 .startsWith(lost.name + " left the cluster; training data comes from data-");
         serve(feeder, 2, second.endpoint(), ledger);
-        assertThat(step(2, 2)).as("a step that was under way").isEqualTo(trained.subList(4, 8));
+        assertThat(step(2, 2)).as("the interrupted step gets the same samples").isEqualTo(trained.subList(4, 8));
         trained.addAll(step(2, 3));
         Node broken = nodeOf(second);
         Files.delete(broken.copy().resolve("data/a.bin"));
@@ -355,13 +358,13 @@ class RunFeederActorTest {
         trained.addAll(step(3, 4));
         trained.addAll(step(3, 5));
 
-        assertThat(trained).as("a pass over all blocks").doesNotHaveDuplicates().hasSize(STEPS * PLAN.globalBatch());
+        assertThat(trained).as("one epoch over all blocks").doesNotHaveDuplicates().hasSize(STEPS * PLAN.globalBatch());
         Node whole = nodeOf(third);
         assertThat(trained).isEqualTo(undisturbed(whole, ledger, STEPS));
 
         whole.lose();
         assertThat(next(RunFeeder.Failed.class).reason())
-                .as("the own node was asked last")
+                .as("the coordinator's node was tried last")
                 .contains("control: " + coordinatorNode.copy().resolve("data"));
     }
 
@@ -383,7 +386,7 @@ class RunFeederActorTest {
         Node coordinatorNode = new Node("control", false);
         feeder(coordinatorNode, request());
         assertThat(next(RunFeeder.Failed.class).reason())
-                .as("alone, without saying which node")
+                .as("the error omits the node name if there is only one node")
                 .startsWith(coordinatorNode.copy().resolve("data").toString());
     }
 
@@ -435,7 +438,7 @@ class RunFeederActorTest {
         assertThat(offered.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
         feeder.tell(new RunFeeder.CommitAddition(more, offered.shards()));
         RunFeeder.Source moved = next(RunFeeder.FailedOver.class).source();
-        assertThat(nodeOf(moved)).as("the one that has the addition").isSameAs(other);
+        assertThat(nodeOf(moved)).as("the node with the added shards").isSameAs(other);
 
         DataRecord grown = record(ready.listing())
                 .with(new Addition(0, more.paths(), offered.shards(), null))
@@ -529,9 +532,9 @@ class RunFeederActorTest {
         feeder.tell(new RunFeeder.Offer(more));
 
         assertThat(next(RunFeeder.OfferAccepted.class).shards())
-                .as("its node has not answered again")
+                .as("accepted without a second reply from the active node")
                 .isEqualTo(shards);
-        // the other node answers again meanwhile
+        // The other node replies again during this wait, which must not trigger a failover.
         reports.expectNoMessage(Duration.ofMillis(2500));
     }
 

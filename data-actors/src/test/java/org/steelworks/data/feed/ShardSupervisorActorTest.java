@@ -122,7 +122,7 @@ class ShardSupervisorActorTest {
                 worker);
     }
 
-    /** Whether this process has the shard open: proc(5). */
+    /** Returns whether this process has an open file descriptor for the shard, according to /proc/self/fd. */
     private boolean isOpen() throws IOException {
         Path shard = folder.resolve("data/a.bin").toRealPath();
         for (Path descriptor : Disk.list(Path.of("/proc/self/fd"))) {
@@ -187,7 +187,7 @@ class ShardSupervisorActorTest {
         ShardSupervisor.Added added = probe.expectMessageClass(ShardSupervisor.Added.class, TIMEOUT);
         assertThat(added.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
         supervisor.tell(new ShardSupervisor.Add(more));
-        assertThat(probe.receiveMessage(TIMEOUT)).as("said again").isEqualTo(added);
+        assertThat(probe.receiveMessage(TIMEOUT)).as("a repeated request gets the same reply").isEqualTo(added);
 
         DataRecord grown = record(opened).with(new Addition(0, more.paths(), added.shards(), null));
         DataLedger ledger = grown.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4);

@@ -21,13 +21,18 @@ import org.steelworks.text.chat.template.JinjaTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
-/** Any chat template is rendered or refused. This test is here because the module text cannot use the fuzzer's test kit. */
+/**
+ * Fuzzes the chat template renderer, which must either render or cleanly reject every template. The test is in this
+ * module because the {@code text} module cannot use the fuzzer's test kit.
+ */
 @ExtendWith(SeedExtension.class)
 class WrongTemplateTest implements Fuzzed {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final LocalDateTime NOW = LocalDateTime.of(2025, 3, 7, 14, 5, 9);
 
-    /** Includes the garbage of a template that runs until its limit of steps. */
+    /**
+     * The allocation limit in bytes. It allows for the temporary objects of a template that runs until the step limit.
+     */
     private static final long MAX_MEMORY = 2L << 30;
 
     @Test

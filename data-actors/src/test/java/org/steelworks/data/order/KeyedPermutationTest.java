@@ -59,8 +59,9 @@ class KeyedPermutationTest {
 
     @Test
     void shouldSpreadElementsEvenly() {
-        // Where 64 consecutive positions of 4,096 land, in 64 bins, over 200 seeds: chi-square with 63 degrees of
-        // freedom has mean 63 and deviation 11.2; without replacement it is slightly below. 120 is five deviations off.
+        // Chi-square test: map 64 consecutive positions out of 4,096 into 64 bins, over 200 seeds. With 63 degrees of
+        // freedom, the statistic has mean 63 (slightly less without replacement) and standard deviation 11.2. The limit
+        // of 120 is five standard deviations above the mean.
         int[] bins = new int[64];
         for (int seed = 0; seed < 200; seed++) {
             KeyedPermutation permutation = new KeyedPermutation(4096, seed, 0, 0);

@@ -31,7 +31,7 @@ class MixtureOrderTest {
     void shouldKeepTheOrderOfOneSet() {
         DataLedger one = ledger(List.of(1L), 16);
         assertThat(samples(SampleOrder.permuted(SEED, one), 0, 16))
-                .as("the vector of docs/internals/sample-order.md")
+                .as("the test vector in docs/internals/sample-order.md")
                 .containsExactly(9L, 5L, 3L, 7L, 6L, 4L, 8L, 12L, 15L, 10L, 13L, 14L, 11L, 2L, 0L, 1L);
         assertThat(samples(SampleOrder.steelLlm(SEED, one), 0, 16))
                 .as("NumPy's permutation")
@@ -42,7 +42,7 @@ class MixtureOrderTest {
     void shouldTakeBlocksInOrderFromTheSetsInTurn() {
         SampleOrder order = SampleOrder.sequential(ledger(List.of(1L, 2L), 5, 3));
         assertThat(samples(order, 0, 15))
-                .as("a b b …: set a has blocks 0 to 4, set b 5 to 7 and begins again after three")
+                .as("pattern a b b: dataset a cycles through blocks 0 to 4, dataset b through 5 to 7")
                 .containsExactly(0L, 5L, 6L, 1L, 7L, 5L, 2L, 6L, 7L, 3L, 5L, 6L, 4L, 7L, 5L);
     }
 
@@ -91,9 +91,9 @@ class MixtureOrderTest {
         assertThat(first).hasSize(60).isEqualTo(samples(SampleOrder.permuted(SEED, ledger(List.of(1L), 20)), 0, 60));
         assertThat(second).hasSize(40);
         assertThat(second.stream().map(block -> block - 20))
-                .as("sets of one size have orders of their own")
+                .as("datasets of equal size are shuffled differently")
                 .isNotEqualTo(first.subList(0, 40));
-        assertThat(second.subList(0, 20)).as("passes differ").isNotEqualTo(second.subList(20, 40));
+        assertThat(second.subList(0, 20)).as("epochs are shuffled differently").isNotEqualTo(second.subList(20, 40));
     }
 
     @ParameterizedTest
@@ -116,7 +116,7 @@ class MixtureOrderTest {
                 assertThat(setBlocks).as("weights %s, set %d", weights, set).hasSize((int) (40 * weights.get(set)));
                 for (int from = 0; from + blocks[set] <= setBlocks.size(); from += blocks[set]) {
                     assertThat(setBlocks.subList(from, from + blocks[set]))
-                            .as("a pass of set %d", set)
+                            .as("one epoch of dataset %d", set)
                             .doesNotHaveDuplicates();
                 }
                 first += blocks[set];
@@ -174,13 +174,13 @@ class MixtureOrderTest {
             List<Long> oldOrder = samples(kind.apply(before), 0, 60);
             List<Long> newOrder = samples(kind.apply(after), 0, 60);
             assertThat(newOrder.subList(0, 7)).isEqualTo(oldOrder.subList(0, 7));
-            assertThat(newOrder.subList(7, 12)).as("set 0 rests").allMatch(block -> block >= 6);
+            assertThat(newOrder.subList(7, 12)).as("dataset 0 has weight 0").allMatch(block -> block >= 6);
             for (long[] set : new long[][] {{0, 6}, {6, 16}}) {
                 List<Long> setBlocks = of(newOrder, set[0], set[1]);
                 List<Long> same = of(samples(kind.apply(before), 0, 300), set[0], set[1]);
-                assertThat(setBlocks).as("its own order").isEqualTo(same.subList(0, setBlocks.size()));
+                assertThat(setBlocks).as("the order within the dataset is unchanged").isEqualTo(same.subList(0, setBlocks.size()));
             }
-            assertThat(of(newOrder.subList(12, 60), 0, 6)).as("three of four").hasSize(36);
+            assertThat(of(newOrder.subList(12, 60), 0, 6)).as("dataset 0 supplies 3/4 of the samples").hasSize(36);
         }
     }
 
@@ -221,14 +221,14 @@ class MixtureOrderTest {
             for (int i = 0; i < grown.size(); i++) {
                 int until = Math.toIntExact(i + 1 < positions.size() ? positions.get(i + 1) : end);
                 assertThat(byContent(kind.apply(grown.get(i)), grown.get(i), until))
-                        .as("seed %d: what is decided by change %d stays", seed, i)
+                        .as("seed %d: changes after change %d do not alter earlier samples", seed, i)
                         .isEqualTo(all.subList(0, until));
             }
             requirePasses(seed, grown, positions, all);
         }
     }
 
-    /** Checks that each set is sampled without replacement until it is exhausted. */
+    /** Checks that each dataset is sampled without replacement until it is exhausted. */
     private static void requirePasses(long seed, List<DataLedger> grown, List<Long> positions, List<Long> all) {
         int sets = grown.get(0).sets().size();
         List<List<Long>> known = new ArrayList<>();
@@ -257,7 +257,7 @@ class MixtureOrderTest {
                 unread.get(set).addAll(known.get(set));
             }
             assertThat(unread.get(set).remove(block))
-                    .as("seed %d: block %d is still to be used in this pass at sample %d", seed, block, n)
+                    .as("seed %d: block %d is unused in this epoch at sample %d", seed, block, n)
                     .isTrue();
         }
     }
@@ -339,7 +339,7 @@ class MixtureOrderTest {
         return List.of(ledger -> SampleOrder.permuted(SEED, ledger), SampleOrder::sequential);
     }
 
-    /** A ledger with one shard for each set. */
+    /** Creates a ledger with one shard per dataset. */
     private DataLedger ledger(List<Long> weights, int... blocks) {
         List<AppendRule.Candidate> shards = new ArrayList<>();
         for (int set = 0; set < blocks.length; set++) {
@@ -353,7 +353,7 @@ class MixtureOrderTest {
         return new AppendRule.Candidate(set, "s" + shardNumber, new ShardEntry(hash, blocks));
     }
 
-    /** The blocks from {@code first} to below {@code end}, in order. */
+    /** Returns the blocks whose index is in {@code [first, end)}, preserving their order. */
     private static List<Long> of(List<Long> blocks, long first, long end) {
         return blocks.stream().filter(block -> block >= first && block < end).toList();
     }

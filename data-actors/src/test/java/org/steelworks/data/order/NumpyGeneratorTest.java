@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Values printed by NumPy 1.26.4 and CPython 3.11. */
+/** Tests the ports of NumPy's and Python's random generators against output from NumPy 1.26.4 and CPython 3.11. */
 class NumpyGeneratorTest {
 
     @Test

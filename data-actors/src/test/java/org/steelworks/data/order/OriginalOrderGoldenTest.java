@@ -14,11 +14,11 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.data.shard.ShardSet;
 import org.steelworks.text.Goldens;
 
-/** Compares with orders recorded from Steel-LLM's loader and from NumPy. */
+/** Tests the sample order against recordings from Steel-LLM's data loader and from NumPy. */
 @Tag("goldens")
 class OriginalOrderGoldenTest {
     private static final String STEP3 = "data/step3/";
-    /** The golden file omits the seed. This is the only one below two million that gives its order. */
+    /** The golden file omits the seed. This is the only seed below two million that reproduces the recorded order. */
     private static final long SEED_OF_ADDED = 666;
 
     @Test

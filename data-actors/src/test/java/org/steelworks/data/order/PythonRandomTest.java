@@ -11,7 +11,10 @@ import java.util.HexFormat;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Against Python 3.11: {@code python3 -c 'import random; random.seed(666); print(random.sample(range(N), K))'}. */
+/**
+ * Tests {@link PythonRandom} against Python 3.11: {@code python3 -c 'import random; random.seed(666);
+ * print(random.sample(range(N), K))'}.
+ */
 class PythonRandomTest {
     private static int[] sample(int n, int count) {
         return new PythonRandom(666).sample(n, count);

@@ -105,7 +105,7 @@ class SampleOrderTest {
             samples(order, 0, end).forEach(block -> counts.merge(block, 1, Integer::sum));
             assertThat(counts).hasSize((int) ledger.blocks());
             assertThat(counts.values())
-                    .as("nothing twice before all were used once")
+                    .as("no block repeats within the first epoch")
                     .containsOnly(1);
         }
     }

@@ -34,7 +34,10 @@ import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** An interrupted packing keeps its finished shards, and ends with the files and the report of an undisturbed one. */
+/**
+ * Tests resuming an interrupted {@code steel pack}. It must keep its finished shards and produce the same files and
+ * report as an uninterrupted run.
+ */
 class PackResumeTest {
     private static final int ROWS = 1500;
 
@@ -188,7 +191,7 @@ class PackResumeTest {
         assertThat(report.blankLines()).isOne();
     }
 
-    /** 10,000 rows of 99 letters and an end token are a million tokens of two bytes. */
+    /** 10,000 rows of 99 letters plus EOS make one million two-byte tokens (2 MB). */
     @Test
     void shouldWarnOfATightDiskAndRefuseAFarTooSmallOne() throws IOException {
         Files.writeString(in.resolve("a.jsonl"), ("{\"text\":\"" + "x".repeat(99) + "\"}\n").repeat(10_000));
@@ -207,7 +210,7 @@ class PackResumeTest {
         }
     }
 
-    /** Packs until more than this many shards are finished, and returns their number. */
+    /** Interrupts packing once more than {@code shards} shards are finished, and returns the finished shard count. */
     private long interruptAfter(long shards) {
         List<Long> reached = new ArrayList<>();
         Consumer<PackProgress> interrupt = progress -> {
@@ -232,7 +235,10 @@ class PackResumeTest {
         return new PackSpec(List.of(in), tokenizer, folder.resolve(out), 65, blocksPerShard, rules, 2);
     }
 
-    /** About 350 kB. The JSON formats have rejected rows, and blank lines where the rules allow them. */
+    /**
+     * Writes an input file of about 350 kB. The JSON formats include invalid rows, and blank lines if the rules allow
+     * them.
+     */
     private Path write(String name, String format) throws IOException {
         List<String> texts = IntStream.range(0, ROWS)
                 .mapToObj(i -> name + i + " word".repeat(i % 90) + ".")

@@ -54,7 +54,7 @@ class PackRunTest {
 
         PackReport report = PackRun.run(spec("out", 4, 3), p -> {});
 
-        // a b END END hell o END, then padding: 12 tokens of 16 bits.
+        // Expect a, b, EOS, EOS, hell, o, EOS, padded to 12 16-bit tokens.
         assertThat(report.index().shards()).hasSize(1);
         ShardIndex.Shard shard = report.index().shards().get(0);
         assertThat(shard.blocks()).isEqualTo(3);
@@ -278,7 +278,7 @@ class PackRunTest {
             zst.flush();
         }
         byte[] frame = Files.readAllBytes(file);
-        // the window descriptor of RFC 8878: 2^(10 + 18) bytes, twice what a decoder accepts by default
+        // Set the window descriptor (RFC 8878) to 2^(10 + 18) bytes, twice the decoder's default limit.
         frame[5] = (byte) (18 << 3);
         Files.write(file, frame);
 
@@ -325,7 +325,7 @@ class PackRunTest {
                 List.of(in), bare, folder.resolve("out"), 4, 1, new PackRules.Corrected(FieldRule.TEXT), 1);
         ShardIndex index = PackRun.run(padless, p -> {}).index();
         assertThat(index.padId())
-                .as("the end token pads where there is no pad token")
+                .as("the pad token defaults to EOS")
                 .isEqualTo(index.eosId());
         Files.writeString(bare.resolve("tokenizer_config.json"), config.replace("\"eos_token\"", "\"unused\""));
         PackSpec endless = new PackSpec(
@@ -343,7 +343,7 @@ class PackRunTest {
                 List.of(in), tokenizer, folder.resolve("out"), 4, 1, new PackRules.Original(SourceSet.SKY, 1, 1), 2);
     }
 
-    /** Each letter of these texts is one token, so the test knows the record of every token. */
+    /** Each letter is one token, so the source record of every token is known. */
     @ParameterizedTest
     @CsvSource({"7, 5, 30", "65, 64, 12", "33, 400, 3000"})
     void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int maxLetters) throws IOException {
@@ -384,7 +384,8 @@ class PackRunTest {
             sourceBytes += Files.size(file.resolveSibling(shard.file().replace(".bin", ".sources")));
         }
         assertThat(token).isGreaterThanOrEqualTo(ofToken.size());
-        // gzip's frame alone is more than 2 % of the first case's shards of 94 bytes
+        // Provenance files must stay under 2% of the shard size, except for the first case's 94-byte shards, where
+        // gzip's overhead dominates.
         assertThat(sourceBytes).isLessThan(block == 7 ? shardBytes * 2 : shardBytes / 50);
     }
 

@@ -39,7 +39,7 @@ class FeedRuleTest {
         assertThat(decide(1, JoinOutlook.NONE, data(1, HAS_SHARDS), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
                 .isInstanceOf(FeedRule.Keep.class);
         assertThat(decide(2, JoinOutlook.NONE, data(1, HAS_SHARDS), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
-                .as("the own node too")
+                .as("a working feed on the coordinator is also kept")
                 .isInstanceOf(FeedRule.Keep.class);
     }
 
@@ -77,7 +77,7 @@ class FeedRuleTest {
                                         Reason.plain(
                                                 "data-1 does not answer; training data comes from data-2 now, which has the same shards"))));
         assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, FAILED), data(2, QUERIED), coordinator(HAS_SHARDS)))
-                .as("rather than wait for one that still reads")
+                .as("does not wait for a node that is still opening its shards")
                 .satisfies(readsLike(new FeedRule.SwitchTo(
                         2,
                         Reason.plain(
@@ -97,7 +97,7 @@ class FeedRuleTest {
                                         Reason.plain(
                                                 "data-1 left the cluster; training data comes from data-2 now, which has the same shards"))));
         assertThat(decide(0, JoinOutlook.POSSIBLE, data(1, QUERIED), data(2, HAS_SHARDS), coordinator(HAS_SHARDS)))
-                .as("with an addition that the one has read and the other has not")
+                .as("only data-2 has opened the added shards")
                 .satisfies(readsLike(new FeedRule.SwitchTo(
                         1,
                         Reason.plain(
@@ -137,12 +137,12 @@ class FeedRuleTest {
                 .satisfies(readsLike(
                         new FeedRule.RetryNodes(false, Reason.plain("the run waits for a data node: " + nobody))));
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.POSSIBLE, new Retry(false, true)))
-                .as("not before it is due")
+                .as("no retry before the retry interval elapses")
                 .isInstanceOf(FeedRule.Wait.class);
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.NONE, new Retry(false, true)))
                 .satisfies(readsLike(new FeedRule.RetryNodes(true, Reason.plain(nobody))));
         assertThat(FeedRule.decide(lacking, -1, Reason.NONE, false, JoinOutlook.NONE, new Retry(true, false)))
-                .as("once is enough")
+                .as("only one final retry before failing")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
                         List.of(data(1, QUERIED), coordinator(MISSING_SHARDS)),
@@ -151,11 +151,11 @@ class FeedRuleTest {
                         false,
                         JoinOutlook.NONE,
                         new Retry(true, true)))
-                .as("not while one is asked")
+                .as("no retry while a query is pending")
                 .isInstanceOf(FeedRule.Wait.class);
         assertThat(FeedRule.decide(
                         List.of(coordinator(FAILED)), 0, Reason.NONE, false, JoinOutlook.NONE, new Retry(true, true)))
-                .as("what was there and failed")
+                .as("a failed feed is not retried")
                 .isInstanceOf(FeedRule.Fail.class);
         assertThat(FeedRule.decide(
                         List.of(data(1, HAS_SHARDS), data(2, MISSING_SHARDS)),
@@ -177,7 +177,7 @@ class FeedRuleTest {
                 .isInstanceOf(FeedRule.SwitchTo.class);
     }
 
-    /** Decisions are compared by their English text, so that the tests show what a user reads. */
+    /** Compares decisions by their English text, so that the tests show the user-facing message. */
     private static Consumer<FeedRule.Decision> readsLike(FeedRule.Decision expected) {
         return decision -> assertThat(decision).hasToString(expected.toString());
     }

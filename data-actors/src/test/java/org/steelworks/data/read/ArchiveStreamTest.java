@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
 
-/** Uses archives written by Python's tarfile. */
+/** Tests reading JSONL files from tar archives. The fixtures were written by Python's tarfile. */
 class ArchiveStreamTest {
     @TempDir
     Path folder;

@@ -76,7 +76,7 @@ class DamagedMembersTest {
     @Test
     void shouldLoseOnlyTheDamagedGzipMemberWhereverItIsDamaged() throws IOException {
         int length = compress("gz", LINES.get(2) + "\n").length;
-        // Bytes 3 to 9 are flags, the time and the system, which no checksum covers.
+        // Skip header bytes 3 to 9 (flags, modification time and OS), which no checksum covers.
         for (int at : IntStream.range(0, length).filter(i -> i < 3 || i > 9).toArray()) {
             List<byte[]> members = members("gz", LINES, "\n");
             members.get(2)[at] ^= 0x55;

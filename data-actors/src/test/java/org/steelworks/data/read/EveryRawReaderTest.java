@@ -36,7 +36,10 @@ import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
-/** Properties that every raw format must satisfy, even on corrupt files. New formats are covered automatically. */
+/**
+ * Tests properties that every raw format's reader must satisfy, even on corrupt files. New formats are covered
+ * automatically.
+ */
 final class EveryRawReaderTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_RECORD_BYTES = 5000;

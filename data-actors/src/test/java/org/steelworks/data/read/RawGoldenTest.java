@@ -24,7 +24,7 @@ import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.Goldens;
 
-/** Compares the output with Steel-LLM's output for the same files. */
+/** Tests that raw dataset conversion matches Steel-LLM's output for the same files. */
 @Tag("goldens")
 @InterruptAfter(120)
 class RawGoldenTest {

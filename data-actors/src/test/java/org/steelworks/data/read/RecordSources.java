@@ -13,7 +13,7 @@ import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 
-/** Reads whole sources for tests. */
+/** Test helpers that read all records of a {@link RecordSource}. */
 final class RecordSources {
     private RecordSources() {}
 

@@ -44,7 +44,10 @@ import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 
-/** Uses tables written by pyarrow: 40 rows in groups of 15, 15 and 10, with several checksummed pages per group. */
+/**
+ * Tests the Parquet reader. The fixtures were written by pyarrow: 40 rows in row groups of 15, 15 and 10, with several
+ * checksummed pages per group.
+ */
 class TableSourceTest {
     private static final String PLAIN = "text-none-v1.parquet";
     private static final String[] COLUMNS = {"text", "n", "ratio", "flag", "same"};

@@ -65,7 +65,7 @@ class WrongRawFileTest implements Fuzzed {
             + "WARC/1.1\r\nWARC-Type: response\r\nContent-Type: application/http\r\nContent-Length: 25\r\n\r\n"
             + "HTTP/1.1 200 OK\r\n\r\n<p>Tin\r\n\r\n";
 
-    /** A workbook whose XML is changed before it is zipped, since few changes of a zip file reach the XML parser. */
+    /** A workbook whose XML is mutated before zipping, because few mutations of a zip file reach the XML parser. */
     private static final String PARTS = "parts.xlsx";
 
     @TempDir
@@ -197,7 +197,10 @@ class WrongRawFileTest implements Fuzzed {
         };
     }
 
-    /** The names and contents of a workbook's parts, each followed by a zero byte. */
+    /**
+     * Returns the name and content of each zip entry in a workbook, NUL-terminated. Skips document properties and
+     * themes.
+     */
     private static byte[] parts(String workbook) throws IOException {
         ByteArrayOutputStream parts = new ByteArrayOutputStream();
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(RecordSources.resource(workbook)))) {

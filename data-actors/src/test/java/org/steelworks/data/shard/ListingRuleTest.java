@@ -17,7 +17,7 @@ class ListingRuleTest {
 
     @Test
     void shouldAcceptAHundredThousandShardsWithLongNames() {
-        // 100,000 × (48 + 99) = 14.7 million of 15.7 million bytes
+        // 100,000 × (48 + 99) = 14.7 million bytes, below the limit of 15.7 million.
         assertThat(ListingRule.sizeError(List.of(shards(100_000, 99)))).isEmpty();
     }
 

@@ -21,7 +21,7 @@ import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.pack.SourceSet;
 import org.steelworks.text.Goldens;
 
-/** Compares with shards written by Steel-LLM. */
+/** Tests token packing and shard reading against shards written by Steel-LLM. */
 @Tag("goldens")
 class PackGoldenTest {
     private static final String OPEN = "data/step3/open/";

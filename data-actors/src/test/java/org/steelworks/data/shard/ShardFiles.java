@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
-/** Writes shard files by hand. */
+/** Writes shard files for tests directly from token IDs, without running the packer. */
 public final class ShardFiles {
     private ShardFiles() {}
 
-    /** A shard whose tokens are first, first + 1, … */
+    /** Writes a shard of consecutive token IDs, starting at {@code first}. */
     public static Path counting(Path file, TokenType type, int first, int tokens) throws IOException {
         int[] ids = new int[tokens];
         for (int i = 0; i < tokens; i++) {

@@ -37,12 +37,12 @@ class ShardMixtureTest {
                 source.read(sample, ids, 0);
                 first[sample] = ids[0];
             }
-            assertThat(first).as("x y y x y y, and y has two blocks").containsExactly(0, 100, 104, 4, 100, 104);
+            assertThat(first).as("sampling order is x y y x y y, and y repeats after two blocks").containsExactly(0, 100, 104, 4, 100, 104);
             assertThat(source.address(5)).isEqualTo(new BlockAddress(1, 0, 1, 1));
         }
         Files.move(folder.resolve("x"), folder.resolve("moved"));
         try (ShardMixture files = open(source("moved", 1), source("y", 2))) {
-            assertThat(files.initialLedger().ledger()).as("no paths in it").isEqualTo(ledger);
+            assertThat(files.initialLedger().ledger()).as("the ledger does not depend on file paths").isEqualTo(ledger);
         }
     }
 

@@ -64,7 +64,7 @@ class ShardSetTest {
             indexed = entries(set);
             assertThat(indexed).hasSize(1);
             assertThat(indexed.get(0).blocks())
-                    .as("samples, of 50 blocks: 18 tokens and the end")
+                    .as("18 tokens plus EOS occupy 5 of the 50 blocks")
                     .isEqualTo(5);
         }
         Files.delete(packed.resolve("index.json"));

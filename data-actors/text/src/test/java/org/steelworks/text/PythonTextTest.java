@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The expected values come from CPython 3.11. */
+/** Tests the ports of Python's string methods against results from CPython 3.11. */
 final class PythonTextTest {
     @ParameterizedTest
     @CsvSource(

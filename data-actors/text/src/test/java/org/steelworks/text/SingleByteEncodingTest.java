@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The upper halves are compared with those of Python 3.11's codecs and ftfy 6.3.1's sloppy ones. */
+/** Tests the mappings of bytes 0x80 to 0xFF against Python 3.11's codecs and ftfy 6.3.1's "sloppy" codecs. */
 final class SingleByteEncodingTest {
 
     @Test

@@ -7,7 +7,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The expected values are the sums of the code points that Java 17's {@link Character} methods accept. */
+/**
+ * Tests the pinned Unicode 13 character classes. Each expected value is the sum of the code points that Java 17's
+ * {@link Character} method accepts.
+ */
 class Unicode13Test {
     private static long sum(IntPredicate member) {
         return IntStream.rangeClosed(0, Character.MAX_CODE_POINT)

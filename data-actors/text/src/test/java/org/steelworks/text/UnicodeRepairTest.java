@@ -82,7 +82,7 @@ final class UnicodeRepairTest {
 
     @Test
     void shouldLeaveCharactersYoungerThanUnicode14Alone() {
-        // U+1611E and U+16129 compose to U+16121 since Unicode 16; Python 3.11 knows none of them.
+        // Since Unicode 16, two U+1611E compose to U+16121. Both code points are unassigned in Python 3.11.
         String text = new StringBuilder()
                 .appendCodePoint(0x1611E)
                 .appendCodePoint(0x1611E)
@@ -92,7 +92,7 @@ final class UnicodeRepairTest {
 
     @Test
     void shouldCutOverlongLinesAtCodePoints() {
-        // The second piece begins with a letter that the first piece's end would have composed with.
+        // The segment boundary falls between "e" and its combining accent, so they are not composed.
         String text = "😀".repeat(UnicodeRepair.MAX_SEGMENT_LENGTH - 1) + "e" + "\u0301" + "x";
         assertThat(repair.repair(text)).isEqualTo(text);
     }

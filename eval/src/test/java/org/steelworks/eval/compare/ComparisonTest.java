@@ -42,7 +42,8 @@ class ComparisonTest {
         Comparison comparison = compare();
         ComparedTask arts = comparison.tasks().get(0);
 
-        // correct on a: the first model, on b: both, on d: the second. Only the second evaluation has x.
+        // Only the first model gets a right, both get b right, and only the second gets d right. Only the second
+        // evaluation has question x.
         assertThat(arts.tally()).isEqualTo(new Tally(1, 1, 1, 0));
         assertThat(arts.first()).isEqualTo(0.5);
         assertThat(arts.second()).isEqualTo(0.5);

@@ -31,7 +31,10 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Uses a tokenizer whose ids are bytes, except for the special tokens 259 to 261 and a few merges. */
+/**
+ * Tests chat template rendering in {@link ChatPrompt}. The tokenizer's ids are bytes, except for the special tokens 259
+ * to 261 and a few merges.
+ */
 class ChatPromptTest {
     private static final Clock CLOCK = Clock.fixed(Instant.parse("2025-03-07T14:05:09Z"), ZoneOffset.UTC);
     private static final int START = 260;
@@ -114,7 +117,7 @@ class ChatPromptTest {
     @Test
     void shouldRequireATemplateOrChatMlTokens() throws IOException {
         assertThat(text(ChatPrompt.of(tokenizer, tokenizer.chatTemplate()), "a"))
-                .as("knows the tokens of Steel-LLM's")
+                .as("falls back to ChatML if the tokenizer has its special tokens")
                 .contains("<|im_start|>user\na<|im_end|>\n");
 
         Path other = Files.createDirectory(folder.resolve("other"));

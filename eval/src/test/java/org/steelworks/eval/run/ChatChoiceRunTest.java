@@ -108,7 +108,7 @@ class ChatChoiceRunTest {
     void shouldProduceTheSameLinesWhenResumedOrDistributed() throws IOException {
         StringBuilder rows = new StringBuilder();
         for (int i = 0; i < 20; i++) {
-            // a longer question leaves less room, so its answer ends earlier
+            // A longer question leaves fewer positions in the context window, so its answer ends earlier.
             rows.append("{\"question\":\"").append("1+".repeat(30 + i)).append("1?\",\"answer\":\"#### 4\"}\n");
         }
         write("gsm8k/test.jsonl", rows.toString());

@@ -18,7 +18,10 @@ import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 
-/** The prompts are those that lm-eval 0.4.13 defines, for invented questions. */
+/**
+ * Tests multiple-choice benchmarks that are scored by continuation likelihood. The questions are made up, and the
+ * expected prompts follow lm-eval 0.4.13.
+ */
 class ClozeRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ARC = "{'question': {'stem': 'Ice is', 'choices': [{'text': 'hot', 'label': '1'},"

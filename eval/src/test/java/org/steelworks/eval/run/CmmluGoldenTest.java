@@ -26,8 +26,8 @@ import org.steelworks.eval.task.answer.ChoiceItem;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Compares with Steel-LLM's evaluation. Prompts and token ids must match exactly, and logits and probabilities within
- * the recorded tolerances.
+ * Tests CMMLU evaluation against Steel-LLM's recorded outputs. Prompts and token ids must match exactly, and logits and
+ * probabilities within the recorded tolerances.
  */
 @Tag("goldens")
 class CmmluGoldenTest {

@@ -20,7 +20,10 @@ import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
 
-/** A model with random weights generates functions. Its answers are then replaced with correct ones and rescored. */
+/**
+ * Tests HumanEval evaluation and rescoring. A model with random weights generates the answers, which the rescoring test
+ * replaces with correct ones.
+ */
 class HumanEvalRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String GROW = "def grow(n):\n    '''Adds 1.'''\n";

@@ -25,7 +25,10 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** Tests letter-likelihood evaluation in each style, using a byte-level model with random weights. */
+/**
+ * Tests multiple-choice evaluation by the likelihood of the answer letter, in the Steel-LLM and lm-eval prompt styles.
+ * Uses a byte-level model with random weights.
+ */
 class LetterChoiceRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final PromptOptions LM_EVAL = new PromptOptions(false, false, false, true, Style.LM_EVAL, "");

@@ -22,7 +22,7 @@ class LetterTokensTest {
     @Test
     void shouldNotUseTheSpacePrefixedLetterTokens() throws IOException {
         try (Tokenizer tokenizer = spaced()) {
-            assertThat(tokenizer.encode("C")).as("with a space").containsExactly(A + 7);
+            assertThat(tokenizer.encode("C")).as("encoding a letter alone adds a space prefix").containsExactly(A + 7);
             assertThat(LetterTokens.afterPrompt(PROMPT, tokenizer)).containsExactly(A, A + 1, A + 2, A + 3);
         }
     }

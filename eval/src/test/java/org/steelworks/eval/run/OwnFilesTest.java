@@ -39,7 +39,10 @@ class OwnFilesTest {
         return EvalRun.run(EvalSpec.of(model, List.of(task), data, temp.resolve("out")), (name, done, total) -> {});
     }
 
-    /** The model has 256 positions and a token for each byte, so 300 bytes make a full window and one of 44 tokens. */
+    /**
+     * The model has a context length of 256 and one token per byte, so 300 bytes are scored in windows of 256 and 44
+     * target tokens.
+     */
     @Test
     void bitsPerByteScoreEachTokenOnceInRollingWindows() throws IOException {
         String text = "é1".repeat(100);

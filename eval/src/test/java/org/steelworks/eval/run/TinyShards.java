@@ -26,7 +26,7 @@ record TinyShards(double loss) {
     private static final int LENGTH = 48;
     private static final int PAD = 500;
 
-    /** A model folder without a tokenizer. */
+    /** Copies the golden model, without a tokenizer, into {@code folder}. */
     static Path model(Path folder) throws IOException {
         Files.createDirectories(folder);
         Files.copy(TinyModel.golden("raw_raw/config.json"), folder.resolve("config.json"));

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs hostile programs in the real sandbox. The tests create all of their targets. */
+/**
+ * Tests the Python sandbox by running hostile programs in it. The tests create the files, sockets and processes that
+ * the programs target.
+ */
 class PythonSandboxTest {
     private static PythonSandbox sandbox;
 
@@ -34,7 +37,7 @@ class PythonSandboxTest {
 
     @AfterEach
     void nothingIsLeftRunning() {
-        // an exited orphan has no command, but counts as alive until process 1 reaps it
+        // Check the command, not isAlive(): a zombie has no command but counts as alive until PID 1 reaps it.
         List<ProcessHandle> descendants = ProcessHandle.current().descendants().toList();
         await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(descendants)
                 .allMatch(process -> process.info().command().isEmpty()));

@@ -29,7 +29,7 @@ class ScoresTest {
         float ln2 = (float) Math.log(2);
         float[] logits = {0, ln2, 0, 0, 0, 0, ln2};
 
-        // e^0 = 1 five times, 2 twice: 9 in all
+        // The softmax denominator is 5 * e^0 + 2 * e^ln2 = 9.
         Likelihood oneToken = Likelihood.EMPTY.append(logits, 1);
         assertThat(Math.exp(oneToken.logProb())).isCloseTo(2.0 / 9, within(1e-7));
         assertThat(oneToken.greedy()).isTrue();
@@ -46,7 +46,7 @@ class ScoresTest {
 
     @Test
     void meanAndItsStandardError() {
-        // statistics.mean and stdev / sqrt(n) of Python for [1, 0, 0, 1, 1]: 0.6 and 0.5477225575051662 / sqrt(5)
+        // Python gives statistics.mean = 0.6 and stdev / sqrt(n) = 0.5477225575051662 / sqrt(5).
         SampleMean mean = SampleMean.of(List.of(1.0, 0.0, 0.0, 1.0, 1.0));
         assertThat(mean.count()).isEqualTo(5);
         assertThat(mean.mean()).isCloseTo(0.6, within(ROUNDING));

@@ -251,7 +251,7 @@ class BatchGeneratorTest {
                     rounds++;
                 }
                 assertThat(finished).containsExactly(5);
-                // with six sequences and two rows, each gets a token every third round
+                // With six sequences and a batch size of 2, each sequence gets a token every third round.
                 assertThat(rounds).isLessThan(6 + 4 * 3 + 1);
             }
         });

@@ -38,7 +38,7 @@ import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Generation on the stand-in for a GPU: its values, its launches and its memory. */
+/** Tests text generation on the mock GPU: numerical results, kernel launch counts and memory use. */
 @Tag("cuda")
 class CudaGenerationSystemTest {
     private static final ModelSpec TINY = ModelSpec.builder()
@@ -142,7 +142,7 @@ class CudaGenerationSystemTest {
         });
     }
 
-    /** The larger pool has two layers of 98 MiB, and only the first one fits. */
+    /** The enlarged KV pool needs 98 MiB for each of its two layers, so allocation fails at the second layer. */
     @Test
     void aCacheThatDoesNotFitLeavesTheOthersIntact() {
         withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
@@ -196,7 +196,7 @@ class CudaGenerationSystemTest {
         });
     }
 
-    /** transformers 4.51 takes 1,365 launches for this step. */
+    /** transformers 4.51 launches 1,365 kernels for this decode step. */
     @Test
     @ExtendWith(StandIn.OnlyCounting.class)
     void aLargeModelStaysWithinItsLaunches() {
@@ -306,7 +306,7 @@ class CudaGenerationSystemTest {
         return sequence;
     }
 
-    /** The logits of a step after the prompt. */
+    /** Returns the logits of one decode step after the prompt, with no other sequence in the batch. */
     private static float[] unbatchedLogits(TorchDecoder decoder, int[] prompt) {
         try (SequenceState sequence = prefilled(decoder, prompt)) {
             float[] logits = decoder.step(List.of(sequence), new int[1], ROWS).get(0);

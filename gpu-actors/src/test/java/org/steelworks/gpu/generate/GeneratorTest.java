@@ -77,7 +77,7 @@ class GeneratorTest {
                 assertThat(all.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
                 assertThat(all.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
                 for (int t = 0; t < NEW_TOKENS; t++) {
-                    // fp32 logits of both sides differ by up to 1e-5 per the goldens' noise.
+                    // The measured fp32 noise in the golden logits is up to 1e-5.
                     assertThat(all.tokens().get(t).alternatives().orElseThrow().logProb())
                             .isCloseTo(
                                     expected.get("logprob_of_chosen_kv").get(t).asDouble(), within(1e-4));

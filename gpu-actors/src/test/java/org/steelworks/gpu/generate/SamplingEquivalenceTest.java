@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The sampler must choose the tokens of {@link SortingSampler}. */
+/** Tests that {@link SamplingRule} samples the same tokens as the reference {@link SortingSampler}. */
 class SamplingEquivalenceTest {
     private static final double[] TEMPERATURES = {0, 1, 1, 1, 0.7, 0.05, 3, 1e-42};
     private static final int[] TOP_KS = {0, 0, 0, 1, 50, 300, 100_000};

@@ -11,8 +11,8 @@ import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 
 /**
- * Compares with the distributions of Hugging Face's logits processors, using the goldens' tolerances for an fp32
- * softmax.
+ * Tests {@link SamplingRule} against the distributions of Hugging Face's logits processors, within fp32 softmax
+ * tolerances.
  */
 class SamplingRuleTest {
     private final Map<String, HostTensor> golden = GoldenFiles.tensors("generation/generation.safetensors");
@@ -84,7 +84,7 @@ class SamplingRuleTest {
         for (int i = 0; i < draws; i++) {
             counts[SamplingRule.next(logits, new int[0], new Sampling(1, 0, 1, 1, 42), i)]++;
         }
-        // Four standard deviations of a binomial share of 20,000 draws are below 0.015.
+        // With 20,000 draws, four standard errors of a sample proportion are below 0.015.
         assertThat(counts[0] / (double) draws).isCloseTo(1 / 8.0, within(0.015));
         assertThat(counts[1] / (double) draws).isCloseTo(2 / 8.0, within(0.015));
         assertThat(counts[2] / (double) draws).isCloseTo(5 / 8.0, within(0.015));

@@ -54,7 +54,10 @@ final class SequenceScores {
         return result;
     }
 
-    /** Tokens {@code first ..} of each sequence, padded with 0 to {@code length}. */
+    /**
+     * Returns each sequence's tokens from index {@code first}, right-padded with 0 to {@code length}, in row-major
+     * order.
+     */
     private static long[] padded(List<int[]> sequences, int first, int length) {
         long[] ids = new long[sequences.size() * length];
         for (int row = 0; row < sequences.size(); row++) {

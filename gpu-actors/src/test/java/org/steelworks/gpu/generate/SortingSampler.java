@@ -2,7 +2,10 @@ package org.steelworks.gpu.generate;
 
 import java.util.Arrays;
 
-/** The sampler of the released versions, which sorts the vocabulary. Stored runs and seeded answers depend on its tokens. */
+/**
+ * The sort-based reference sampler, as used in released versions. The current sampler must produce the same tokens so
+ * that existing runs and seeded generations stay reproducible.
+ */
 final class SortingSampler {
     private SortingSampler() {}
 
@@ -22,7 +25,7 @@ final class SortingSampler {
         return choose(filtered(penalised, sampling), SamplingRule.uniform(sampling.seed(), generated));
     }
 
-    /** Probability of every token; exactly 0 for those left out. The temperature must not be 0. */
+    /** Returns each token's probability, which is exactly 0 for filtered tokens. The temperature must not be 0. */
     static double[] probabilities(float[] logits, int[] context, Sampling sampling) {
         return filtered(penalise(logits, context, sampling.repetitionPenalty()), sampling);
     }
@@ -65,7 +68,10 @@ final class SortingSampler {
         return sorted[sorted.length - k];
     }
 
-    /** Drops, from the least likely on, tokens whose cumulative probability is at most 1 - topP; one always stays. */
+    /**
+     * Applies top-p filtering: drops the least likely tokens whose cumulative probability is at most 1 - topP. Always
+     * keeps at least one token.
+     */
     private static void dropTail(float[] scaled, boolean[] keep, int kept, float largest, double topP) {
         long[] order = new long[kept];
         double total = 0;
@@ -109,7 +115,7 @@ final class SortingSampler {
         return probabilities;
     }
 
-    /** The first token at which the sum of probabilities passes {@code uniform}. */
+    /** Samples by inverse CDF: returns the first token whose cumulative probability exceeds {@code uniform}. */
     static int choose(double[] probabilities, double uniform) {
         double sum = 0;
         int last = 0;

@@ -27,7 +27,7 @@ class LossOptionsTest {
     private final FlatVectors weights = TinyModels.weights("raw_raw");
     private final MicroBatch batch = TinyModels.batch("raw_raw");
 
-    /** The options are exaggerated so that a wrong gradient term visibly changes the slope. */
+    /** The loss options are exaggerated so that a wrong gradient term fails the finite-difference check. */
     @ParameterizedTest
     @CsvSource({
         "MICRO_BATCH, 0, 0, 1",
@@ -51,7 +51,10 @@ class LossOptionsTest {
         });
     }
 
-    /** (L(w + h g) - L(w - h g)) / 2 h must be |g|^2 along the gradient g of the head's matrix and of a layer. */
+    /**
+     * Checks the gradient g of the LM head and of one layer by central differences: (L(w + h g) - L(w - h g)) / (2 h)
+     * must equal |g|^2.
+     */
     private void checkSlope(SteelDecoder decoder, CausalLmLoss loss, FlatVectors gradient) {
         for (String name : new String[] {"lm_head.weight", "model.layers.1.self_attn.q_proj.weight"}) {
             FloatBuffer w = weights.bytes(table.find(name)).asFloatBuffer();

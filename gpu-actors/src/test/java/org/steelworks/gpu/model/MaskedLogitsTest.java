@@ -21,7 +21,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 class MaskedLogitsTest {
-    /** Both heads add the same fp32 terms in different groups, and the gradients are below 10. */
+    /** The two LM head implementations sum the same fp32 terms in different orders, and the gradients are below 10. */
     private static final float ROUNDING = 1e-5f;
 
     @ParameterizedTest

@@ -36,9 +36,12 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * Logits and gradients of small models of every family against transformers; {@code tools/make_family_cases.py} writes the
- * cases. Differences are relative to a tensor's largest element. Each case records the error of transformers itself against
- * fp64, for each precision. The bound is ten times that error in fp32 and four times in bf16-mixed, where it is far larger.
+ * Tests the logits and gradients of a small model of each family against Hugging Face transformers.
+ * {@code tools/make_family_cases.py} generates the cases.
+ *
+ * <p>Errors are relative to a tensor's largest magnitude. Each case records the error of transformers itself against
+ * fp64, for each precision. The tolerance is ten times that error in fp32, and four times the much larger error in
+ * bf16-mixed.
  */
 class ModelFamiliesGoldenTest {
     private static final String FOLDER = System.getProperty("steel.families", "families");
@@ -204,7 +207,10 @@ class ModelFamiliesGoldenTest {
             assertThat(difference / largest).as("%s: %s", name, label).isLessThanOrEqualTo(bound);
         }
 
-        /** After the logits, each parameter has its gradient's norm, its largest magnitude, and its samples. */
+        /**
+         * Compares gradients with the golden array. After the logits, the array holds each parameter's gradient norm,
+         * maximum magnitude and evenly spaced sample elements.
+         */
         private void checkGradient(String label, FlatVectors gradient) {
             FloatBuffer golden = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
             for (Parameter parameter : byName) {

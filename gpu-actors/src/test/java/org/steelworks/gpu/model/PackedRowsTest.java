@@ -21,7 +21,7 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.TensorScope;
 
-/** Packed examples must give the same results as separate rows. */
+/** Tests sequence packing: examples packed into one row must give the same loss and gradients as separate rows. */
 class PackedRowsTest {
     private static final int WIDTH = 48;
     private static final CausalLmLoss SUM =

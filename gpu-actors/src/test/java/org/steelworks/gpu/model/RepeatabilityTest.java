@@ -24,9 +24,9 @@ import org.steelworks.gpu.optim.DecayPlan;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Equal inputs give equal bits in another process. */
+/** Tests that training steps are bitwise reproducible across processes. */
 class RepeatabilityTest {
-    /** Prints the digest of two steps; run by the test in processes of its own. */
+    /** The entry point of the child process. Prints a digest of the results of two training steps. */
     public static void main(String[] arguments) {
         System.out.println("digest " + OnDevice.compute(RepeatabilityTest::digest));
     }

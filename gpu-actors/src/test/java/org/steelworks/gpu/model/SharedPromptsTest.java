@@ -69,7 +69,8 @@ class SharedPromptsTest {
                         squaredError += Math.pow(actualValues.get(i) - expectedValues.get(i), 2);
                         squaredNorm += Math.pow(expectedValues.get(i), 2);
                     }
-                    // fp32 sums in another order; a gradient may also cancel to almost nothing
+                    // The tolerance covers a different fp32 summation order. The absolute term covers gradients that
+                    // cancel to nearly zero.
                     assertThat(Math.sqrt(squaredError))
                             .as(parameter.name())
                             .isLessThan(1e-4 * Math.sqrt(squaredNorm) + 1e-7);

@@ -24,8 +24,8 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Compares with Steel-LLM under PyTorch. The goldens' tolerances are ten times PyTorch's own largest variation across
- * thread counts, attention kernels and fp64 matmuls.
+ * Tests the logits, loss and gradients of {@link SteelDecoder} against Steel-LLM on PyTorch. The tolerances are ten
+ * times PyTorch's own largest variation across thread counts, attention kernels and fp64 matmuls.
  */
 class SteelDecoderGoldenTest {
     @ParameterizedTest

@@ -2,7 +2,10 @@ package org.steelworks.gpu.model;
 
 import org.steelworks.gpu.tensor.Placement;
 
-/** Runs the same tests with separate device memory, so that weights and gradients are copied section by section. */
+/**
+ * Runs {@link TrainingPassTest} with device memory separate from host memory, so that weights and gradients are copied
+ * section by section.
+ */
 class TrainingPassApartTest extends TrainingPassTest {
     @Override
     Placement placement() {

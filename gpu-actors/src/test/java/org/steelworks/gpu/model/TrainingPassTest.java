@@ -43,7 +43,7 @@ class TrainingPassTest {
         return decoder.forwardBackward(batch, weights, LOSS, gradient, 0, SectionListener.NONE, () -> false);
     }
 
-    /** Accumulates the gradient over one pass per factor. */
+    /** Accumulates gradients over one forward and backward pass for each loss scale in {@code factors}. */
     private FlatVectors sum(SteelDecoder decoder, double... factors) {
         FlatVectors gradient = FlatVectors.zeros(table);
         try (DeviceVectors bound = decoder.bind(weights);
@@ -91,7 +91,8 @@ class TrainingPassTest {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors once = sum(decoder, 1);
                 FlatVectors twice = sum(decoder, 1, 1);
-                // g + g is exact; rows of the vocabulary and of the embedding are added one by one, so they round.
+                // g + g is exact, but the LM head and embedding gradients accumulate row by row, which adds rounding
+                // error.
                 assertClose(twice, once, 2, 1e-6);
             }
         });
@@ -200,9 +201,8 @@ class TrainingPassTest {
             float[] output = GoldenFiles.floats(untied.tensors().get("lm_head.weight"));
             float[] both = GoldenFiles.floats(tied.tensors().get("model.embed_tokens.weight"));
             for (int i = 0; i < both.length; i++) {
-                // Rows are added to the head's gradient one by one instead of to zero: a few roundings at 1e-7 of
-                // values
-                // below 0.1.
+                // With tied weights, embedding rows accumulate onto the LM head's gradient instead of zero. This adds a
+                // few fp32 roundings of values below 0.1.
                 assertThat((double) both[i]).isCloseTo((double) input[i] + output[i], within(1e-7));
             }
             assertThat(GoldenFiles.floats(tied.tensors().get("model.layers.0.mlp.up_proj.weight")))
@@ -241,7 +241,8 @@ class TrainingPassTest {
                 FlatVectors target = FlatVectors.zeros(table);
                 pass(decoder, target);
                 long open = library.memory().openTensors();
-                // 3 layers, 1 chunk of the head, 3 layers back, the embedding.
+                // There are 8 cancellation checks: 3 forward layers, 1 LM head chunk, 3 backward layers and the
+                // embedding.
                 for (int calls = 0; calls < 8; calls++) {
                     int[] remainingChecks = {calls};
                     assertThatThrownBy(() -> decoder.forwardBackward(

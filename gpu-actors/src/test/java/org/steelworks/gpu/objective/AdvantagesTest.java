@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Test;
 
 class AdvantagesTest {
     /**
-     * The rounded mean of three times 0.1 is not 0.1. Dividing that error by a tiny deviation would create a false
-     * signal.
+     * In floating point, the mean of three rewards of 0.1 is not 0.1. Dividing that error by a tiny standard deviation
+     * would give spurious advantages.
      */
     @Test
     void shouldGiveZeroAdvantagesForEqualRewards() {

@@ -27,7 +27,10 @@ import org.steelworks.gpu.model.SectionListener;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
-/** Compares losses, log-probabilities and gradients with PyTorch's, using tolerances measured in PyTorch. */
+/**
+ * Tests the SFT, DPO and GRPO losses, log-probabilities and gradients against PyTorch, using tolerances measured in
+ * PyTorch.
+ */
 class ObjectiveGoldenTest {
     private static final SectionListener NO_LISTENER = section -> {};
 

@@ -53,7 +53,7 @@ class DecayPlanTest {
                 next = run.from() + run.length();
                 borders.add(next);
             }
-            assertThat(next).as("borders %s", borders).isEqualTo(bucket.length());
+            assertThat(next).as("range boundaries %s", borders).isEqualTo(bucket.length());
         }
     }
 

@@ -9,7 +9,9 @@ import org.steelworks.core.spec.TrainSpec.Schedule;
 import org.steelworks.gpu.fixture.GoldenFiles;
 
 class LearningRateScheduleTest {
-    /** The goldens' bound: both sides are fp64, only the cosine's last bits may differ. */
+    /**
+     * Compares a learning rate with its golden value. Both are fp64, so only the last bits of the cosine may differ.
+     */
     private static void assertRate(double actual, double golden) {
         assertThat(actual).isCloseTo(golden, within(1e-18 + 1e-12 * Math.abs(golden)));
     }

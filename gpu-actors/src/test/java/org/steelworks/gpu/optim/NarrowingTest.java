@@ -14,7 +14,8 @@ class NarrowingTest {
     private static final int N = 10_007;
 
     /**
-     * A holder converts updated weights with the kernel and received state in Java, so both must give the same bits.
+     * A worker casts weights to bf16 with the kernel after an optimizer update, and in Java after a state transfer.
+     * Both casts must be bit-identical.
      */
     @Test
     void theKernelAndJavaRoundAlike() {

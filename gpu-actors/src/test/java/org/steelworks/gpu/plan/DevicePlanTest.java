@@ -31,7 +31,8 @@ class DevicePlanTest {
                     DeviceVectors weights = decoder.bind(new RunMemory(table, precision).computeWeights());
                     DeviceVectors gradient = decoder.deviceOnlyGradient()) {
                 assertThat(plan.weights()).isEqualTo(weights.bytes());
-                // this worker has 4 leaves: the current one and the partial sums of two levels
+                // With 4 leaves, the worker needs three gradient buffers: the current leaf and one partial sum for each
+                // of two tree levels.
                 assertThat(plan.gradients()).isEqualTo(3 * gradient.bytes());
             }
         });

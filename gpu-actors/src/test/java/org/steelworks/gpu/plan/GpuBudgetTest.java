@@ -40,7 +40,7 @@ class GpuBudgetTest {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 8);
         long caches = fit.cacheBudget(CARD.usableBytes());
 
-        // the published number of parameters, and the biases
+        // Llama 3.1 8B's published parameter count, plus the QKV biases.
         assertThat(InferenceFit.weightBytes(MODEL, FP32)).isEqualTo(4 * (8_030_261_248L + 32 * 6144));
         assertThat(caches).isBetween(5 * GIB, 7 * GIB);
         assertThat(fit.peakBytes(caches)).isLessThanOrEqualTo(23 * GIB);
@@ -69,7 +69,7 @@ class GpuBudgetTest {
     void aSequenceIsRefusedOnlyIfItsCacheCannotFit() {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 1);
 
-        // 128 KiB for a token, beside 15.94 GiB of weights
+        // The KV cache takes 128 KiB per token, on top of 15.94 GiB of weights.
         assertThat(fit.sequenceRejectionReason(CARD, 65_536)).isEmpty();
         assertThat(fit.sequenceRejectionReason(CARD, 67_000).orElseThrow())
                 .contains("limit the prompt and the new tokens to");

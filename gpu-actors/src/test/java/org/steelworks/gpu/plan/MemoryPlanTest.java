@@ -14,7 +14,7 @@ import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.TinyModels;
 
 class MemoryPlanTest {
-    /** 126,080 parameters, as the golden's manifest counts them. */
+    /** The parameter count of the tiny model, from its golden manifest. */
     private static final long ELEMENTS = 126_080;
 
     private final ParameterTable table = TinyModels.table("raw_raw");
@@ -23,7 +23,7 @@ class MemoryPlanTest {
         return train(precision, recompute, TrainSpec.Device.CPU);
     }
 
-    /** 8 leaves of 8 sequences. */
+    /** Returns a training config whose global batch is 8 leaves of 8 sequences. */
     static TrainSpec train(TrainSpec.Precision precision, int recompute, TrainSpec.Device device) {
         return new TrainSpec(
                 10,
@@ -50,7 +50,7 @@ class MemoryPlanTest {
         assertThat(plan.masterWeights()).isEqualTo(4 * ELEMENTS);
         assertThat(plan.computeWeights()).isZero();
         assertThat(plan.moments()).isEqualTo(8 * ELEMENTS);
-        // 8 leaves: the current one and at most 3 partial sums.
+        // With 8 leaves, there is one gradient buffer for the current leaf and at most 3 for partial sums.
         assertThat(plan.gradients()).isEqualTo(4 * 4 * ELEMENTS);
         assertThat(plan.receivedGradients()).isZero();
         assertThat(plan.total())
@@ -68,11 +68,13 @@ class MemoryPlanTest {
         MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 4, 2, 48, null, 256, true);
         assertThat(plan.masterWeights()).isEqualTo(2 * ELEMENTS);
         assertThat(plan.moments()).isEqualTo(4 * ELEMENTS);
-        // the half that it does not hold, and a shared copy of the quarter that it distributes
+        // The half of the weights that has no master copy on this worker, plus a shared-memory copy of the quarter that
+        // the worker broadcasts.
         assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS + ELEMENTS);
-        // roots of three others for a quarter of the buckets, and another quarter that they reduce
+        // Gradient sums from the three other workers for a quarter of the buckets, plus the reduced gradients of the
+        // quarter that this worker replicates.
         assertThat(plan.receivedGradients()).isEqualTo(3 * ELEMENTS + ELEMENTS);
-        // the current leaf, a partial sum, and the quarter of the buckets that others read
+        // The current leaf's gradient, one partial sum, and the quarter of the reduced buckets that other workers read.
         assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS + ELEMENTS);
     }
 
@@ -144,7 +146,8 @@ class MemoryPlanTest {
         MemoryPlan plain = tuned(null);
         assertThat(tuned(dpo(true)).reference()).isZero();
         assertThat(tuned(dpo(false)).reference()).isEqualTo(4 * ELEMENTS);
-        // micro-batches of 2 rows, and with stored reference values passes of one pair
+        // A plain micro-batch has 2 sequences. A DPO pass has one pair with precomputed reference log-probs, and two
+        // pairs without.
         assertThat(tuned(dpo(true)).activations()).isEqualTo(plain.activations());
         assertThat(tuned(dpo(false)).activations()).isEqualTo(2 * plain.activations());
     }
@@ -164,7 +167,7 @@ class MemoryPlanTest {
                 .isEqualTo(4 * 48);
     }
 
-    /** An answer takes 75,776 bytes, so 1 GiB has room for 14,169. */
+    /** The KV cache and logits of one completion take 75,776 bytes, so 14,169 completions fit in 1 GiB. */
     @ParameterizedTest
     @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
     void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int expectedGroups) {
@@ -176,7 +179,7 @@ class MemoryPlanTest {
                 .isEqualTo(expectedGroups);
     }
 
-    /** The logits of an answer take 2 KiB of the host, so 1 GiB has room for 524,288. */
+    /** The logits of one completion take 2 KiB of host memory, so 524,288 completions fit in 1 GiB. */
     @ParameterizedTest
     @CsvSource({"20000, 4, 4", "200000, 4, 2"})
     void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
@@ -187,7 +190,7 @@ class MemoryPlanTest {
                 .isEqualTo(expectedGroups);
     }
 
-    /** Keys and values of 3 layers of 64 numbers each, and 512 logits, for each of many answers. */
+    /** Each completion needs a KV cache (3 layers of width 64) and 512 logits. */
     @Test
     void shouldCountRolloutMemory() {
         TrainSpec recomputing = train(TrainSpec.Precision.FP32, 3);

@@ -15,7 +15,7 @@ class MemoryRuleTest {
 
     @Test
     void shouldRejectAMachineBelowTheMinimumMemory() {
-        // a process alone has 270 MiB; weights, a gradient and a share of the moments are another 2 MiB at most
+        // The process overhead is 270 MiB. Weights, gradients and the optimizer state shard add at most 2 MiB.
         assertThat(MemoryRule.rejectionReason(table, train, 48, null, 256, 1L << 30)
                         .english())
                 .isEmpty();

@@ -18,7 +18,7 @@ class NetworkPlanTest {
     void aTransferOverlapsWithTheBackwardPassOnlyIfACoreIsFree() {
         NetworkPlan network = new NetworkPlan(5e10, 2e-9, 1);
 
-        // a transfer of 2 s costs a step 5 s of CPU time
+        // A 2 s transfer uses 5 s of CPU time per step.
         assertThat(network.addedSeconds(GIGABYTE, 3, 2, 1, 2)).isCloseTo(1.5, within(1e-9));
         assertThat(network.addedSeconds(GIGABYTE, 3, 2, 1, 1)).isCloseTo(5, within(1e-9));
         assertThat(network.addedSeconds(GIGABYTE, 3, 2, 1, 0.5)).isCloseTo(10, within(1e-9));

@@ -12,7 +12,10 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.plan.ThroughputPlan.BenchmarkShape;
 import org.steelworks.gpu.plan.ThroughputPlan.Times;
 
-/** The timings are synthesized from the plan's cost model, whose coefficients the plan must recover. */
+/**
+ * Tests the step time estimates of {@link ThroughputPlan}. The benchmark timings are synthesized from its cost model,
+ * so the plan must recover the known coefficients.
+ */
 class ThroughputPlanTest {
     private static final double BASE = 0.01;
     private static final double LAYER = 0.2;
@@ -114,7 +117,8 @@ class ThroughputPlanTest {
 
         ThroughputPlan plan = plan(train(24, 4), 1, 1, 1, true);
 
-        // before the first step, after steps 4 and 8, and after the last; five batches each
+        // Validation runs before the first step, after steps 4 and 8, and after the last step, with five batches each
+        // time.
         assertThat(plan.validationSeconds()).isCloseTo(4 * 5 * microBatch / 3, withinPercentage(1e-6));
         assertThat(plan.totalSeconds())
                 .isCloseTo(10 * plan.stepSeconds() + plan.validationSeconds(), withinPercentage(1e-6));

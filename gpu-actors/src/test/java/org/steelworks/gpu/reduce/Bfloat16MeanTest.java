@@ -47,11 +47,11 @@ class Bfloat16MeanTest {
 
         assertThat(mean.meanInto(result, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0))
                 .isNaN();
-        assertThat(crc(result)).as("by the primary").isEqualTo(expected);
+        assertThat(crc(result)).as("summed on the primary").isEqualTo(expected);
 
         mean.add(result, x, y);
         mean.meanInto(result, result, GradientMean.NO_ADDEND, 0);
-        assertThat(crc(result)).as("by a relay").isEqualTo(expected);
+        assertThat(crc(result)).as("summed on a relay").isEqualTo(expected);
 
         OnDevice.run(library -> {
             try (DeviceTensor sum = library.view(x, DType.BF16, ELEMENTS);
@@ -60,7 +60,7 @@ class Bfloat16MeanTest {
             }
         });
         mean.meanInto(result, x, GradientMean.NO_ADDEND, 0);
-        assertThat(crc(result)).as("by the device").isEqualTo(expected);
+        assertThat(crc(result)).as("summed on the device").isEqualTo(expected);
     }
 
     @Test

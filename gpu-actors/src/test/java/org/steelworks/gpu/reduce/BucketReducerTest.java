@@ -24,7 +24,7 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 
 class BucketReducerTest {
-    /** Its embedding has more elements than a bucket. */
+    /** A model whose embedding spans more than one bucket. */
     private final ParameterTable table = ParameterTable.of(ModelSpec.builder()
             .vocabSize(9_000)
             .hiddenSize(128)
@@ -37,7 +37,10 @@ class BucketReducerTest {
 
     private final BucketPlan buckets = BucketPlan.of(table);
 
-    /** Reduces four members with one leaf each. Two roots are remote, one is local and one is in the inbox. */
+    /**
+     * Reduces the gradients of four workers with one leaf each. Two of their gradient sums (roots) are in other
+     * workers' shared memory, one is local and one is in a receive buffer.
+     */
     private List<Object> reduce(int threads) {
         LeafTree tree = new LeafTree(4);
         List<LeafRange> ranges = new ArrayList<>();
@@ -76,7 +79,9 @@ class BucketReducerTest {
         return results;
     }
 
-    /** A step may be retried with the same roots, and other members' roots must never be modified. */
+    /**
+     * A step may be retried with the same input gradient sums (roots), and other workers' sums must never be modified.
+     */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5, 7, 8})
     void shouldNotModifyRootsIfTheResultHasADedicatedBuffer(int members) {

@@ -13,7 +13,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 
 class GradientMeanTest {
-    /** Two full parts and a short one of odd length. */
+    /** The element count: two full chunks and a short one of odd length. */
     private static final int N = 2 * GradientMean.PART_ELEMENTS + 1_003;
 
     private final SplittableRandom random = new SplittableRandom(5);
@@ -70,7 +70,7 @@ class GradientMeanTest {
             expected += (double) at(mean, i) * at(mean, i);
             expectedAlone += (double) at(alone, i) * at(alone, i);
         }
-        // fp64 on both sides, in another order
+        // Both sums are fp64 and differ only in summation order.
         assertThat(squares / expected).isCloseTo(1, within(1e-12));
         assertThat(squaresAlone / expectedAlone).isCloseTo(1, within(1e-12));
     }

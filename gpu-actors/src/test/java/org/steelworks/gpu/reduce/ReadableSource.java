@@ -8,7 +8,7 @@ import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 
-/** A fake source of shared memory. Sent buffers stay readable until they are renewed. */
+/** A fake shared-memory allocator. A sent buffer stays valid for its reader until it is invalidated. */
 final class ReadableSource implements BufferSource {
     private final List<Buffer> buffers = new ArrayList<>();
 

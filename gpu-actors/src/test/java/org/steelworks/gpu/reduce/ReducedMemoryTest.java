@@ -92,7 +92,8 @@ class ReducedMemoryTest {
 
         assertThat(source.count()).isEqualTo(before);
         assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
-        // the dedicated private buffer is sent by copy, whereas the root's memory would be read in place
+        // The result goes to a private buffer, which is sent by copy. Other workers would read the shared gradient
+        // buffer in place.
         assertThat(source.isShared(reduced.bytes(B))).isFalse();
         assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(1);
     }

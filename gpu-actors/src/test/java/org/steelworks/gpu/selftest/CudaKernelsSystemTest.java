@@ -37,7 +37,7 @@ import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The calls and the memory of the kernels, counted on the stand-in for a GPU. */
+/** Tests kernel launch counts, memory traffic and peak memory on a simulated GPU. */
 @Tag("cuda")
 @ExtendWith(StandIn.OnlyCounting.class)
 class CudaKernelsSystemTest {
@@ -66,7 +66,7 @@ class CudaKernelsSystemTest {
         assertThat(figures.launches("fmha_cutlassB") > 0).isEqualTo(precision == FP32);
         all.run();
         assertThat(StandIn.figures().get("device bytes"))
-                .as("only cuBLAS's workspaces stay")
+                .as("only the cuBLAS workspaces remain allocated")
                 .isEqualTo(figures.get("device bytes"));
     }
 
@@ -94,19 +94,19 @@ class CudaKernelsSystemTest {
                 "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
                 all.launches(""), all.traffic() / GB, head / GB, all.get("peak device bytes") / (1 << 30));
 
-        // expected: each of 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes, which is 102 GB with
-        // the LM head
+        // Each of the 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes each. With the LM head, that
+        // makes 102 GB.
         assertThat(head).isBetween(100 * GB, 130 * GB);
         assertThat(all.traffic()).isLessThan(400 * GB);
         assertThat(all.launches("")).isLessThan(4_000);
         assertThat(all.get("peak device bytes")).isLessThan(24.0 * (1 << 30));
         assertThat(all.get("waits"))
-                .as("ids, targets, two rotary tables, the loss, and once in each chunk of the head; never in a layer")
+                .as("device syncs: IDs, targets, two RoPE tables, the loss and one per LM head chunk")
                 .isLessThanOrEqualTo(9);
         assertThat(all.get("pageable bytes up") + all.get("pageable bytes down"))
                 .isLessThan(2e6);
-        // Each block of the deterministic form has a sum of its own, and 8 x 32 heads fill the GPU with one block each.
-        // The other form has a block for each 128 keys.
+        // Deterministic FlashAttention backward has one accumulator per thread block, and 8 x 32 heads fill the GPU
+        // with one block each. The non-deterministic kernel would launch one block per 128 keys.
         assertThat(all.launches("flash_bwd_dq_dk_dv")).isEqualTo(18);
         assertThat(all.gridX("flash_bwd_dq_dk_dv")).isEqualTo(1);
     }
@@ -121,14 +121,17 @@ class CudaKernelsSystemTest {
                 .table()
                 .spec();
         int length = 128;
-        // two products forward and four backward, of half the square
+        // Attention has two matmuls forward and four backward. The causal mask halves each.
         double attention = 6 * 2.0 * model.attention().queryWidth() * length * length / 2;
 
         assertThat(microBatch(model, 2, length).get("end").get("bf16 flops"))
                 .isEqualTo(2 * (FlopCount.ofSequence(model, length) - attention));
     }
 
-    /** The figures at three moments of the second micro-batch of a leaf. */
+    /**
+     * Runs a micro-batch that accumulates into existing gradients. Returns the GPU counters before the LM head, after
+     * it and at the end.
+     */
     private static Map<String, StandIn.Figures> microBatch(ModelSpec model, int rows, int length) {
         ParameterTable table = ParameterTable.of(model);
         Map<String, StandIn.Figures> snapshots = new HashMap<>();
@@ -220,6 +223,6 @@ class CudaKernelsSystemTest {
         StandIn.Figures figures = StandIn.figures();
         assertThat(figures.get(used)).isPositive();
         assertThat(figures.get(unused)).isZero();
-        assertThat(figures.get("waits")).as("one for each product").isEqualTo(figures.launches("cublas"));
+        assertThat(figures.get("waits")).as("one device sync per GEMM").isEqualTo(figures.launches("cublas"));
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The values of the CUDA kernels on the stand-in for a GPU, compared with the CPU's. */
+/** Tests that the CUDA kernels, run on a simulated GPU, match the CPU results. */
 @Tag("cuda")
 class CudaValuesSystemTest {
     /** Only the order of sums differs, which changes a result by about 1e-6. */
@@ -41,7 +41,10 @@ class CudaValuesSystemTest {
                 .isPositive();
     }
 
-    /** Each fault lies in a branch that only CUDA takes. The stand-in's checks of layouts find two, and the self-test the rest. */
+    /**
+     * Each bug is injected into a CUDA-only branch. The simulated GPU's layout checks catch two, and the self-test
+     * catches the rest.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(
             delimiter = '|',

@@ -15,7 +15,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
  * this checks everything around them: bounds, layouts, grouped heads and padding.
  */
 class GpuBranchesTest {
-    /** Scores [H, queries, keys]. A query sees the keys of its own sequence. */
+    /** Computes attention scores of shape [H, queries, keys]. A query attends only to keys of its own sequence. */
     private static final String SCORES =
             """
             groups = torch.size(qkv[0], 1) // torch.size(qkv[1], 1)
@@ -42,7 +42,10 @@ class GpuBranchesTest {
             return [torch.contiguous(torch.transpose(out, 0, 1)), torch.logsumexp(scores, [-1])]
             """;
 
-    /** Like flash attention, it takes the probabilities from the log-sum-exps and the output that it is given. */
+    /**
+     * The naive backward pass. Like FlashAttention, it uses the saved output and recomputes the probabilities from the
+     * saved log-sum-exps.
+     */
     private static final String BACKWARD =
             """
             g = torch.transpose(g_NHE, 0, 1)
@@ -56,7 +59,8 @@ class GpuBranchesTest {
 
     @Test
     void flashAttentionGivesTheGradientsOfTheCpusAttention() {
-        // grouped heads with QK-norm, and a mixture that depends on what padding attends to
+        // One model has GQA with QK-norm. The other has a Soft MoE layer, which depends on the attention output at
+        // padding positions.
         List<SelfTestCase> cases = SelfTestCase.all(TrainSpec.Precision.FP32).stream()
                 .filter(test -> List.of("qwen3", "softmoe_v3, senet").contains(test.name()))
                 .map(test -> new SelfTestCase(
@@ -74,7 +78,8 @@ class GpuBranchesTest {
                     .open()) {
                 for (SelfTestCase test : cases) {
                     SelfTestRule.Verdict verdict = SelfTest.run(cpu, device, test);
-                    // fp32 sums in another order; no difference at all would mean that the same code ran twice
+                    // The fp32 summation order differs. An error of exactly zero would mean that the same code ran
+                    // twice.
                     assertThat(verdict.maxRelativeError()).as("%s", verdict).isStrictlyBetween(0.0, 1e-4);
                 }
             }
@@ -89,14 +94,17 @@ class GpuBranchesTest {
                     KernelLibrary singlePass = withBf16Head()
                             .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
                             .open()) {
-                // a fused multiplication and addition in fp32
+                // The only difference is an fp32 fused multiply-add.
                 assertThat(SelfTest.run(threePasses, singlePass, test).maxRelativeError())
                         .isLessThan(1e-6);
             }
         });
     }
 
-    /** A CPU without bf16 instructions would multiply in fp32, and never call that kernel. */
+    /**
+     * Forces bf16 LM head weights. A CPU without bf16 instructions would otherwise multiply in fp32 and never call
+     * {@code store_scaled}.
+     */
     private static EditedKernels withBf16Head() {
         return new EditedKernels().body("head_weights", "return weight");
     }

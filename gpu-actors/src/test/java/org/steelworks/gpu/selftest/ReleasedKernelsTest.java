@@ -11,7 +11,10 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Evaluations and LoRA runs must be bit-identical to the kernel source named in their fingerprints. */
+/**
+ * Tests that evaluation and LoRA results are bit-identical to those of the archived kernel source that their
+ * fingerprints refer to.
+ */
 class ReleasedKernelsTest {
     @Test
     void shouldMatchTheArchivedKernelsInScoringAndLora() {
@@ -30,7 +33,10 @@ class ReleasedKernelsTest {
         });
     }
 
-    /** SameResultsTest covers training without an adapter. */
+    /**
+     * Returns all passes for LoRA models and only inference passes for the others. {@code SameResultsTest} covers
+     * training without an adapter.
+     */
     private static List<SelfTestCase> cases(TrainSpec.Precision precision) {
         Set<SelfTestCase.Pass> inference = Set.of(SelfTestCase.Pass.SCORING, SelfTestCase.Pass.GENERATION);
         return SelfTestCase.all(precision).stream()

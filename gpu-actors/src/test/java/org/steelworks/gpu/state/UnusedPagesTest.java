@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class UnusedPagesTest {
-    /** Linux replaces a page that it took back with zeros. */
+    /** On Linux, a released page reads as zeros. */
     @Test
     void shouldReleaseThePagesOfABufferAndNoByteAroundIt() {
         int largestPage = 64 << 10;

@@ -34,14 +34,14 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.Placement;
 
-/** Trains on a CPU with separate device memory. The extra copies must not change any bit. */
+/** Tests that training on a CPU with separate device memory is bit-identical to training directly in host memory. */
 class ApartDeviceTest {
     private static final int LENGTH = 12;
     private static final int STEPS = 3;
 
     /** A variant name suffix that adds an adapter. */
     static final String LORA = "+lora";
-    /** Not a power of two, so that partial sums wait on several tree levels. */
+    /** Not a power of two, so that partial sums are pending on several levels of the reduction tree. */
     private static final int LEAVES = 5;
 
     private static final int MICRO_BATCH = 2;
@@ -78,7 +78,10 @@ class ApartDeviceTest {
         checkSame(new RunSetup(plain.run(), plain.model(), train, LENGTH, "", "", 1000, 0), ApartDeviceTest::train);
     }
 
-    /** On a GPU, root memory stays pinned until the run ends, so allocating new roots would leak. */
+    /**
+     * On a GPU, the host buffers for gradient sums (roots) stay pinned until the run ends, so allocating new ones would
+     * leak.
+     */
     @Test
     void shouldReuseTheHostMemoryOfRootsWhenWorkersComeAndGo() {
         RunSetup setup = setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
@@ -117,7 +120,9 @@ class ApartDeviceTest {
         });
     }
 
-    /** Decisions, validation losses before and after each step, and the weights at the end. */
+    /**
+     * Trains and returns the step decisions, the validation losses before and after each step, and the final weights.
+     */
     static List<Object> train(KernelLibrary host, KernelLibrary compute, RunSetup setup)
             throws IOException, InterruptedException {
         long open = compute.memory().openTensors();
@@ -145,7 +150,10 @@ class ApartDeviceTest {
         return observed;
     }
 
-    /** Every section of every root at the moment it is reported, of two steps with different ranges. */
+    /**
+     * Computes three different leaf ranges. Returns a copy of each section of each gradient sum (root), taken when the
+     * section is reported as ready.
+     */
     private static List<Object> roots(KernelLibrary host, KernelLibrary compute, RunSetup setup) throws IOException {
         List<Object> observed = new ArrayList<>();
         try (RunDevice device =

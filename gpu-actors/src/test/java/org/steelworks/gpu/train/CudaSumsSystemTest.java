@@ -20,7 +20,10 @@ import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
-/** Where partial sums are kept, counted on the stand-in for a GPU. */
+/**
+ * Tests that partial gradient sums are offloaded to the host only if GPU memory is short. Counts the transfers on a
+ * simulated GPU.
+ */
 @Tag("cuda")
 @ExtendWith(StandIn.OnlyCounting.class)
 class CudaSumsSystemTest {
@@ -49,12 +52,12 @@ class CudaSumsSystemTest {
             long oneLeaf = (long) step(host, sums, 1).get("device bytes");
 
             StandIn.Figures roomy = step(host, sums, LEAVES);
-            assertThat(roomy.get("locked bytes down")).as("only the root").isEqualTo((double) gradient);
+            assertThat(roomy.get("locked bytes down")).as("only the final sum is copied to the host").isEqualTo((double) gradient);
             assertThat(roomy.get("device bytes")).isGreaterThan((double) (oneLeaf + gradient));
 
             StandIn.configure(StandIn.H800, oneLeaf + gradient / 2);
             StandIn.Figures tight = step(host, sums, LEAVES);
-            assertThat(tight.get("locked bytes down")).as("each leaf").isEqualTo((double) LEAVES * gradient);
+            assertThat(tight.get("locked bytes down")).as("each leaf gradient is copied to the host").isEqualTo((double) LEAVES * gradient);
         });
     }
 

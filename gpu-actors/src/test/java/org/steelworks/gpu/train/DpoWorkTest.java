@@ -30,7 +30,8 @@ import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * Uses three PyTorch reference pairs, with reference log-probabilities that are either stored or computed in each step.
+ * Tests the DPO loss against PyTorch on three preference pairs. The reference log-probs are either precomputed or
+ * computed in each step.
  */
 class DpoWorkTest {
     private static final int PAIRS = 3;
@@ -99,7 +100,7 @@ class DpoWorkTest {
                 assertThat(storedReference.loss(samples(true), policy, () -> false))
                         .isCloseTo(expected, within(1e-5));
                 assertThat(computedReference.loss(samples(false), initial, () -> false))
-                        .as("of the start itself")
+                        .as("loss when the policy equals the reference")
                         .isCloseTo(Math.log(2), within(1e-12));
                 double trainingLoss = computedReference
                                 .run(
@@ -116,7 +117,7 @@ class DpoWorkTest {
         });
     }
 
-    /** Stored values are computed for each pair alone, and rounded to fp32. */
+    /** Precomputed reference log-probs come from one forward pass per pair and are rounded to fp32. */
     @ParameterizedTest
     @EnumSource
     void shouldStartAtExactlyLn2WithStoredReferenceValues(TrainSpec.Precision precision) {

@@ -33,7 +33,7 @@ class GrpoWorkTest {
 
     private static final int LENGTH = PromptSample.length(20, 8);
 
-    /** Only the answers to a prompt of five tokens differ in their rewards. */
+    /** Gives distinct rewards to the completions of a five-token prompt, and equal rewards in every other group. */
     private static final class Judge implements RewardFunction {
         @Override
         public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
@@ -85,7 +85,7 @@ class GrpoWorkTest {
                         PromptSample.of(IntStream.range(100, 100 + length).toArray(), "{}", LENGTH)))
                 .toArray();
         ParameterTable table = ParameterTable.of(setup.model());
-        // the first group must overwrite what the gradient held
+        // Start with nonzero values, which the first group must overwrite.
         FlatVectors gradient = FlatVectors.initial(table, 6);
         List<Integer> sections = new ArrayList<>();
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, Arithmetic.V2);
@@ -108,7 +108,7 @@ class GrpoWorkTest {
         }
     }
 
-    /** Adding zero removes the sign of a zero. */
+    /** Flattens the vectors into one array. Adding zero turns -0.0 into 0.0. */
     private static float[] values(FlatVectors vectors) {
         float[] values = new float[(int) vectors.table().elements()];
         int offset = 0;

@@ -50,9 +50,10 @@ import org.steelworks.gpu.vector.PagedCache;
 import org.steelworks.gpu.vector.VectorModel;
 
 /**
- * LoRA against peft on small models of every family; {@code tools/make_lora_cases.py} writes the cases. Differences are relative to
- * a tensor's largest element. Each case records the error of peft itself against fp64, for each precision. The bound is ten times
- * that error in fp32 and four times in bf16-mixed, where it is far larger.
+ * Tests LoRA against peft on small models of every family. {@code tools/make_lora_cases.py} generates the cases.
+ *
+ * <p>Errors are relative to a tensor's largest element. Each case records peft's own error against fp64 for each
+ * precision. The tolerance is ten times that error in fp32, and four times the much larger error in bf16-mixed.
  */
 class LoraGoldenTest {
     private static final int ROWS = 2;
@@ -82,8 +83,9 @@ class LoraGoldenTest {
     }
 
     /**
-     * peft's cases have no mixtures. While B is zero, its gradient is scale * G A^T, where G is the frozen matrix's gradient in full
-     * training, which other tests compare with Steel-LLM's. The bound allows for fp32 sums in another order.
+     * The peft cases have no MoE layers, so this test uses an identity instead. While B is zero, its gradient is scale
+     * * G A^T, where G is the base matrix's gradient in full training. Other tests check G against Steel-LLM. The
+     * tolerance allows for a different fp32 summation order.
      */
     @ParameterizedTest
     @ValueSource(strings = {"softmoe_v1_raw", "raw_senet", "softmoe_v2_raw_slots2", "softmoe_v3_senet"})
@@ -114,7 +116,7 @@ class LoraGoldenTest {
         });
     }
 
-    /** The loss and its gradient. */
+    /** Returns the loss and its gradient. */
     private static Map.Entry<Double, FlatVectors> gradient(
             KernelLibrary library,
             FlatVectors base,
@@ -272,7 +274,10 @@ class LoraGoldenTest {
             assertThat(difference(replaced, all)).as("%s: %s", name, label).isLessThanOrEqualTo(bound("error"));
         }
 
-        /** After the logits and the loss, each parameter has its gradient's norm, its largest magnitude, and its samples. */
+        /**
+         * The golden array holds the logits, the loss, and then each parameter's gradient norm, maximum magnitude and
+         * sampled elements.
+         */
         private void checkGradient(String label, Map.Entry<Double, FlatVectors> result) {
             FloatBuffer numbers = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
             assertThat(Math.abs(result.getKey() / numbers.get() - 1))

@@ -29,7 +29,10 @@ import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
-/** The roots of a worker equal a plain loop over its fp32 leaves, wherever the partial sums are. */
+/**
+ * Tests a worker's gradient accumulation. Each subtree sum must equal a reference summation of the fp32 leaf gradients,
+ * whether partial sums are kept on the host or on the device.
+ */
 class PartialSumsTest {
     private static final int LEAVES = 11;
     private static final LeafTree TREE = new LeafTree(LEAVES);

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
 
-/** Every training run of the reference folder, step by step: each variant that it has, in fp32 and in bf16-mixed. */
+/** Tests training step by step against every recorded reference run, for each model variant in fp32 and bf16-mixed. */
 @Tag("goldens")
 class ReferenceTrajectoriesTest {
     private static final Path MODELS =

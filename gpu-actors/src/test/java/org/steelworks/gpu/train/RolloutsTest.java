@@ -24,10 +24,10 @@ import org.steelworks.gpu.tensor.FlatVectors;
 class RolloutsTest {
     private static final int NEW_TOKENS = 6;
 
-    /** An eighth of the vocabulary, so that answers leave the batch at different times. */
+    /** An eighth of the vocabulary counts as EOS, so that completions finish at different lengths. */
     private static final Set<Integer> ENDS = IntStream.range(0, 64).boxed().collect(Collectors.toSet());
 
-    /** Rounding moves a probability by about 1e-7, so none of these few draws changes. */
+    /** Batching changes probabilities by only about 1e-7, too little to alter any of the few tokens sampled here. */
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v3_senet"})
     void oneBatchGivesTheAnswersOfSeparatePrompts(String variant) {

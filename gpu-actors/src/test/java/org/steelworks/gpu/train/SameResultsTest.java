@@ -43,8 +43,8 @@ import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * Verifies the kernel results table: on this machine, a run must be bit-identical to the kernel source named in its
- * fingerprint.
+ * Tests the table of equivalent kernel versions. On this machine, the current kernels must give results that are
+ * bit-identical to those of the archived kernel source named in the run's fingerprint.
  */
 class SameResultsTest {
     private static final List<String> VARIANTS = List.of(
@@ -73,7 +73,7 @@ class SameResultsTest {
             List<Object> bits = ApartDeviceTest.train(library, library, setup);
             String results = results(library, setup);
             assertThat(results)
-                    .as("runs of the first release go on as they are")
+                    .as("the kernel fingerprint is unchanged since the first release")
                     .isEqualTo(KeptKernels.FIRST);
             assertThat(train(KeptKernels.all().get(results), setup)).isEqualTo(bits);
             assertThat(train(fingerprintedKernels(setup), setup)).isEqualTo(bits);
@@ -87,7 +87,10 @@ class SameResultsTest {
                 .isEqualTo(ApartDeviceTest.train(library, library, setup)));
     }
 
-    /** Packed rows, weighted tokens and generation with a KV cache: what SFT, DPO and GRPO add to pretraining. */
+    /**
+     * Covers the features that SFT, DPO and GRPO add to pretraining: packed rows, weighted tokens and generation with a
+     * KV cache.
+     */
     @Test
     void shouldMatchTheArchivedKernelsInFineTuning() {
         checkAgainst(
@@ -99,7 +102,10 @@ class SameResultsTest {
                         .toList());
     }
 
-    /** These families have the same kernel fingerprints as the others, but the older sources do not support them. */
+    /**
+     * Llama and Qwen3 have the same kernel fingerprints as other models, but the older kernel sources do not support
+     * them.
+     */
     @Test
     void shouldKeepTheBitsOfBiasesQkNormAndCutEmbeddings() {
         ModelSpec llama = TestModels.small()

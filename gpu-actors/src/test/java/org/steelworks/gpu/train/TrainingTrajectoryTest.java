@@ -60,7 +60,8 @@ class TrainingTrajectoryTest {
         assertThat(Math.abs(decision.gradNorm() / norm - 1))
                 .as("gradient norm of step " + step)
                 .isLessThanOrEqualTo(tolerances.get("grad_norm_rel").asDouble());
-        // fp64 sums over fp32 values on both sides: only the weights' own differences remain, bounded below.
+        // Both norms are fp64 sums of fp32 values, so any difference comes from the training state and not from the
+        // summation.
         assertThat(Math.sqrt(sumOfSquaredMoments(memory)))
                 .isCloseTo(expected.get("step_exp_avg_l2").get(step).asDouble(), within(1e-5));
     }
@@ -104,7 +105,7 @@ class TrainingTrajectoryTest {
                 .isLessThanOrEqualTo(tolerances.get("final_weight_max_abs").asDouble());
     }
 
-    /** sums = [squares of differences, squares of the golden, largest difference]. */
+    /** Updates {@code sums}: [sum of squared errors, sum of squared golden values, maximum absolute error]. */
     private static void accumulate(double[] sums, double actual, double golden) {
         double difference = actual - golden;
         sums[0] += difference * difference;

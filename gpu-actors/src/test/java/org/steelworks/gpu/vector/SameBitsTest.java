@@ -27,7 +27,7 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
 
-/** The CPU decoder's logits must have the same digest for any chunk size, thread count, vector width and JDK. */
+/** Tests that the CPU decoder's logits are bit-identical for any chunk size, thread count, SIMD width and JDK. */
 class SameBitsTest {
     /**
      * The digest from the scalar kernels. Java specifies each of their operations exactly, so it holds on every
@@ -36,7 +36,10 @@ class SameBitsTest {
     private static final String DIGEST = "cd4ba2528be5b8ed85342e36489eb113";
 
     private static final int TOKENS = 150;
-    /** No size is a whole number of panels, a head has two of them, and the sequence has three pages. */
+    /**
+     * Covers tiling edge cases: no dimension is a multiple of the matrix panel width, a head spans two panels, and the
+     * sequence spans three KV cache pages.
+     */
     private static final ModelSpec SPEC = ModelSpec.builder()
             .vocabSize(200)
             .hiddenSize(72)
@@ -49,7 +52,7 @@ class SameBitsTest {
             .feedForward(FeedForwardSpec.swiGlu(100, true))
             .build();
 
-    /** Prints the lanes of the kernels in use, and the digests for several numbers of rows. */
+    /** Prints the SIMD lane counts of the selected kernels and the logit digests for several chunk sizes. */
     public static void main(String[] arguments) throws IOException {
         Set<Integer> lanes = Stream.of(WeightFormat.values())
                 .map(format -> KernelChoice.awaitBest(format).lanes())
@@ -66,7 +69,8 @@ class SameBitsTest {
         weights.fill((parameter, first, out) -> {
             FloatBuffer values = out.asFloatBuffer();
             ParameterInit.fill(parameter, 1, first, values);
-            // The first panel fits bf16 in any case, so an fp32 matrix changes its format while it is read.
+            // The first panel is always exactly representable in bf16, so an fp32 matrix must switch formats during
+            // loading.
             for (int i = 0; i < values.limit() && (format == WeightFormat.BF16 || first == 0); i++) {
                 values.put(i, Bfloat16.value(Bfloat16.of(values.get(i))));
             }
@@ -129,7 +133,10 @@ class SameBitsTest {
                 .containsPattern("\\[(4|8|16)] \\[" + DIGEST + "]$");
     }
 
-    /** Every JDK in the system's folder that can run the project, with every vector width that the CPU has. */
+    /**
+     * Runs every JDK 17 or later that is installed next to the current one, with every SIMD width that the CPU
+     * supports.
+     */
     @Test
     @Tag("long")
     void shouldGiveTheStoredDigestForEveryVectorWidthAndJdk() throws Exception {

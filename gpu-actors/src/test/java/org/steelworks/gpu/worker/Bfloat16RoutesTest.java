@@ -19,7 +19,9 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 
-/** A run with bf16 sums must be bit-identical to a single worker over every transport. */
+/**
+ * Tests bf16 gradient reduction. Over every transport, a multi-worker run must be bit-identical to a single-worker run.
+ */
 @Timeout(300)
 class Bfloat16RoutesTest {
     private static final RunSetup BF16 = setup(TrainSpec.ReduceDtype.BF16);
@@ -55,7 +57,7 @@ class Bfloat16RoutesTest {
         }
     }
 
-    /** Each machine has two workers, so a relay adds their roots. */
+    /** Each machine has two workers, so a relay adds up their partial gradient sums. */
     @ParameterizedTest
     @CsvSource({"true, 2", "false, 4"})
     void shouldGiveTheSameBitsAcrossMachinesWhenAWorkerIsLost(boolean tcp, int replicas) throws Exception {
@@ -71,7 +73,7 @@ class Bfloat16RoutesTest {
         return new Result(List.copyOf(run.decisions), run.state());
     }
 
-    /** Seven leaves, and buckets of odd lengths. */
+    /** Creates a setup with seven leaves and odd bucket lengths. */
     private static RunSetup setup(TrainSpec.ReduceDtype sums) {
         ModelSpec base = ModelSpec.builder()
                 .vocabSize(61)

@@ -16,8 +16,8 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.StandIn;
 
 /**
- * Checks that heap and pinned memory stay flat in a long run on the GPU stand-in while workers leave and join. For the
- * long version, pass {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
+ * Tests that heap and pinned memory do not grow in a long run on the simulated GPU while workers leave and join. For
+ * the long version, pass {@code -Dsteel.cuda.micro-batches=200000 -Dsteel.cuda.losses=20}.
  */
 @Tag("cuda")
 @ExtendWith(StandIn.OnlyCounting.class)
@@ -25,7 +25,9 @@ class CudaMemorySystemTest {
     private static final int MICRO_BATCHES = Integer.getInteger("steel.cuda.micro-batches", 4_500);
     private static final int KILLS = Integer.getInteger("steel.cuda.losses", 2);
 
-    /** Each of three workers has one subtree root, and each of two workers has two. */
+    /**
+     * With six leaves, each worker holds one partial gradient sum if there are three workers, and two if there are two.
+     */
     private static final int LEAVES = 6;
 
     /**
@@ -46,7 +48,7 @@ class CudaMemorySystemTest {
         long lastHeap;
         try (LocalRun run = new LocalRun(setup(), 3, 2)) {
             run.runUntil(1);
-            // the first round loads classes and takes the memory for two roots
+            // The first round is a warm-up that loads classes and allocates buffers for two partial sums.
             for (int round = 0; round <= KILLS; round++) {
                 long end = run.decisions.size() + (round == 0 ? 0L : STEPS_PER_KILL);
                 run.kill(2, round + 1);
@@ -65,7 +67,7 @@ class CudaMemorySystemTest {
             assertThat(steady.get("locked bytes up")).as("weights").isPositive();
             assertThat(steady.get("locked bytes down")).as("gradients").isPositive();
             assertThat(steady.get("pageable bytes down"))
-                    .as("only losses, of 8 bytes")
+                    .as("only 8-byte loss values use pageable memory")
                     .isLessThanOrEqualTo(8 * steady.get("waits"));
         }
 
@@ -79,20 +81,24 @@ class CudaMemorySystemTest {
         assertThat(readings).extracting(Reading::locked).containsOnly(first.locked);
         assertThat(first.locked).isGreaterThan(lockedBefore);
         assertThat(StandIn.figures().get("locked bytes")).as("after the run").isEqualTo(lockedBefore);
-        // the allocator's cache comes and goes in blocks of 2 and 20 MB, and each thread of cuBLAS has 32 MB
+        // The caching allocator grows and shrinks in blocks of 2 and 20 MB, and cuBLAS uses 32 MB per thread.
         assertThat(last.device).isLessThan(first.device + 100e6);
-        // This test keeps each step's decision, and workers keep the last 4,096. One leaked object would take 16 bytes.
+        // This test keeps each step's decision, and workers keep the last 4,096. Leaking one object per micro-batch
+        // would add 16 bytes each time.
         assertThat(lastHeap - firstHeap).isLessThan((1 << 20) + 10 * microBatches);
     }
 
-    /** Never returns while the workers are asked to stop: this thread is the coordinator, and would miss their answers. */
+    /**
+     * Runs at least {@code count} steps and continues while a stop is pending. This thread drives the coordinator,
+     * which would otherwise miss the workers' stop reports.
+     */
     private static void steps(LocalRun run, long count) throws InterruptedException {
         for (long i = 0; i < count || run.events.get(run.events.size() - 1).startsWith("STOPPING"); i++) {
             run.runUntil(run.decisions.size() + 1L);
         }
     }
 
-    /** Runs until a new generation has made some steps. */
+    /** Runs until a new generation has completed three more steps. */
     private static void nextGeneration(LocalRun run) throws InterruptedException {
         long before = generations(run);
         while (generations(run) == before) {
@@ -107,7 +113,7 @@ class CudaMemorySystemTest {
                 .count();
     }
 
-    /** The least of three readings, because cleaners keep objects beyond one collection. */
+    /** Returns the minimum of three heap measurements, because objects with cleaners survive one garbage collection. */
     private static long heap(LocalRun run) throws InterruptedException {
         long heap = Long.MAX_VALUE;
         for (int i = 0; i < 3; i++) {

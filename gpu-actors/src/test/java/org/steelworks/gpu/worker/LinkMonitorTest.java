@@ -50,7 +50,7 @@ class LinkMonitorTest {
 
         advance(TICK_NS, false, true);
         assertThat(refusal()).startsWith("nothing arrives at UDP port 7711 of 10.0.0.3 from 10.0.0.1, though");
-        assertThat(refusal()).as("said again after the same time").isEmpty();
+        assertThat(refusal()).as("not reported again until another timeout elapses").isEmpty();
         advance(LinkMonitor.TIMEOUT_NS, false, true);
         assertThat(refusal()).isNotEmpty();
     }
@@ -70,7 +70,7 @@ class LinkMonitorTest {
         links.enter(FEED, nowNs);
         advance(TICK_NS, true, false);
         assertThat(links.stop().english()).startsWith("nothing arrives at UDP port 7710");
-        assertThat(links.stop().english()).as("a Stop that is sent again").isEmpty();
+        assertThat(links.stop().english()).as("a duplicate Stop").isEmpty();
 
         advance(LinkMonitor.TIMEOUT_NS - LinkMonitor.STOP_TIMEOUT_NS, true, false);
         assertThat(refusal()).isNotEmpty();

@@ -48,7 +48,10 @@ import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
-/** One run in one JVM: real engines, real Aeron and libtorch, a coordinator on the test's thread. */
+/**
+ * A test harness that trains in one JVM with real worker engines, Aeron and libtorch. The coordinator runs on the test
+ * thread.
+ */
 final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final int corruptSlot;
     private final boolean network;
@@ -69,9 +72,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     final List<Decision> decisions = new ArrayList<>();
 
     final List<String> events = new ArrayList<>();
-    /** The run's starting base. Every base yields the initial weights. */
+    /** The state that the run starts from. This harness loads the initial weights even if it is a checkpoint. */
     Base initialBase = Base.initial();
-    /** Buckets that workers have read from the base. */
+    /** The number of buckets that workers have loaded from the starting state. */
     final AtomicInteger loads = new AtomicInteger();
 
     private boolean ended;
@@ -91,7 +94,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharing), false, 2);
     }
 
-    /** Workers of different machines use loopback sockets. */
+    /** Creates a run whose simulated machines communicate over loopback sockets. */
     static LocalRun overNetwork(RunSetup setup, int workers, int replicas, int perMachine, Map<String, ?> settings)
             throws IOException {
         return new LocalRun(setup, workers, replicas, -1, settings, true, perMachine);
@@ -206,7 +209,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         }
     }
 
-    /** The reason why the run's state is suspect, or empty. Such a run is not driven any further. */
+    /**
+     * Returns the reason for a pending rollback, or an empty string. The harness stops driving the run once a rollback
+     * is pending.
+     */
     String doubt() {
         return machine.pendingRollback() == null
                 ? ""
@@ -366,7 +372,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         Files.delete(folder);
     }
 
-    /** Initial weights of the seed; snapshots go to memory. */
+    /** Worker dependencies that initialize weights from the seed and write snapshots to memory. */
     private final class Parts implements WorkerDependencies {
         private final boolean flipBit;
 

@@ -42,7 +42,7 @@ class NativeMemoryTest {
     private static final int RESIDENT = 1;
     private static final int ALLOCATED = 2;
 
-    /** Step, resident, allocated. */
+    /** Memory samples as [step, resident bytes, allocated bytes]. */
     private static List<double[]> readings;
 
     @BeforeAll

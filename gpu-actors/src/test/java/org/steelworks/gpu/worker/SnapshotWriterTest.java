@@ -21,7 +21,10 @@ import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.SnapshotSink;
 
-/** The test acts as the agent thread and its clock, and controls when the fake disk writes each bucket. */
+/**
+ * Tests stall detection in {@link SnapshotWriter}. The test acts as the agent thread and the clock, and controls when
+ * the fake disk writes each bucket.
+ */
 class SnapshotWriterTest {
     private static final long SECOND = 1_000_000_000L;
 

@@ -17,7 +17,7 @@ final class TestSamples {
 
     private TestSamples() {}
 
-    /** The samples of a leaf, one after another. */
+    /** Returns the concatenated samples of a leaf. */
     static int[] of(RunSetup setup, long step, int leaf) {
         int length = setup.sampleLength();
         int[] tokens = new int[setup.train().leafSequences() * length];
@@ -41,7 +41,10 @@ final class TestSamples {
         };
     }
 
-    /** The prompt, then an answer from {@code offset} tokens further on. */
+    /**
+     * Builds a row of prompt tokens followed by target tokens. The targets are read from {@code ids} shifted by
+     * {@code offset}.
+     */
     private static int[] row(int[] ids, int offset, int length) {
         return IntStream.range(0, length)
                 .map(i -> i < PROMPT ? MarkedToken.context(ids[i]) : MarkedToken.target(ids[offset + i]))

@@ -23,7 +23,7 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.protocol.RunSetup;
 
-/** Answers credits with tokens that are a function of step, leaf and position. */
+/** A fake data feed. It responds to workers' flow-control credits with tokens determined by step, leaf and position. */
 final class TokenFeed implements AutoCloseable {
     private record Request(FrameKey key, CreditFrame credit) {}
 

@@ -128,7 +128,7 @@ class WorkerEngineTest {
             run.runToEnd();
 
             assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
-            assertThat(run.loads).as("by the two workers of one machine").hasValue(2 * run.buckets());
+            assertThat(run.loads).as("each bucket is loaded only by the two workers of one machine").hasValue(2 * run.buckets());
         }
     }
 
@@ -141,7 +141,7 @@ class WorkerEngineTest {
         assertThat(baseline.decisions).hasSize(STEPS).allMatch(step -> step.apply() && step.gradNorm() > 0);
         if (kind == RunKind.DPO) {
             assertThat(baseline.decisions.get(0).loss())
-                    .as("the base is the reference")
+                    .as("the policy initially equals the reference model")
                     .isCloseTo(Math.log(2), within(1e-15));
         }
         assertThat(run(setup, 2, 1)).isEqualTo(baseline);
@@ -245,7 +245,7 @@ class WorkerEngineTest {
         RunSetup setup =
                 setup(FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.FP32, TrainSpec.Loss.Normalize.MICRO_BATCH);
         for (int step = 1; step <= CLOSED_RUNS; step++) {
-            // with one replica every step needs weights of each member
+            // With one replica, every step needs weights from every member.
             try (LocalRun run = new LocalRun(setup, 2, 1)) {
                 run.runUntil(step);
                 run.silence(0, 1);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.recipe.ModelConfigReader;
 
-/** The rules of the architecture that a compiler does not check. */
+/** Enforces module dependencies and coding rules with ArchUnit. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ArchitectureTest {
     /** Packages without side effects. They receive all external state as arguments. */
@@ -106,7 +106,7 @@ class ArchitectureTest {
     void importClasses() {
         code = new ClassFileImporter()
                 .withImportOption(location -> !location.contains("/test-classes/"))
-                // packaged modules bring their test kits as jars of their own
+                // Packaged modules provide their test classes in separate jars.
                 .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages("org.steelworks");
     }
@@ -186,7 +186,7 @@ class ArchitectureTest {
                 .dependOnClassesThat(resideInAPackage("org.steelworks..")
                         .and(not(resideInAnyPackage(PURE)))
                         .and(not(resideInAnyPackage("org.steelworks.core.digest..", "org.steelworks.core.protocol..")))
-                        // Unlike the rest of its package, it only parses a string argument.
+                        // Unlike the rest of its package, ModelConfigReader only parses a string argument.
                         .and(not(type(ModelConfigReader.class)))
                         .and(not(type(WireMessage.class)))));
     }

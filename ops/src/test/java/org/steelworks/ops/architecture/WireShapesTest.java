@@ -29,7 +29,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol;
 
 /**
  * Compares the schemas of all messages between nodes with a golden file, so that any change prompts a review of the
- * protocol number.
+ * protocol version.
  */
 class WireShapesTest {
     private static final Path GOLDEN_FILE =

@@ -31,7 +31,7 @@ import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** The plain format and the end tokens of base models. Runs are prepared as for their first step, and not trained. */
+/** Tests the plain chat template and EOS handling when fine-tuning base models. Runs are prepared but not trained. */
 class BaseModelTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -155,7 +155,7 @@ class BaseModelTest {
     @Test
     void shouldFinetuneInThePlainFormatIfTheEndTokenIsUntrained() throws IOException {
         untrainChatEnd();
-        // examples longer than the context end the command after the choice, before any training
+        // Examples longer than the context make the command fail after it selects the template and before it trains.
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
                 IntStream.range(0, 20)
@@ -172,7 +172,10 @@ class BaseModelTest {
                 .doesNotContain("Format: plain");
     }
 
-    /** Makes {@code <|endoftext|>} the model's own end token, and gives {@code <|im_end|>} the output row of its neighbour. */
+    /**
+     * Makes {@code <|im_end|>} look untrained by copying the previous token's lm_head row over its row, and sets the
+     * EOS token to {@code <|endoftext|>}.
+     */
     private void untrainChatEnd() throws IOException {
         Path config = model.resolve("tokenizer_config.json");
         Files.writeString(

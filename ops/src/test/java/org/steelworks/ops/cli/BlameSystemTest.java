@@ -34,7 +34,10 @@ import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A cluster trains on the licence, a text that never changes, with one junk document planted in it. Commands and pages find the document, and fork without it. */
+/**
+ * Tests that {@code steel blame} and the web UI trace a loss spike to its document, and that a fork can skip it. The
+ * training data is the LICENSE file, which never changes, plus one junk document.
+ */
 @Timeout(900)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BlameSystemTest {
@@ -80,7 +83,10 @@ class BlameSystemTest {
         run = awaitSuccess(JOB);
     }
 
-    /** The junk starts in the second block of the spike's step, and fills about two blocks. */
+    /**
+     * Packs the training data with a junk document. The junk starts in the second sample of step {@link #SPIKE} and
+     * spans about two samples.
+     */
     private static void plant(String prose) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         try (Tokenizer tokenizer = Tokenizer.open(folder.resolve("tokenizer"))) {
@@ -122,13 +128,13 @@ class BlameSystemTest {
 
         assertThat(samples.at("/0/sources").findValuesAsText("file")).contains(JUNK);
         assertThat(samples.at("/0/marked_text").asText()).contains("⟦");
-        // all samples have 64 targets; a pass over one row rounds differently from a pass over four
+        // All samples have 64 targets, so their mean loss is the step's loss. Batch sizes 1 and 4 round differently.
         assertThat(samples.findValues("loss").stream()
                         .mapToDouble(JsonNode::asDouble)
                         .average()
                         .orElseThrow())
                 .isCloseTo(Steel.metric(run, SPIKE, "loss"), within(1e-4));
-        // the step's gradient is the mean of the samples' gradients
+        // The step's gradient is the mean of the per-sample gradients, so its norm is below their mean norm.
         assertThat(samples.findValues("gradient_norm").stream()
                         .mapToDouble(JsonNode::asDouble)
                         .average()

@@ -22,12 +22,11 @@ import org.steelworks.ops.lab.drill.RecoveryStats;
 import org.steelworks.ops.lab.drill.StepClock;
 
 /**
- * Injects random faults into the machines of a lab, including the scheduler's. The run must be bit-identical to a
- * fault-free run.
+ * Tests that a run stays bit-identical to a fault-free run under random faults. The faults hit all machines of a
+ * simulated cluster, including the scheduler's.
  *
- * <p>The long form, {@code -Dsteel.campaign.faults=N}, continues until N faults have been injected. It uses three
- * machines that can host the scheduler and two worker machines. It adds bursts of machine failures and database
- * outages.
+ * <p>Long mode, {@code -Dsteel.campaign.faults=N}, continues until N faults have been injected. It uses three machines
+ * that can host the scheduler and two worker machines. It adds bursts of machine failures and database outages.
  */
 @Timeout(7200)
 @Faults({15, 68})
@@ -37,7 +36,7 @@ class CampaignSystemTest {
     private static final int MACHINES = LONG ? 5 : 2;
     private static final int WORKERS = LONG ? 4 : 2;
     private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
-    /** The worker count at the start of each part of the long form. */
+    /** The worker count at the start of each phase in long mode. */
     private static final List<Integer> WORKERS_PER_PART = List.of(1, 4, 2, 3);
     // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
     private static final String[] FAST_FAILURE_DETECTION = {
@@ -117,8 +116,8 @@ class CampaignSystemTest {
     }
 
     /**
-     * Runs the campaign in parts. A fault is skipped if its machine is already down, so each part is sized for its
-     * share of the faults that remain to be injected.
+     * Injects faults in phases. A fault is skipped if its machine is already down, so each phase's duration is based on
+     * the number of faults still to be injected.
      */
     private static List<FaultOutcome> runInParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
             throws Exception {

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Enrols machines, then revokes one and rotates the data key during training. The run must be bit-identical to a
- * fault-free run.
+ * Tests node enrolment, certificate revocation and data key rotation during training. The run must be bit-identical to
+ * a fault-free run.
  *
- * <p>The short forms are {@code RegistryTest} and {@code RevokedNodeTest}.
+ * <p>{@code RegistryTest} and {@code RevokedNodeTest} are the fast counterparts.
  */
 @Tag("long")
 class CertificatesSystemTest {
@@ -162,7 +162,7 @@ class CertificatesSystemTest {
         }
         awaitTraining(run, 2);
 
-        // its join file still has the old key
+        // Rejoin with the original join file, which still contains the old key.
         SteelProcess.kill(nodes.get("filed"));
         awaitTraining(run, 1);
         start("filed", "--join", file, "--dir", dir.resolve("filed-again"), "--workers", 1);

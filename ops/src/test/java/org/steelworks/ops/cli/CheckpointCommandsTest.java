@@ -24,7 +24,7 @@ import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
-/** {@code checkpoint} and {@code export} on checkpoints of a model whose weights are known. */
+/** Tests {@code steel checkpoint} and {@code steel export} on checkpoints with known weights. */
 class CheckpointCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -197,7 +197,7 @@ class CheckpointCommandsTest {
             CliRun export = CliRun.of("export", from, "--out", folder.resolve("o"));
             assertThat(export.exitCode()).isEqualTo(1);
             assertThat(export.err())
-                    .as("found, and refused because the model has fewer ids")
+                    .as("the tokenizer is found but exceeds the model's vocabulary")
                     .contains(tokenizer.toString())
                     .contains("vocab_size 512");
         }

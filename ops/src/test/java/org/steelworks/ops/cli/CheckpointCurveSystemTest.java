@@ -19,7 +19,7 @@ import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.ops.run.scores.ScoreCurve;
 import org.steelworks.ops.run.scores.ScoresFile;
 
-/** A run is trained, and all its checkpoints are scored. */
+/** Tests that {@code steel eval --checkpoints} evaluates a run's checkpoints and plots their scores. */
 @Timeout(300)
 class CheckpointCurveSystemTest {
     private static final String SHARD = "tiny_process0_0000000000.bin";
@@ -51,12 +51,12 @@ class CheckpointCurveSystemTest {
         assertThat(newest.exitCode()).as(newest.err()).isZero();
         assertThat(all.exitCode()).as(all.err()).isZero();
         assertThat(all.err()).contains("scoring step 4", "scoring step 8", "the last step is done");
-        assertThat(all.out()).as("was scored already").doesNotContain("step 12");
+        assertThat(all.out()).as("step 12 is not evaluated again").doesNotContain("step 12");
         List<ScoreCurve> curves = ScoreCurve.of(ScoresFile.read(run));
         assertThat(curves).extracting(ScoreCurve::task).containsExactly("ppl");
         assertThat(curves.get(0).points()).extracting(score -> score.step()).containsExactly(4L, 8L, 12L);
         assertThat(curves.get(0).points().get(2).value())
-                .as("it learns")
+                .as("perplexity decreases")
                 .isLessThan(curves.get(0).points().get(0).value());
         assertThat(run.resolve("plots/eval_ppl.svg")).content().contains("ppl over steps", "<title>8: ");
         assertThat(tensorBoardSteps(run.resolve("tensorboard/eval"))).containsExactlyInAnyOrder(4, 8, 12);

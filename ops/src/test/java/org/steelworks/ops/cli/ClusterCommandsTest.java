@@ -176,7 +176,7 @@ class ClusterCommandsTest {
                 .contains("the token 'ada' may have 1 job at once, and has "
                         + first.out().strip());
         assertThat(steel("jobs", "--json").out()).contains("\"owner\" : \"ada\"");
-        assertThat(steel("submit", recipe).exitCode()).as("of another token").isZero();
+        assertThat(steel("submit", recipe).exitCode()).as("the quota does not apply to other tokens").isZero();
     }
 
     @Test
@@ -254,7 +254,7 @@ class ClusterCommandsTest {
                 CompletableFuture.supplyAsync(() -> steel("data", "add", id, folder.resolve("更多")));
         RunCommand.AddData request = (RunCommand.AddData) server.commands.poll(20, TimeUnit.SECONDS);
         assertThat(request.paths()).containsExactly(folder.resolve("更多").toString());
-        // longer than the client waits for the first answer
+        // Delay the reply for longer than the client waits for its first response.
         CompletableFuture.delayedExecutor(3, TimeUnit.SECONDS)
                 .execute(() -> request.replyTo().tell(new JobAnswer.DataAdded(new JobId(id), 0, 1, 40)));
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A submitter trains and verifies on a real node that has a hub token. The short forms are {@code RoleTableTest}, {@code
- * AccessGuardTest} and {@code RewardProgramTest}.
+ * Tests that jobs of the submitter role can run only allowlisted reward commands, which do not inherit the node's
+ * credentials. {@code RoleTableTest}, {@code AccessGuardTest} and {@code RewardProgramTest} are the fast counterparts.
  */
 @Tag("long")
 @Timeout(600)

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.CommandFailure;
 
-/** {@code steel continue}, with real processes. */
+/** Tests {@code steel continue} with real processes. */
 @Timeout(300)
 class ContinueSystemTest {
     @TempDir

@@ -23,7 +23,10 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.core.testkit.Faults;
 
-/** Runs three control nodes with one database. A run must survive the loss of the node that coordinates it. */
+/**
+ * Tests failover among three control nodes that share one database. A run must survive the loss of its coordinating
+ * node.
+ */
 @Faults(25)
 class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);

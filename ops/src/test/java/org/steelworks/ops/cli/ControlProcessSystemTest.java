@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The process of {@code steel up} leaves the work of its jobs to child processes. The short form is {@code ChildTasksTest}. */
+/**
+ * Tests that {@code steel up} delegates its jobs' computation to child processes. {@code ChildTasksTest} is the fast
+ * counterpart.
+ */
 @Tag("long")
 @Timeout(600)
 class ControlProcessSystemTest {
@@ -48,7 +51,7 @@ class ControlProcessSystemTest {
             SteelProcess.kill(node);
         }
 
-        // steel train scores the reference in its own process
+        // steel train computes the DPO reference log-probabilities in-process.
         assertThat(CliRun.of("train", recipe, "--dir", folder.resolve("local"), "--workers", 1)
                         .exitCode())
                 .isZero();

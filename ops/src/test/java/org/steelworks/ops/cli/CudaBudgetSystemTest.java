@@ -26,10 +26,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs an 8B-parameter model on the stand-in for a 24 GiB GPU, which tracks memory but computes nothing. */
+/**
+ * Tests GPU memory budgeting with an 8B-parameter model on a mock 24 GiB GPU, which tracks memory but computes nothing.
+ */
 @Tag("cuda")
 class CudaBudgetSystemTest {
-    /** Only ends a test whose command hangs. */
+    /** A generous timeout that only catches hung commands. */
     private static final Duration DEADLINE = Duration.ofMinutes(10);
 
     private static final String CUDA = "--device=cuda";
@@ -94,8 +96,8 @@ class CudaBudgetSystemTest {
                 .as("peak KiB of host memory")
                 .isLessThan(4 << 20);
 
-        // Each request reserves 1.1 GiB of cache, so they do not all fit at once.
-        // Logits of zero give the byte 0, which stops it.
+        // Each request reserves 1.1 GiB of KV cache, so they do not all fit at once. The mock's all-zero logits decode
+        // to byte 0, which is the stop string.
         for (String answer :
                 sendEightRequests(url, "\"max_tokens\": 8000, \"stop\": \"\\u0000\", \"temperature\": 0")) {
             assertThat(answer).contains("\"finish_reason\":\"stop\"");

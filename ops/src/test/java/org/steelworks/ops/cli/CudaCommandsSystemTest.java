@@ -29,20 +29,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The commands on the CUDA build of libtorch and the stand-in for two GPUs. {@code
- * gpu-actors/src/test/cuda/README.md} describes its files.
+ * Tests CLI commands with the CUDA build of libtorch on two emulated GPUs. {@code gpu-actors/src/test/cuda/README.md}
+ * describes the files of the emulator (the CUDA stand-in).
  */
 @Tag("cuda")
 class CudaCommandsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Only ends a test whose command hangs. */
+    /** A generous timeout that only a hung command reaches. */
     private static final Duration DEADLINE = Duration.ofMinutes(5);
 
     // Values of cudaError_t.
     private static final int OUT_OF_MEMORY = 2;
     private static final int NO_DEVICE = 100;
     private static final int ECC = 214;
-    /** More launches than the self-test makes, so the GPU fails during the run's steps. */
+    /** More kernel launches than the self-test makes, so the GPU fails during training. */
     private static final int LAUNCHES_BEFORE_FAULT = 5_000;
 
     @TempDir
@@ -217,7 +217,8 @@ class CudaCommandsSystemTest {
 
     @Test
     void doctorTestsEveryFamilyAndWritesAReport() throws Exception {
-        // A CPU cannot compute the speed test. CudaValuesSystemTest checks the values of the other tests.
+        // The throughput benchmark is too slow on a CPU, so the emulator only counts kernel launches.
+        // CudaValuesSystemTest checks numerical results.
         environment.put("STAND_IN_MODE", "count");
         Path file = folder.resolve("report.json");
 
@@ -227,7 +228,7 @@ class CudaCommandsSystemTest {
         JsonNode report = JSON.readTree(file.toFile());
         assertThat(report.path("self_test")).hasSize(26).allSatisfy(test -> {
             assertThat(test.path("repeatable").asBoolean()).as("%s", test).isTrue();
-            assertThat(test.path("difference").asDouble()).as("of zeros").isEqualTo(1);
+            assertThat(test.path("difference").asDouble()).as("relative error of an all-zero result").isEqualTo(1);
         });
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
@@ -287,7 +288,7 @@ class CudaCommandsSystemTest {
         return Files.readString(folder.resolve("said"));
     }
 
-    /** Waits for a line of a command that keeps running, and returns the pattern's group. */
+    /** Waits until a running command prints a matching line, and returns the first capture group. */
     private String awaitOutput(Process process, String pattern) throws IOException {
         Pattern line = Pattern.compile(pattern + "\n");
         await().atMost(DEADLINE)

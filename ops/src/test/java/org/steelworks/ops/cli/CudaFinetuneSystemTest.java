@@ -21,11 +21,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands that choose their own device, on the stand-in for one GPU of 24 GiB. */
+/**
+ * Tests {@code finetune} and {@code quickstart}, which select their device automatically, on one emulated 24 GiB GPU.
+ */
 @Tag("cuda")
 class CudaFinetuneSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Only ends a test whose command hangs. */
+    /** A generous timeout that only a hung command reaches. */
     private static final Duration DEADLINE = Duration.ofMinutes(15);
 
     /** bf16 keeps 8 bits, so one rounding of a loss near 6 is up to 0.016. The CPU computes in fp32. */
@@ -82,7 +84,7 @@ class CudaFinetuneSystemTest {
     /** Writes an export of 15 GiB. */
     @Test
     void eightBillionParametersFit() throws Exception {
-        // Tests use only C1, which needs minutes for each digest of this model.
+        // Enable the C2 JIT compiler. Tests default to C1, which takes minutes to hash this model.
         environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=4");
         String output = finetune(0, largeModel(), "out", "--set=train.steps=2");
 

@@ -24,7 +24,10 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
 import org.steelworks.ops.run.finetune.TuningExamples;
 
-/** DPO's reference pass on the GPU stand-in, in a cluster whose control node sees no GPU. */
+/**
+ * Tests the precomputation of DPO reference log-probabilities on emulated GPUs, in a cluster whose control node has no
+ * GPU.
+ */
 @Tag("cuda")
 @Timeout(600)
 class CudaReferenceSystemTest {

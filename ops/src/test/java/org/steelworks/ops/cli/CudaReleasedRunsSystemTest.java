@@ -18,14 +18,14 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 
-/** Runs that commit c1eb0f9b left unfinished on the stand-in for a GPU. */
+/** Tests backward compatibility by resuming unfinished runs that commit c1eb0f9b wrote on an emulated GPU. */
 @Tag("cuda")
 @Timeout(400)
 class CudaReleasedRunsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-gpu");
     /**
-     * LoRA's fp32 sums have another order than the CPU's, which moves its loss by about 1e-6. GRPO samples other tokens in
-     * bf16, but its loss is a thousandth of their entropy.
+     * For LoRA, the fp32 summation order differs from the CPU's, which changes the loss by about 1e-6. GRPO samples
+     * different tokens in bf16, but its loss is only 0.001 times their entropy.
      */
     private static final double TOLERANCE = 1e-4;
 
@@ -51,7 +51,7 @@ class CudaReleasedRunsSystemTest {
         assertThat(succeed("checkpoint", "hash", run)).contains(ReleasedFolders.columns("gpu-states.txt", name)[1]);
         succeed("export", run, "--out", ROOT.resolve("exported"));
 
-        // The release had one thread, so the fingerprint differs even for a run whose kernels have not changed.
+        // The archived runs used one thread, so using two changes the fingerprint even if the kernels are unchanged.
         succeed("train", recipe(name), "--dir", run, "--workers=1", "--threads=2", "--resume", "--new-chapter");
 
         Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(run), "");

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.node.wiring.LocalNode;
 
-/** Whole runs on the stand-in for two GPUs, compared with the same runs on the CPU. All runs share one node. */
+/** Tests that end-to-end runs on two emulated GPUs match the same runs on the CPU. All runs share one node. */
 @Tag("cuda")
 class CudaRunsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Only ends a test whose run hangs. */
+    /** A generous timeout that only a hung run reaches. */
     private static final Duration DEADLINE = Duration.ofMinutes(5);
 
     private static final int STEPS = 12;

@@ -56,7 +56,7 @@ class DataAddSystemTest extends ChangingDataScenario {
             await(id, job -> job.path("state").asText().equals("stopped"));
             CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 17), "--set", "0");
             assertThat(added.exitCode()).as(added.err()).isZero();
-            assertThat(lastStepBeforeChange(run, 1)).as("it waits").isEqualTo(-1);
+            assertThat(lastStepBeforeChange(run, 1)).as("the change is pending until the job resumes").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 1);
         } finally {

@@ -158,7 +158,7 @@ class DataCommandsTest {
         }
         assertThat(CliRun.of(clean).exitCode()).isZero();
         Files.writeString(first, "{\"text\":\"one more story of the garden and the old mill\"}\n");
-        assertThat(CliRun.of(clean).exitCode()).as("the input has grown").isZero();
+        assertThat(CliRun.of(clean).exitCode()).as("the same input file with new content").isZero();
         assertThat(Files.readAllLines(out.resolve("stories.jsonl"))).hasSize(1);
         CliRun both =
                 CliRun.of("prepare", "--in", first, second, "--recipe", "steel-text", "--out", out, "--threads", 1);

@@ -57,7 +57,7 @@ class DataMixSystemTest extends ChangingDataScenario {
             await(id, job -> job.path("state").asText().equals("stopped"));
             CliRun mixed = steel("data", "mix", id, "0=2", "1=3");
             assertThat(mixed.exitCode()).as(mixed.err()).isZero();
-            assertThat(lastStepBeforeChange(run, 3)).as("it waits").isEqualTo(-1);
+            assertThat(lastStepBeforeChange(run, 3)).as("the change is pending until the job resumes").isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 3);
         } finally {
@@ -66,7 +66,7 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertThat(lastStepBeforeChange(run, 3)).isGreaterThanOrEqualTo(lastStepBeforeChange(run, 2));
         assertThat(Files.readAllLines(run.resolve("events.jsonl")))
                 .filteredOn(line -> line.contains("\"data_mixed\""))
-                .as("the second may have been lost with the node, its weights not")
+                .as("the node kill may lose the second event, but not the weight change")
                 .hasSizeBetween(2, 3);
         assertVerified(run);
         assertSameAsUndisturbed(recipe, run);

@@ -67,8 +67,8 @@ class DataNodesSystemTest {
     }
 
     /**
-     * Splits two datasets into small files of one unit each, and copies one compressed file whole. Returns the file
-     * count.
+     * Splits two datasets into small files of one work unit each, and copies one compressed file unsplit. Returns the
+     * file count.
      */
     private static int write(Path to, Path corpus) throws IOException {
         int files = 1;
@@ -181,7 +181,7 @@ class DataNodesSystemTest {
         }
     }
 
-    /** The short form is in {@code DataNodesActorTest}. */
+    /** {@code DataNodesActorTest} has a faster version of this test. */
     @Test
     @Tag("long")
     void shouldTolerateAPausedNodeThatResumes() throws Exception {
@@ -227,7 +227,7 @@ class DataNodesSystemTest {
                         folder(out).unitsDone() >= units || state(cluster, id).matches("succeeded|failed"));
     }
 
-    /** The short forms are in {@code DataNodesActorTest} and {@code PrepareRunActorTest}. */
+    /** {@code DataNodesActorTest} and {@code PrepareRunActorTest} have faster versions of this test. */
     @Test
     @Tag("long")
     void shouldStopResumeAndWaitForItsOnlyNode() throws Exception {

@@ -71,7 +71,7 @@ class DoctorJoinTest {
         assertThat(finding(run, "address").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "TCP ports").path("state").asText()).isEqualTo("ok");
         assertThat(finding(run, "libtorch").path("state").asText())
-                .as("what any machine needs")
+                .as("the general checks also run with --join")
                 .isEqualTo("ok");
     }
 

@@ -20,7 +20,10 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Parses the {@code steel} commands of the manual and of the program's messages. No command is run. */
+/**
+ * Tests that the {@code steel} commands quoted in the documentation and in the program's messages parse. No command is
+ * run.
+ */
 class DocumentedCommandsTest {
     private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```(\\w*)\n(.*?)^ *```");

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** {@code steel drill campaign} from its command line to its report. {@link CampaignSystemTest} is the short form. */
+/**
+ * Tests {@code steel drill campaign}, the fault-injection run, end to end. {@link CampaignSystemTest} is a faster
+ * version.
+ */
 @Tag("long")
 class DrillCampaignSystemTest {
     private static final List<String> SMALL_JVM_FLAGS =

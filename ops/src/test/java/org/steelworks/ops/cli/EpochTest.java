@@ -137,7 +137,7 @@ class EpochTest {
         succeed("train", folder.resolve("recipe.yaml"), "--dir", run, "--workers", 1, "--set", "train.global_batch=17");
         succeed("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
         Files.delete(run.resolve("examples/rows.json"));
-        // lost rows are rebuilt if they come out identical
+        // missing tokenized rows are regenerated, provided that the result is identical
         TuningRun.prepare(
                 OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
                         .training(),

@@ -21,9 +21,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An evaluation on two nodes must write the same files as a single process, whichever nodes are killed.
+ * Tests that a two-node evaluation writes the same files as a single process, even if a worker node and the control
+ * node are killed.
  *
- * <p>The short form, with one node, is {@code EvalJobActorTest}.
+ * <p>{@code EvalJobActorTest} is the fast, single-node counterpart.
  */
 @Tag("long")
 @Timeout(900)

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * Injects the {@link LabFaults} one by one into a run in a lab with default settings. The run must be bit-identical to
- * a fault-free run. Prints the timings for docs/internals/fault-tests.md.
+ * Tests recovery from each of the {@link LabFaults}, injected one by one into a run on a lab cluster with default
+ * settings. The run must be bit-identical to a fault-free run. Prints the timings for docs/internals/fault-tests.md.
  *
- * <p>{@code -Dsteel.faults=12,35} selects rows of the fault table, and {@code all} selects every row.
+ * <p>{@code -Dsteel.faults=12,35} selects faults by number, and {@code all} selects every fault.
  *
- * <p>The short forms are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
+ * <p>The fast counterparts are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */
 @Tag("long")
 class FailureMatrixSystemTest {
@@ -35,7 +35,7 @@ class FailureMatrixSystemTest {
     private Path dir;
 
     private LabRun commands;
-    /** False once a row has failed. Later rows are skipped, because they would only time out. */
+    /** False once a scenario has failed. Later scenarios are skipped, because they would only time out. */
     private boolean healthy = true;
 
     @AfterEach
@@ -54,7 +54,7 @@ class FailureMatrixSystemTest {
                                 .anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
                 .sorted(Comparator.comparing(FailureMatrixSystemTest::numbers, Arrays::compare))
                 .toList();
-        assertThat(rows).as("faults of a lab among %s", SELECTED_FAULTS).isNotEmpty();
+        assertThat(rows).as("fault scenarios matching %s", SELECTED_FAULTS).isNotEmpty();
 
         commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1);
         Path recipe = commands.machinesWithDrillRun(LabFaults.MACHINES.size());

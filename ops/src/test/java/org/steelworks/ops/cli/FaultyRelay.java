@@ -13,7 +13,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A TCP relay to a test's server. It closes a connection, or changes one byte, at a given byte of the server's output. */
+/**
+ * A fault-injecting TCP proxy for a test server. It closes the connection or flips a bit at a given offset in the
+ * server's response stream.
+ */
 public final class FaultyRelay implements AutoCloseable {
     public enum Fault {
         CUT,

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Trains on a control node without shards, fed by data nodes that hold copies. Two data nodes are killed. The run must
- * be bit-identical to a local run with direct access to the shards.
+ * Tests failover between data nodes. The training node has no shards and streams its data from one of three data nodes,
+ * two of which are killed. The run must be bit-identical to a local run that reads the shards directly.
  */
 @Timeout(600)
 class FeedNodesSystemTest {
@@ -207,7 +207,7 @@ class FeedNodesSystemTest {
         }
     }
 
-    /** Kills the node that feeds the run. */
+    /** Kills the data node that is serving the run, and returns its name. */
     private static String killFeed(NodeProcesses cluster, Path run) throws Exception {
         String node = currentFeedNode(run);
         cluster.kill(node);

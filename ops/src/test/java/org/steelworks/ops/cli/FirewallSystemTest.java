@@ -13,9 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 
 /**
- * Tests a firewall that allows a machine's control connection but blocks its data plane.
+ * Tests training when a firewall allows a machine's control connection but blocks its data plane.
  *
- * <p>The short forms, without a lab, are {@code LinkMonitorTest}, {@code PeerRouteTest} and {@code SlotTableTest}.
+ * <p>The fast counterparts, which need no lab cluster, are {@code LinkMonitorTest}, {@code PeerRouteTest} and
+ * {@code SlotTableTest}.
  */
 @Tag("long")
 @Faults(42)

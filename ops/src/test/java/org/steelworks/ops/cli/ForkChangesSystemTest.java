@@ -75,7 +75,7 @@ class ForkChangesSystemTest {
         assertThat(Steel.metric(first, 9, "lr")).isEqualTo(4e-3);
         assertThat(Steel.metric(first, 6, "loss")).isZero();
         for (int step = 10; step <= 13; step++) {
-            // the schedule rounds its share of the decay once
+            // the tolerance allows for one rounding of the decay fraction
             assertThat(Steel.metric(second, step, "lr")).isCloseTo(1e-3 * (14 - step), within(1e-15));
         }
         assertThat(Steel.ok("data", "show", first, "--step", 7))
@@ -100,7 +100,10 @@ class ForkChangesSystemTest {
                         "after step 9");
     }
 
-    /** The last fork has no checkpoint to start from, and its steps 1 to 7 had two learning rates. */
+    /**
+     * The second fork has no checkpoint to start from, so it replays steps 1 to 7, which used two different learning
+     * rates.
+     */
     @Tag("long")
     @Test
     void workersReplayEachStepWithItsSettingsAndResumeWithoutTheParent() throws IOException {

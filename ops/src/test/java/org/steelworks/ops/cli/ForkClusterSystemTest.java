@@ -16,7 +16,10 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
 
-/** A fork's replay on a cluster, under faults. The short form is {@link ForkSystemTest}. */
+/**
+ * Tests that a fork replays its parent's steps on a cluster despite a stop and killed nodes. {@link ForkSystemTest} is
+ * the fast counterpart.
+ */
 @Tag("long")
 @Timeout(600)
 class ForkClusterSystemTest {

@@ -34,7 +34,10 @@ import org.steelworks.ops.node.process.WorkerProcesses;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** A fork without changes must reproduce its parent, for every kind of training and worker count, and despite kills. */
+/**
+ * Tests {@code steel fork}. A fork without changes must reproduce its parent for every kind of training and worker
+ * count, even if processes are killed.
+ */
 @Timeout(900)
 class ForkSystemTest {
 

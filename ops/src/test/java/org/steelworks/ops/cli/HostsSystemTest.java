@@ -66,7 +66,11 @@ class HostsSystemTest {
         return release(version, missing, lifetimeSeconds, "exit 2");
     }
 
-    /** @param ready the script for {@code steel hosts ready}; releases without that command exit with code 2 */
+    /**
+     * Builds the archive of a fake release.
+     *
+     * @param ready the script for {@code steel hosts ready}. Releases without that command exit with code 2.
+     */
     private Path release(String version, String missing, int lifetimeSeconds, String ready) throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
         Path program =

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.remote.hub.LocalHub;
 
-/** Hub names on the command line. Each command is a process, because the settings are environment variables. */
+/**
+ * Tests Hugging Face Hub model names on the command line, against a local mock Hub. Each command runs in its own
+ * process, because the Hub settings are environment variables.
+ */
 @Timeout(600)
 class HubSystemTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -89,7 +92,7 @@ class HubSystemTest {
                 .contains("runs/typo: there is no such folder, and ", "no public model");
     }
 
-    /** The short forms are in {@code HubJobsTest} and {@code FolderDigestTest}. */
+    /** The fast counterparts are in {@code HubJobsTest} and {@code FolderDigestTest}. */
     @Test
     @Tag("long")
     void aRunResumesWithoutTheHubAfterTheBranchMoved() throws Exception {
@@ -119,7 +122,7 @@ class HubSystemTest {
         new TrainedRun(folder.resolve("hub")).assertSameAs(local, 4);
     }
 
-    /** The short forms are in {@code HubJobsTest}. */
+    /** The fast counterparts are in {@code HubJobsTest}. */
     @Test
     @Tag("long")
     void aClusterDownloadsOnceAndAnswersMeanwhile() throws Exception {

@@ -49,7 +49,7 @@ class KeptInputsTest {
         return RunRecipes.reader().forRun(run).read(text, "recipe", folder, Overrides.none());
     }
 
-    /** A LoRA run with its rows, its recipe, a line in its ledger and a checkpoint. */
+    /** Creates a LoRA run folder with tokenized rows, a recipe, one ledger entry and a checkpoint. */
     private Path createRun(Path init, String name) throws IOException {
         Path run = Files.createDirectories(folder.resolve(name));
         Recipe recipe = read(init, run);
@@ -92,7 +92,7 @@ class KeptInputsTest {
         assertThat(exportedBase(first, "before")).isEqualTo(base.toRealPath().toString());
         try (ModelImport original = ModelImport.open(base);
                 ModelImport copy = ModelImport.open(second.resolve("start"))) {
-            assertThat(copy.identity()).as("a server loads them once").isEqualTo(original.identity());
+            assertThat(copy.identity()).as("equal identities let a server load the base model once").isEqualTo(original.identity());
         }
 
         changeInPlace(base);

@@ -19,8 +19,9 @@ import org.steelworks.ops.lab.drill.DrillRun;
 import org.steelworks.ops.node.process.Signals;
 
 /**
- * The faults of the failure matrix, for three machines that each have a control node and a worker. Each method starts
- * while all machines are training, and repairs any damage that the cluster cannot recover from by itself.
+ * The fault scenarios of {@link FailureMatrixSystemTest}, for three machines that each have a control node and a
+ * worker. Each scenario starts while all machines are training, and repairs any damage that the cluster cannot recover
+ * from by itself.
  */
 final class LabFaults {
     static final List<Integer> MACHINES = List.of(1, 2, 3);
@@ -129,7 +130,7 @@ final class LabFaults {
             signalWorkers("STOP", machine);
             run.awaitRecovery();
             assertThat(run.events().lines().filter(line -> line.contains("\"expelled\"")))
-                    .as("who was left out")
+                    .as("expelled workers")
                     .isNotEmpty()
                     .allMatch(line -> line.contains("machine-" + machine + "/w0"));
         }
@@ -165,8 +166,8 @@ final class LabFaults {
         run.time("job", () -> commands.steel("job", job).exitCode() == 0);
         run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
         run.awaitSteadyTraining(2);
-        // a successor starts 7 s after the node is removed, so losing the feed with the node stalls training at least
-        // that long
+        // A new coordinator starts 7 s after the node is removed. If that node also served the training data, training
+        // stalls for at least that long.
         assertThat(run.noteLongestStep()).isLessThan(leaderHostsFeed ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);

@@ -12,11 +12,16 @@ import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** A test's lab cluster, with helpers that run commands against its control nodes. */
+/**
+ * A lab cluster (several simulated machines on this host), with helpers that run commands against its control nodes.
+ */
 final class LabRun implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofMinutes(3);
 
-    /** The model's hidden size. Without the C2 compiler, a wider model spends its step time encrypting gradients. */
+    /**
+     * The model's hidden size. It is small because, with the C2 JIT disabled, gradient encryption would dominate a
+     * larger model's step time.
+     */
     static final int WIDTH = 32;
 
     static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");

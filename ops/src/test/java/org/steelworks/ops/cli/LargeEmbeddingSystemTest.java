@@ -25,8 +25,9 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /**
- * Loads, trains, saves, exports and generates from a Llama whose embedding exceeds 2 GiB. Needs 12 GiB of memory and as
- * much disk. The short form is {@code ModelFamiliesGoldenTest}, which splits small embeddings in the same way.
+ * Tests loading, training, saving, export and generation for a Llama whose embedding exceeds 2 GiB. Needs 12 GiB each
+ * of memory and disk. The fast counterpart is {@code ModelFamiliesGoldenTest}, which splits small embeddings in the
+ * same way.
  */
 @Tag("long")
 @Timeout(1800)
@@ -35,7 +36,7 @@ class LargeEmbeddingSystemTest {
     private static final int WIDTH = 1024;
     private static final int SEQUENCE = 8;
     private static final float LEARNING_RATE = 1e-4f;
-    /** Rows at both ends of each of the three blocks. */
+    /** The first and last row of each of the three blocks into which the embedding is split. */
     private static final int[] ROWS = {0, 262_142, 262_143, 524_285, 524_286, VOCABULARY - 1};
 
     private static final String RECIPE =
@@ -105,7 +106,7 @@ class LargeEmbeddingSystemTest {
         return Files.readString(log);
     }
 
-    /** A multiple of 2^-12 below 2^-5, which bf16 holds exactly. */
+    /** Returns a pseudo-random weight that is exact in bf16: a multiple of 2^-12 with magnitude at most 2^-5. */
     private static float weight(long element) {
         long mixed = element * 0x9e3779b97f4a7c15L;
         return (((mixed ^ (mixed >>> 29)) * 0xbf58476d1ce4e5b9L) >> 56) * 0x1p-12f;

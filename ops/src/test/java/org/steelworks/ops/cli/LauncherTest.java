@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The JVM flags that the launcher chooses. It runs on a made-up machine of 24 GiB whose java prints its arguments. */
+/**
+ * Tests the JVM flags that the {@code steel} launcher script chooses. A fake /proc reports 24 GiB of memory, and a stub
+ * {@code java} prints its arguments.
+ */
 @Timeout(60)
 class LauncherTest {
     private final Map<String, String> environment = new HashMap<>();

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.jobs.eval.EvalMain;
 
 /**
- * Tests {@code ledger verify} on a cluster job, whose steps two processes recompute.
+ * Tests {@code ledger verify} on a cluster job, with two verifier processes recomputing its steps.
  *
- * <p>The short form, on one device, is {@link LedgerCommandSystemTest}.
+ * <p>{@link LedgerCommandSystemTest} is the faster, single-device test.
  */
 @Tag("long")
 @Timeout(900)

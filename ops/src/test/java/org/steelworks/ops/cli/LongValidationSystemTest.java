@@ -26,7 +26,7 @@ import org.steelworks.core.spec.ModelSpec;
 /** Tests a validation pass that takes far longer than a step or any liveness timeout, with real processes. */
 @Timeout(1800)
 class LongValidationSystemTest {
-    /** Blocks of the validation set. The default takes more than ten seconds on one core. */
+    /** The number of blocks in the validation set. The default takes more than ten seconds on one core. */
     private static final int BLOCKS = Integer.getInteger("steel.validation.blocks", 200);
 
     private static final int LENGTH = 256;
@@ -36,7 +36,7 @@ class LongValidationSystemTest {
     @TempDir
     private Path folder;
 
-    /** The learning rate is too small to change a weight, so the last validation has to repeat the first one. */
+    /** The learning rate is too small to change any weight, so the final validation loss must equal the initial one. */
     @Test
     void shouldSaveDuringTheLastValidationAndCompleteItOnResume() throws Exception {
         writeRecipe();
@@ -44,7 +44,7 @@ class LongValidationSystemTest {
                 new ArrayList<>(List.of("train", folder.resolve("recipe.yaml"), "--dir", run(), "--workers", 1));
         Process node = SteelProcess.start(folder.resolve("log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), train);
         try {
-            // the line of a step is written once the next step is decided
+            // A step is logged only after the next step has been decided.
             Awaitility.await("the last validation")
                     .atMost(Duration.ofMinutes(15))
                     .pollInterval(Duration.ofMillis(50))
@@ -69,7 +69,7 @@ class LongValidationSystemTest {
         assertThat(metrics.get(STEPS - 1).path("validation_loss").doubleValue())
                 .isPositive()
                 .isEqualTo(metrics.get(0).path("validation_loss_before").doubleValue());
-        assertThat(events("generation")).as("to train, to save, to validate").hasSize(3);
+        assertThat(events("generation")).as("one generation each for training, saving and validation").hasSize(3);
         assertThat(events("checkpoint_failed")).isEmpty();
     }
 

@@ -30,7 +30,10 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
 
-/** LoRA runs and PEFT folders as models. {@code LoraGoldenTest} compares the arithmetic with peft's. */
+/**
+ * Tests commands and recipes that load a LoRA run or a PEFT adapter folder as a model. {@code LoraGoldenTest} checks
+ * the numerics against peft.
+ */
 class LoraCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -33,7 +33,10 @@ import org.steelworks.ops.lab.Relay;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
 
-/** A run with its shards and mirror in S3 outlives all of its machines. The short form is {@code MirrorRulesTest}. */
+/**
+ * Tests that a run with its shards and checkpoint mirror in S3 resumes on a new cluster after all machines are lost.
+ * {@code MirrorRulesTest} is the faster test.
+ */
 @Tag("long")
 @Timeout(1800)
 class LostClusterSystemTest {
@@ -71,7 +74,7 @@ class LostClusterSystemTest {
             try (Site first = new Site("first")) {
                 first.start(8);
                 for (int machine = 2; machine <= 8; machine++) {
-                    // keeps the run from finishing on this cluster, and costs no CPU time
+                    // Throttling the network keeps the run from finishing on this cluster without using CPU time.
                     first.lab.throttle(machine, new LinkRate(1_000_000));
                 }
                 first.submit(recipe);
@@ -214,7 +217,7 @@ class LostClusterSystemTest {
         }
     }
 
-    /** Serves the S3 server's socket file on the loopback address of a machine. It ends with the machine. */
+    /** Forwards a loopback port of a simulated machine to the S3 server's Unix socket. Exits when the machine stops. */
     static final class Tunnel {
         private Tunnel() {}
 

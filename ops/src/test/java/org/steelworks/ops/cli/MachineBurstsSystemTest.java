@@ -21,10 +21,11 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.LabCluster;
 
 /**
- * All three worker machines of a lab are lost a few seconds apart, with the default timeouts. The control nodes have no workers, so
- * the lost machines hold all of the run's state. {@code -Dsteel.bursts.gaps=4,8} chooses the seconds between two losses.
+ * Tests recovery when all three worker machines of a simulated cluster fail a few seconds apart, with the default
+ * timeouts. The control nodes have no workers, so the failed machines hold all training state.
+ * {@code -Dsteel.bursts.gaps=4,8} sets the seconds between failures.
  *
- * <p>The short forms are {@code DowningTest}, {@code CoordinatorMachineTest} and {@code WorkerActorTest}.
+ * <p>The faster tests are {@code DowningTest}, {@code CoordinatorMachineTest} and {@code WorkerActorTest}.
  */
 @Tag("long")
 @Timeout(3600)
@@ -82,7 +83,7 @@ class MachineBurstsSystemTest {
 
     private void bursts() throws IOException {
         for (int gap : GAPS) {
-            // every bucket has two holders, so one of them lives unless more than one machine is killed
+            // Every bucket has two replicas, so one survives unless more than one machine is killed.
             for (int killed : gap == GAPS.get(0) ? List.of(0, 1, WORKER_MACHINES) : List.of(1, WORKER_MACHINES)) {
                 burst(gap, killed);
                 Collections.rotate(machines, 1);
@@ -90,7 +91,10 @@ class MachineBurstsSystemTest {
         }
     }
 
-    /** The first machines are killed and the others cut off. Once all are removed they return, the most outdated first. */
+    /**
+     * Kills the first {@code killed} machines and disconnects the rest. Once the cluster has removed them all, restores
+     * them, starting with the one that has the oldest state.
+     */
     private void burst(int gap, int killed) throws IOException {
         List<Integer> cut = machines.subList(killed, WORKER_MACHINES);
         List<ProcessHandle> holders = workers(cut);

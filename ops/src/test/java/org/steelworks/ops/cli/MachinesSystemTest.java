@@ -20,9 +20,9 @@ import org.steelworks.ops.lab.LabCluster;
 import org.steelworks.ops.lab.LabControl;
 
 /**
- * Trains one model on machines that share only a network, and loses machines during the run.
+ * Tests training on machines that share only a network, with machine failures injected during the run.
  *
- * <p>The short forms are {@link CampaignSystemTest} and {@link DrillCommandSystemTest}.
+ * <p>The faster tests are {@link CampaignSystemTest} and {@link DrillCommandSystemTest}.
  */
 @Tag("long")
 @Faults({14, 35})

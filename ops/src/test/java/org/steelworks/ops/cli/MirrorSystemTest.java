@@ -18,7 +18,9 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
 
-/** {@code steel train} continues from a mirror. The short form is {@code MirrorRulesTest}. */
+/**
+ * Tests that {@code steel train} resumes from a checkpoint mirror in S3. {@code MirrorRulesTest} is the faster test.
+ */
 @Tag("long")
 @Timeout(900)
 class MirrorSystemTest {
@@ -87,7 +89,7 @@ class MirrorSystemTest {
                 .contains("step 3 was restored", "step 4: mirrored");
         assertThat(Steel.hash(resumed)).isEqualTo(expected);
         assertThat(resumed.resolve("checkpoints/step-00000002"))
-                .as("the fork's start")
+                .as("the fork's starting checkpoint")
                 .exists();
 
         Files.move(dir.resolve("away"), old);

@@ -16,7 +16,10 @@ import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
 
-/** Two nodes, each behind a router that forwards its ports. Neither node can reach its own advertised address. */
+/**
+ * Tests a cluster of two nodes, each behind a NAT router with port forwarding. Neither node can reach its own
+ * advertised address.
+ */
 @Tag("long")
 @Timeout(900)
 class NatSystemTest {

@@ -139,7 +139,7 @@ final class NodeProcesses implements AutoCloseable {
         }
     }
 
-    /** The output of a command that has to succeed. */
+    /** Runs a command, asserts that it succeeds, and returns its output. */
     String ok(Object... arguments) {
         CliRun run = steel(arguments);
         if (run.exitCode() != 0) {
@@ -148,7 +148,10 @@ final class NodeProcesses implements AutoCloseable {
         return run.out().strip();
     }
 
-    /** Waits until a job has a state and its reason matches a pattern. Fails if the job has ended otherwise. */
+    /**
+     * Waits until the job is in {@code state} with a reason that matches the regex. Fails if the job ends in another
+     * state.
+     */
     void awaitJob(String id, String state, String reason) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(2))

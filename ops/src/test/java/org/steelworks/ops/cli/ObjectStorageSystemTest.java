@@ -31,8 +31,8 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunRecipes;
 
 /**
- * Commands and jobs must give the same results with S3 URLs as with local files. Tagged long because it installs the
- * server.
+ * Tests that commands and jobs give the same results with S3 URLs as with local files. Tagged long because it installs
+ * an S3 server.
  */
 @Tag("long")
 @Timeout(1200)

@@ -35,7 +35,10 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.serve.Serving;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** A model is used with the prompt that it was trained with. Runs are prepared as for their first step, and not trained. */
+/**
+ * Tests that inference, evaluation and export use the chat prompt that a model was trained with. The runs are only
+ * initialized, and train no steps.
+ */
 public class OnePromptTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String QUESTION = "Tide?";

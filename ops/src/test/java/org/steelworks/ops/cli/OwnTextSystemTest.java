@@ -55,7 +55,7 @@ class OwnTextSystemTest {
         String run = project.resolve("run").toString();
         steel("train", project + "/own-text.yaml", "--dir", run, "--workers", "1", "--set", "train.steps=2");
         assertThat(steel("continue", run, "--steps", "+1"))
-                .as("a run of the example goes on")
+                .as("a run of the example recipe can be continued")
                 .isEmpty();
         Files.move(project.resolve("tokenizer"), project.resolve("gone"));
         Path moved = Files.move(project.resolve("run"), folder.resolve("elsewhere"));

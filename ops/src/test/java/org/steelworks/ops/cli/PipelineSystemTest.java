@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A multi-stage job must survive a cluster kill, and be bit-identical to {@code steel train} with a different worker
- * count.
+ * Tests that a multi-stage job survives a cluster kill and is bit-identical to {@code steel train} with a different
+ * worker count.
  */
 @Timeout(400)
 class PipelineSystemTest {

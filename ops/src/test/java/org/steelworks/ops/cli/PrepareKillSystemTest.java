@@ -31,7 +31,7 @@ class PrepareKillSystemTest {
     @TempDir
     private Path folder;
 
-    /** The number of input files. Each is small enough to be one unit. */
+    /** The number of input files. Each is small enough to be one work unit. */
     private long units;
 
     @BeforeEach

@@ -62,10 +62,10 @@ final class RandomRunHistory {
     /** The thread count of each step, from step 1. */
     private final List<Integer> threads = new ArrayList<>();
 
-    /** An unchanged fork repeats the run from this step on. */
+    /** The earliest step from which a fork without overrides reproduces the run. */
     private int lastChange;
 
-    /** The command that finishes an interrupted run, without its folder; null if the run is finished. */
+    /** Builds the command that resumes an interrupted run in a given folder. Null if the run is finished. */
     private Function<Path, List<Object>> resume;
 
     RandomRunHistory(long seed, Path folder) {
@@ -74,7 +74,8 @@ final class RandomRunHistory {
         this.inputs = folder.resolve("inputs");
         this.kind = KINDS.get(Math.floorMod(seed, KINDS.size()));
         this.lora = random.nextBoolean();
-        // alternates for each kind, and takes no random number, so that a seed keeps its events
+        // Alternates between seeds of the same run kind. It uses no random draw, so it does not affect the seed's event
+        // sequence.
         this.bf16Sums = (seed + seed / KINDS.size()) % 2 != 0;
         this.run = nextFolder();
     }
@@ -154,7 +155,7 @@ final class RandomRunHistory {
     private String objective() {
         return switch (kind) {
             case "dpo" -> pick("", "dpo: {reference: inputs/model}", "dpo: {keep_reference: false}");
-            // random answers earn no reward, so the entropy term makes the gradient
+            // Random completions earn no reward, so the gradient comes from the entropy term.
             case "grpo" -> "grpo: {completions: 2, prompt_tokens: 120, new_tokens: 3, entropy: 0.1}";
             default -> "";
         };

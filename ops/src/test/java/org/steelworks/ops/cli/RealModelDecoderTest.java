@@ -24,11 +24,14 @@ import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 
-/** The CPU decoder with SmolLM2-135M-Instruct against transformers; {@code tools/make_decoder_cases.py} writes the cases. */
+/**
+ * Tests the CPU decoder against transformers on SmolLM2-135M-Instruct. {@code tools/make_decoder_cases.py} writes the
+ * expected values.
+ */
 @Tag("real")
 class RealModelDecoderTest {
     private static final int STRIDE = 768;
-    /** Both sides add in fp32, in different orders. */
+    /** The tolerance, as a multiple of the recorded fp32 error. The two implementations sum in different orders. */
     private static final int ERROR_FACTOR = 4;
 
     private static int[] ints(JsonNode array) {

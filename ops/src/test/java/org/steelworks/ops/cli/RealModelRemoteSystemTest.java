@@ -20,16 +20,18 @@ import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.remote.hub.HubSettings;
 
 /**
- * A submitter on a machine that shares no folder with the cluster fine-tunes SmolLM2-135M-Instruct over HTTPS and downloads the
- * result. The lab has no route to the hub, so each machine gets a hub cache of its own beforehand. Needs root. The expected values
- * are those of {@link RealModelSystemTest}.
+ * Tests remote fine-tuning: a client that shares no folder with the cluster submits SmolLM2-135M-Instruct over HTTPS
+ * and downloads the result.
+ *
+ * <p>The test network cannot reach the Hugging Face Hub, so each machine's hub cache is filled beforehand. Needs root.
+ * The expected values are those of {@link RealModelSystemTest}.
  */
 @Tag("real")
 class RealModelRemoteSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();
     private static final List<String> FLAGS = List.of("-XX:+UseSerialGC");
-    /** Only ends a test whose command hangs. */
+    /** A generous timeout that only guards against a hung command. */
     private static final Duration DEADLINE = Duration.ofMinutes(15);
     /** As in {@link RealModelSystemTest}. */
     private static final double LOSS_TOLERANCE = 2e-3;
@@ -84,11 +86,11 @@ class RealModelRemoteSystemTest {
         }
     }
 
-    /** Returns the environment of a submitter. */
+    /** Starts the cluster and returns the environment variables that a client needs to submit jobs. */
     private Map<String, String> startCluster(String model) throws Exception {
         Path disk = lab.folder(NODE);
         finish(on(NODE, Map.of(), "cert", "init", "--host", lab.address(NODE)));
-        // without the hub the node cannot confirm that the model is public
+        // Allow the model explicitly, because an offline node cannot confirm that it is public.
         Files.writeString(disk.resolve("local.conf"), "steel.access.hub-models = [\"" + model + "\"]\n");
         Path log = folder.resolve("node.log");
         String arguments = "node --join steel-certs/node-1.join --dir node --config local.conf --workers 1 --https";

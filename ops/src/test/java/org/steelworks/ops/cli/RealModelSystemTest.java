@@ -22,19 +22,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands on SmolLM2-135M-Instruct, given by its hub name. {@code tools/make_real_model_cases.py} computes
- * the expected values with transformers. Run by {@code steel test --real}.
+ * Tests generation, SFT, DPO, GRPO and evaluation against transformers on SmolLM2-135M-Instruct, loaded by its hub
+ * name. {@code tools/make_real_model_cases.py} computes the expected values. Run by {@code steel test --real}.
  */
 @Tag("real")
 class RealModelSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();
     private static final int SFT_STEPS = 6;
-    /** Only ends a test whose command hangs. */
+    /** A generous timeout that only guards against a hung command. */
     private static final Duration DEADLINE = Duration.ofMinutes(15);
     /**
-     * Both sides compute in fp32 with other orders of summation, and AdamW turns the rounding of a gradient near zero into a
-     * full update. A wrong token, mask or rate changes a loss by more than 0.01.
+     * The two implementations sum in different orders in fp32, and AdamW amplifies the rounding error of a near-zero
+     * gradient into a full-size update. A wrong token, loss mask or learning rate changes the loss by more than 0.01.
      */
     private static final double LOSS_TOLERANCE = 2e-3;
     /** The tolerance for gradient norms of 10 to 50, in percent. The causes are the same as for the loss. */
@@ -105,7 +105,7 @@ class RealModelSystemTest {
                 .isEqualTo(expected.at("/grpo/validation_answer").asText().length());
         assertThat(number(first, "reward_std")).isPositive();
         assertThat(number(first, "grad_norm")).isPositive();
-        assertThat(number(first, "kl")).as("the model is its own reference").isZero();
+        assertThat(number(first, "kl")).as("the policy equals the reference at the first step").isZero();
         assertThat(number(steps.get(1), "kl")).isPositive();
         assertThat(generations(run)).isEqualTo(1);
     }

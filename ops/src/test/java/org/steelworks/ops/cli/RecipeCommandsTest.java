@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code config}, {@code plan} and {@code doctor}. */
+/** Tests the {@code config}, {@code plan} and {@code doctor} commands. */
 class RecipeCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String RECIPE =
@@ -130,7 +130,7 @@ class RecipeCommandsTest {
                         .replace("  config: tiny.json", "  config: tiny.json\n  init: none"));
 
         CliRun valid = CliRun.of("config", "validate", later);
-        assertThat(valid.exitCode()).as("another stage may make them").isZero();
+        assertThat(valid.exitCode()).as("missing files are only a warning, because another stage may create them").isZero();
         assertThat(valid.out()).contains("later.yaml: ok");
         assertThat(valid.err())
                 .contains("warning: " + later + ":4: model.init: there is no " + folder.resolve("none"))
@@ -141,7 +141,7 @@ class RecipeCommandsTest {
         assertThat(plan.exitCode()).isEqualTo(2);
         assertThat(plan.err()).contains("data.train[1].path");
         assertThat(JSON.readTree(plan.out()).path("parameters").asLong())
-                .as("the figures do not need them")
+                .as("the estimates do not need the missing files")
                 .isPositive();
 
         Path prepareRecipe = Files.writeString(
@@ -236,7 +236,8 @@ class RecipeCommandsTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode plan = JSON.readTree(run.out());
-        // embedding and head 2 x 512 x 64; per layer 4 x 64 x 64, 3 x 64 biases, 3 x 18 x 64, 2 x 64; last norm 64
+        // Embedding and LM head: 2 x 512 x 64. Per layer: attention 4 x 64 x 64, QKV biases 3 x 64, MLP 3 x 18 x 64 and
+        // norms 2 x 64. Final norm: 64.
         long parameters = 2 * 512 * 64 + 3 * (4 * 64 * 64 + 3 * 64 + 3 * 18 * 64 + 2 * 64) + 64;
         assertThat(plan.path("parameters").asLong()).isEqualTo(parameters);
         assertThat(plan.path("memory_per_worker").path("moments").asLong()).isEqualTo(parameters * 8);
@@ -305,7 +306,7 @@ class RecipeCommandsTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode plan = JSON.readTree(run.out());
-        assertThat(plan.path("steps").asInt()).as("60 pairs in eights").isEqualTo(8);
+        assertThat(plan.path("steps").asInt()).as("60 pairs in batches of 8").isEqualTo(8);
         assertThat(plan.path("rows_per_step").asInt()).isEqualTo(16);
         assertThat(plan.path("memory_per_worker").path("reference").asLong())
                 .isEqualTo(4 * plan.path("parameters").asLong());

@@ -19,7 +19,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.node.wiring.LocalNode;
 
-/** Makes checkpoint writes fail during a run by replacing the checkpoint folder with a file. */
+/** Tests recovery from failed checkpoint writes, which are caused by replacing the checkpoint folder with a file. */
 @Timeout(300)
 @Faults(48)
 class RefusingDiskSystemTest {

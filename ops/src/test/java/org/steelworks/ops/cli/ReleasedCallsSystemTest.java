@@ -22,7 +22,10 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
 
-/** An SFT run over two files that commit c1eb0f9b left unfinished keeps its rows and their order. */
+/**
+ * Tests backward compatibility with an unfinished SFT run on two data files, written by commit c1eb0f9b. The run must
+ * keep its tokenized examples and their order.
+ */
 @Timeout(300)
 class ReleasedCallsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-calls");
@@ -61,7 +64,7 @@ class ReleasedCallsSystemTest {
                         .path("loss")
                         .asDouble())
                 .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
-        // another CPU model starts a new chapter
+        // Results are bit-identical only on the same CPU model. A different model starts a new chapter.
         if (StepLedgerReader.chapter(new DirectoryStore(RUN), "").number() == 1) {
             assertThat(ReleasedFolders.actualDigests(RUN))
                     .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));

@@ -21,8 +21,8 @@ import org.steelworks.core.generation.Chapter;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /**
- * Resumes the folders, journals, checkpoints and ledgers of the first release. The results must be bit-identical to
- * that release's. On different hardware, the runs resume in a new chapter.
+ * Tests resuming from the folders, journals, checkpoints and ledgers of the first release. The results must be
+ * bit-identical to that release's. On different hardware, the runs resume in a new chapter.
  */
 @Timeout(300)
 class ReleasedFoldersSystemTest {

@@ -93,7 +93,7 @@ class ReleasedLoraSystemTest {
             assertThat(steel("submit", ROOT.resolve("work/lora.yaml"), "--key", "first")
                             .strip())
                     .isEqualTo(JOB);
-            // The release spent one of the two uses.
+            // The invitation allows two uses, and the archived cluster has already consumed one.
             assertThat(enrol("second").node()).isEqualTo("second");
             assertThatThrownBy(() -> enrol("third")).hasMessageContaining("is used up");
 

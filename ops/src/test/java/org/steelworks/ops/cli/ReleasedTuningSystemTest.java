@@ -37,8 +37,9 @@ class ReleasedTuningSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> JOBS = List.of("sft-0001", "dpo-0002", "grpo-0003");
     /**
-     * Another CPU rounds fp32 sums differently, by about 1e-7 each, and in GRPO may then draw other tokens, which moves a loss of
-     * -0.006 by less than its size. Other rows or a restarted schedule move the SFT loss by more than 0.01.
+     * A different CPU rounds each fp32 sum differently, by about 1e-7. GRPO may then sample different tokens, which
+     * shifts its loss (-0.006) by less than its magnitude. Different examples or a restarted learning rate schedule
+     * shift the SFT loss by more than 0.01.
      */
     private static final Offset<Double> CROSS_CPU_TOLERANCE = Offset.offset(0.005);
 
@@ -73,7 +74,8 @@ class ReleasedTuningSystemTest {
                     "data.template=model");
             assertThat(other.err()).contains("was used for another request");
 
-            // --new-chapter changes nothing for SFT on the same CPU. DPO and GRPO would change their arithmetic.
+            // On the same CPU, --new-chapter has no effect on SFT, but would switch DPO and GRPO to a newer arithmetic
+            // version.
             boolean newChapter = true;
             for (String job : JOBS) {
                 String run = "cluster/node/jobs/" + job;
@@ -143,7 +145,10 @@ class ReleasedTuningSystemTest {
         return StepLedgerReader.chapter(new DirectoryStore(ROOT.resolve(run)), "");
     }
 
-    /** The short forms are the test above and {@link OnePromptTest#shouldResumeWithTheTemplateOfTheRun}. */
+    /**
+     * Faster counterparts are {@link #shouldKeepIdempotencyKeysAndResumeJobs} and
+     * {@link OnePromptTest#shouldResumeWithTheTemplateOfTheRun}.
+     */
     @Test
     @Tag("long")
     void shouldResumeAKilledRunFromItsRecipeFile() throws Exception {
@@ -163,7 +168,10 @@ class ReleasedTuningSystemTest {
         assertEnd("run", 10, digest);
     }
 
-    /** The model's own template says "You are Otter.", but that commit trained with qwen. */
+    /**
+     * The model's own chat template has the system prompt "You are Otter.", but the archived run was trained with the
+     * qwen template.
+     */
     @Test
     void shouldPromptARunAsItWasTrained() throws IOException {
         Path export = ROOT.resolve("export");

@@ -21,11 +21,11 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
 /**
- * Restarts a cluster with SIGTERM at seeded random times, while it starts, forms, trains or saves. No step may be
- * trained twice, and the run must be bit-identical to an uninterrupted one. {@code -Dsteel.restarts=N} sets the number
- * of restarts.
+ * Tests cluster restarts by sending SIGTERM at seeded random times during startup, cluster formation, training or
+ * checkpointing. No step may be trained twice, and the run must be bit-identical to an uninterrupted one.
+ * {@code -Dsteel.restarts=N} sets the number of restarts.
  *
- * <p>The short forms, with one shutdown each, are {@link TrainSystemTest} and {@link ClusterCommandsSystemTest}.
+ * <p>{@link TrainSystemTest} and {@link ClusterCommandsSystemTest} are faster counterparts with one shutdown each.
  */
 @Tag("long")
 @Timeout(1800)

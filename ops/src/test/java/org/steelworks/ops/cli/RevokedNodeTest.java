@@ -30,7 +30,10 @@ import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.RegistryService;
 
-/** The control node enforces certificates on nodes that check nothing themselves and never ask the registry. */
+/**
+ * Tests that the control node enforces certificate claims and revocation, even if the joining nodes do no validation
+ * and never contact the certificate registry.
+ */
 @Timeout(300)
 class RevokedNodeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);

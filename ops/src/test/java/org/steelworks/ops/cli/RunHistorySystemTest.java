@@ -9,8 +9,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Features work together: after any {@link RandomRunHistory}, {@code ledger verify}, {@code export} and an unchanged fork agree.
- * {@code steel.histories} is the number of histories, and {@code steel.histories.first} the first seed.
+ * Tests that {@code ledger verify}, {@code export} and an unmodified fork agree after a random sequence of operations
+ * on a run ({@link RandomRunHistory}). {@code steel.histories} sets the number of sequences, and
+ * {@code steel.histories.first} the first seed.
  */
 class RunHistorySystemTest {
     static LongStream seeds() {

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs commands in processes of their own, because environment variables choose the S3 server.
+ * Runs CLI commands in subprocesses, because environment variables select the S3 server.
  *
- * @param dir for their output and caches
+ * @param server the environment variables for the S3 server
+ * @param dir the directory for command output and caches
  */
 record S3Commands(Map<String, String> server, Path dir) {
     String ok(Object... arguments) throws IOException, InterruptedException {

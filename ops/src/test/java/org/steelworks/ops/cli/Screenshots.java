@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.browser.TestBrowser;
 
 /**
- * Writes the pictures in docs/images. It trains the tutorial's model on the decision records with two workers, and kills one of
- * them. The class runs only when it is named, as tools/make_screenshots.sh does.
+ * Generates the screenshots in docs/images. Trains the tutorial model on the text in docs/internals/decisions with two
+ * workers, and kills one worker. Runs only when selected by name, as in tools/make_screenshots.sh.
  */
 @Timeout(900)
 class Screenshots {
@@ -75,7 +75,7 @@ class Screenshots {
                         "--set=cluster.workers.min=2"));
                 awaitStep(KILL_STEP);
                 long generation = job().path("generation").asLong();
-                // The drill's exit code also judges the recovery time, which depends on the machine's load.
+                // Ignore the drill's exit code: it also reflects the recovery time, which depends on machine load.
                 CliRun drill = remote("drill", "kill", VICTIM, "--yes", VICTIM);
                 assertThat(drill.out()).as(drill.err()).contains("observed");
                 await("a new generation", () -> job().path("generation").asLong() > generation);

@@ -19,7 +19,7 @@ import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 
-/** A run needs only its own folder and the hub. */
+/** Tests that a run can be continued, forked and verified with only its own folder and the model hub. */
 @Timeout(900)
 class SelfContainedRunSystemTest {
     @TempDir

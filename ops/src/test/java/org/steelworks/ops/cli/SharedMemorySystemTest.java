@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A {@code /dev/shm} that is too small, in a mount namespace of the test. The short form is {@code LinkMonitorTest}. */
+/**
+ * Tests training with an undersized {@code /dev/shm}, in a private mount namespace. {@code LinkMonitorTest} is the
+ * faster counterpart.
+ */
 @Tag("long")
 @Timeout(600)
 class SharedMemorySystemTest {
@@ -44,7 +47,7 @@ class SharedMemorySystemTest {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             int machine = lab.lab().add();
             await("it serves").atMost(LabRun.DEADLINE).until(lab.lab()::isServing);
-            // room for one of the two streams between feed and worker
+            // Enough for only one of the two streams between the data feed and the worker.
             resize(lab.lab().node(machine), 64);
             TrainedRun run = lab.submit(TinyRun.write(lab.lab().folder(1).resolve("job"), TinyRun.ENDLESS));
 

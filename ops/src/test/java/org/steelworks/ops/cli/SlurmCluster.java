@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.steelworks.ops.lab.Lab;
 
-/** A private Slurm with one node, on a machine of a lab. It ends with the lab. Partition {@code urgent} preempts the default. */
+/**
+ * A private single-node Slurm cluster on a {@link Lab} machine. It stops when the lab is closed. Jobs in partition
+ * {@code urgent} preempt those in the default partition.
+ */
 final class SlurmCluster {
     private static final String CONFIGURATION =
             """
@@ -52,7 +55,10 @@ final class SlurmCluster {
 
     private final Lab lab;
     private final int machine;
-    /** Enters the machine's network only: slurmd needs the cgroup mounts, which {@link Lab#wrapCommand} hides. */
+    /**
+     * The nsenter option that enters only the machine's network namespace. slurmd needs the cgroup mounts, which
+     * {@link Lab#wrapCommand} hides.
+     */
     private final String network;
 
     SlurmCluster(Lab lab, int machine) throws Exception {

@@ -16,8 +16,8 @@ import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
 
 /**
- * Supplies all workers of a run through the kit's Slurm script, and cancels, times out and preempts their jobs. The run
- * has no periodic checkpoints.
+ * Tests that no step is lost when the Slurm jobs that supply a run's workers are cancelled, time out or are preempted.
+ * The jobs use {@code ops/kit/steel-workers.sbatch}. The run has no periodic checkpoints.
  */
 @Tag("long")
 @Timeout(1500)
@@ -52,7 +52,7 @@ class SlurmSystemTest {
             run.awaitSteadyTraining(1);
             assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("before its workers drain");
 
-            // the signal comes 300 s before the limit
+            // Slurm signals the job 300 s before its time limit, so a 5-minute limit triggers the signal now.
             slurm.run("scontrol", "update", "JobId=" + second, "TimeLimit=5");
             awaitDrained(second);
 
@@ -81,7 +81,10 @@ class SlurmSystemTest {
         run.awaitSteadyTraining(1);
     }
 
-    /** Starts a control node without workers, and gives Slurm's machine an invitation and the command. */
+    /**
+     * Starts a control node without workers, and writes an invitation and a {@code steel} launcher to the Slurm
+     * machine.
+     */
     private void startControlNode() throws Exception {
         Path certificates = lab.folder(1).resolve("steel-certs");
         succeeds(CliRun.of("cert", "init", "--host", lab.address(1), "--dir", certificates));

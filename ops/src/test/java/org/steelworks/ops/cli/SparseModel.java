@@ -9,7 +9,10 @@ import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.model.ParameterTable;
 
-/** Large models whose bf16 weights are a hole in a sparse file. They have the tiny tokenizer: about one token for a byte. */
+/**
+ * Writes large test models whose bf16 weights are zeros in a sparse file. They use the tiny tokenizer, which yields
+ * about one token per byte.
+ */
 public final class SparseModel {
     /** The shape of Llama 3.1 8B. */
     public static final String LLAMA_8B =

@@ -21,14 +21,14 @@ final class Steel {
 
     private Steel() {}
 
-    /** The output of a command that must succeed. */
+    /** Runs a command, asserts that it succeeds, and returns its standard output. */
     static String ok(Object... arguments) {
         CliRun run = CliRun.of(arguments);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out();
     }
 
-    /** The message of a command that must be refused. */
+    /** Runs a command, asserts that it fails without a stack trace, and returns its standard error. */
     static String refused(Object... arguments) {
         CliRun run = CliRun.of(arguments);
         assertThat(run.exitCode()).as(run.err()).isNotZero();

@@ -26,7 +26,7 @@ import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.run.files.RunTokenizer;
 
-/** LoRA runs on {@link TinyModel}, with random adapters. */
+/** Writes LoRA run folders and adapters with random weights for {@link TinyModel}. */
 public final class TinyLora {
     private TinyLora() {}
 

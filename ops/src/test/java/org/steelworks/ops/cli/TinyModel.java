@@ -21,8 +21,8 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 /**
- * A test model with three layers, random weights, 256 positions and 512 token ids, with reference values from PyTorch.
- * In its tokenizer, id b is the byte b, 259 is padding, and 260 and 261 start and end a message.
+ * A test model with three layers, random weights, a context length of 256 and a vocabulary of 512. PyTorch reference
+ * values exist for it. In its tokenizer, id b is the byte b, 259 is padding, and 260 and 261 start and end a message.
  */
 public final class TinyModel {
     private TinyModel() {}

@@ -8,9 +8,12 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.steelworks.ops.serve.ScriptedModel;
 
-/** A model that reasons and then answers "ok". After a prompt that opens or closes the block, it continues from there. */
+/**
+ * A scripted model that emits a think block and then answers "ok". If the prompt already opens or closes the think
+ * block, the model continues from that point.
+ */
 public final class TinyReasoner {
-    /** The reasoning tokens. They exceed the token limit for an exact match with "ok". */
+    /** The reasoning tokens. There are more of them than exact-match evaluation allows for the answer "ok". */
     private static final List<String> STEPS =
             IntStream.rangeClosed(1, 40).mapToObj(i -> "(" + i + ")").toList();
 
@@ -19,8 +22,8 @@ public final class TinyReasoner {
     private TinyReasoner() {}
 
     /**
-     * @param opens whether the generation prompt opens the block
-     * @param special whether the tags are special tokens
+     * @param opens whether the generation prompt ends with an opening think tag
+     * @param special whether the think tags are special tokens
      */
     public static Path write(Path folder, boolean opens, boolean special) throws IOException {
         String template =

@@ -19,7 +19,7 @@ final class TinyRun {
 
     private TinyRun() {}
 
-    /** A recipe with one shard set, {@code shards}. */
+    /** Writes a recipe, a model config and one shard set, {@code shards}. Returns the recipe's path. */
     static Path write(Path dir, int steps) throws IOException {
         writeSet(dir.resolve("shards"), BLOCKS, 7);
         Files.writeString(dir.resolve("config.json"), CONFIG);
@@ -38,7 +38,10 @@ final class TinyRun {
                                 "{path: shards, weight: 1.0}, {path: more, weight: 2.0}"));
     }
 
-    /** More shards for a run, in a folder {@code name}. */
+    /**
+     * Writes an additional shard set to the folder {@code name}. Different values of {@code factor} give different
+     * tokens.
+     */
     static Path writeMore(Path dir, String name, int factor) throws IOException {
         writeSet(dir.resolve(name), BLOCKS / 2, factor);
         return dir.resolve(name);

@@ -69,7 +69,7 @@ class TrainSystemTest {
                 .as("timed checkpoints")
                 .anyMatch(step -> step > saved && step % 20 != 0);
         assertThat(folder.resolve("interrupted/checkpoints/step-00000040"))
-                .as("one of the two that are kept")
+                .as("one of the two retained checkpoints")
                 .exists();
     }
 
@@ -89,7 +89,7 @@ class TrainSystemTest {
                 "train.optimizer.lr=2.0e-3",
                 "--set",
                 "data.train=[{path: shards}, {path: more, weight: 2}]");
-        assertThat(refused.exitCode()).as("another science is refused").isEqualTo(CommandFailure.USAGE);
+        assertThat(refused.exitCode()).as("resuming with different hyperparameters is rejected").isEqualTo(CommandFailure.USAGE);
         assertThat(refused.err())
                 .contains("data.train is [weight 1.0, weight 2.0], the run has [weight 1.5, weight 1.0]")
                 .contains("train.optimizer.lr is 0.002, the run has 0.001")

@@ -23,15 +23,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
- * SFT, DPO and GRPO runs must be bit-identical for any worker count, whichever process is killed.
+ * Tests that SFT, DPO and GRPO runs are bit-identical for any worker count, whichever process is killed.
  *
- * <p>The short forms are {@link PipelineSystemTest} for SFT and DPO, and {@link RewardSystemTest}.
+ * <p>The fast counterparts are {@link PipelineSystemTest} for SFT and DPO, and {@link RewardSystemTest}.
  */
 @Tag("long")
 @Timeout(1800)
 class TuningSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** Kills of each run in the long form. */
+    /** The number of random process kills per run. A positive value also selects the longer step counts. */
     private static final int KILLS = Integer.getInteger("steel.tuning.kills", 0);
 
     private static final int MAX_KILL_INTERVAL_MS = 9_000;
@@ -154,7 +154,7 @@ class TuningSystemTest {
         TrainedRun reference = new TrainedRun(folder.resolve("calm"));
 
         TrainedRun killed = new TrainedRun(folder.resolve("killed"));
-        // SFT and DPO runs are only killed in the long form
+        // SFT and DPO runs are killed only if steel.tuning.kills is set.
         boolean kills = KILLS > 0 || kind.equals("grpo");
         if (KILLS > 0) {
             killOften(recipe, killed, steps);

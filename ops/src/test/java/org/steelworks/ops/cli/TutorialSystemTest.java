@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the tutorial's {@code sh} blocks in a shell. Each line of a {@code text} block must match a line that the block
- * before it printed, with "…" as a wildcard. {@link OwnTextSystemTest} is the short form.
+ * Tests the tutorial by running its {@code sh} blocks in a shell. Each line of a {@code text} block must match an
+ * output line of the preceding {@code sh} block, with "…" as a wildcard. {@link OwnTextSystemTest} is the fast
+ * counterpart.
  */
 @Tag("long")
 @Timeout(900)

@@ -23,9 +23,10 @@ import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
 
 /**
- * Two machines of a lab are upgraded over ssh, one after the other, while a run trains on them. They begin with this build, or with
- * that of the commit {@code -Dsteel.upgrade.from=REV}, which is built first. The property may also name a built
- * checkout. The short form, without a run, is {@link HostsSystemTest}.
+ * Tests a rolling upgrade of two simulated machines over SSH during training.
+ *
+ * <p>The machines start on the current build by default. {@code -Dsteel.upgrade.from} selects a commit to build
+ * instead, or the path of a built checkout. {@link HostsSystemTest} is the fast counterpart, without training.
  */
 @Tag("long")
 @Faults({33, 34})

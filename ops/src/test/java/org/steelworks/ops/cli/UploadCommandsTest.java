@@ -34,7 +34,10 @@ import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.Uploads;
 
-/** {@code steel submit} with local files that the job may not read in place. Each test has its own submitter. */
+/**
+ * Tests that {@code steel submit} uploads local files that the job is not allowed to read directly. Each test has its
+ * own submitter token.
+ */
 @Timeout(120)
 class UploadCommandsTest {
     private static RunningServer server;

@@ -35,7 +35,7 @@ class ValidationSystemTest {
         for (JsonNode step : metrics(run)) {
             sum += step.path("loss").asDouble();
         }
-        // The training pass and the one without gradients add the same numbers in fp32 in different kernels.
+        // The training and no-grad forward passes sum the same fp32 values in different kernels, so rounding differs.
         assertThat(validationLosses(run).get((long) STEPS)).isCloseTo(sum / STEPS, within(1e-6));
         assertThat(validationLosses(run).get(0L))
                 .isEqualTo(validationLosses(run).get((long) STEPS));

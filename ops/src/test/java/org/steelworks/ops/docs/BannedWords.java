@@ -3,7 +3,7 @@ package org.steelworks.ops.docs;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Wording that hides a standard term from a reader who searches for it. To ban a word, add a line. */
+/** Non-standard words and phrases that are banned, each with the standard term to use. To ban a word, add a line. */
 final class BannedWords {
     private static final List<Ban> BANS = List.of(
             ban("(go|goes|going|gone|went) on", "resume, continue"),

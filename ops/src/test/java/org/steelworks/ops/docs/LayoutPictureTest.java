@@ -12,11 +12,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The picture of the source layout names the packages of every module, and those of every layer of ops. */
+/**
+ * Tests that the source layout diagram in {@code architecture.md} lists exactly the packages of each module, including
+ * the subpackages of each ops layer.
+ */
 class LayoutPictureTest {
     private static final String SOURCES = "src/main/java/org/steelworks/";
 
-    /** A module and its package, or a layer of that package; then a description, and subpackages after a colon. */
+    /**
+     * Matches one diagram entry: a module with its root package, or a layer inside it, followed by a description and
+     * optionally a colon and subpackages.
+     */
     private static final Pattern ENTRY =
             Pattern.compile("(?m)^(?:(\\S+/) +| +[├└]─ )(\\w+) [^:\\n]*(?::(.*(?:\\n +\\w.*)*))?");
 

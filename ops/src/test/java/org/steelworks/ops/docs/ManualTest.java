@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.testkit.ReferencePage;
 
-/** Links, wording and line length of all Markdown files. */
+/** Checks the links, wording and line lengths of all Markdown files. */
 class ManualTest {
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
 
@@ -48,7 +48,7 @@ class ManualTest {
                 .containsExactly("a.md:3: c.md", "a.md:3: b.md#comment", "a.md:3: #bottom");
     }
 
-    /** Generated pages are left out, because their wording is that of the code. */
+    /** Skips generated pages, because their text comes from the source code. */
     @Test
     void shouldUseStandardWords() throws IOException {
         List<String> uses = new ArrayList<>();

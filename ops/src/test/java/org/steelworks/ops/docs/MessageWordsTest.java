@@ -24,20 +24,23 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keeps the {@link BannedWords} out of comments, help texts, errors, log lines, page texts and descriptions of settings. */
+/**
+ * Checks that no {@link BannedWords} appear in comments, help texts, errors, log lines, web UI texts or setting
+ * descriptions.
+ */
 class MessageWordsTest {
     private static final Set<String> TEXT_FILES = Set.of("reference.conf", "words_en.properties", "words.js");
 
-    /** The comments of the launcher are not messages. */
+    /** Matches the launcher script's non-comment lines. */
     private static final Pattern LAUNCHER_LINE = Pattern.compile("(?m)^(?! *#).+");
 
-    /** Consecutive comment lines are the description of one setting. */
+    /** Matches one line, or a block of consecutive comment lines that describes one setting. */
     private static final Pattern COMMENT_OR_LINE = Pattern.compile("(?m)^(?:(?: *#.*\\n)+|.+)");
 
     /** A Javadoc comment, or a comment on a line of its own. */
     private static final Pattern JAVA_COMMENT = Pattern.compile("(?ms)^ *(/\\*\\*.*?\\*/|//[^\n]*)");
 
-    /** Text that starts at a line of a file. */
+    /** A text to check, with the file and line at which it starts. */
     private record Message(Path file, long line, String text) {}
 
     @Test
@@ -132,7 +135,7 @@ class MessageWordsTest {
         }
     }
 
-    /** One message for each match of the unit, without the key of a {@code key = value} line. */
+    /** Returns one message per match of {@code unit} in the file. Strips the key from {@code key = value} lines. */
     private static List<Message> lines(Path file, Pattern unit) throws IOException {
         String text = Files.readString(file);
         return unit.matcher(text)
@@ -145,8 +148,8 @@ class MessageWordsTest {
     }
 
     /**
-     * The string literals that are messages. A literal without a space is a key or a name. A constant named
-     * {@code OLD_...} holds wording that an earlier release stored.
+     * Returns the string literals that are messages. Skips literals without spaces, which are keys or names, and
+     * {@code OLD_...} constants, which hold text stored by earlier releases.
      */
     private static List<Message> literals(List<Path> sources) throws IOException {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();

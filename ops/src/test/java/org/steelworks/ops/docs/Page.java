@@ -19,9 +19,13 @@ import org.steelworks.core.testkit.ReferencePage;
 record Page(String name, List<Line> lines) {
     static final Path HOME = Path.of("..").toAbsolutePath().normalize();
 
-    /** @param fenced whether it belongs to a code block */
+    /**
+     * One line of the file.
+     *
+     * @param fenced whether the line belongs to a fenced code block
+     */
     record Line(int number, String text, boolean fenced) {
-        /** The text without code. */
+        /** Returns the line with inline code masked, or an empty string inside a code block. */
         String prose() {
             return fenced ? "" : text.replaceAll("`[^`]*`", "`code`");
         }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.testkit.ReferencePage;
 
 class SettingsReferenceTest {
-    /** Wiring that users do not set. */
+    /** An internal section, omitted from the reference because users do not set it. */
     private static final String INTERNAL = "counted-mailbox";
 
     private final ReferencePage page = new ReferencePage("Settings");

@@ -65,7 +65,7 @@ class QuickstartTokenizerTest {
     void shouldHaveTheSpecialTokensOfChatAndAtMost4096Entries() throws IOException {
         try (Tokenizer tokenizer = tokenizer()) {
             assertThat(tokenizer.digest())
-                    .as("runs and shards that are there already name this")
+                    .as("existing runs and shards reference this digest")
                     .isEqualTo("cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44");
             assertThat(tokenizer.largestId()).isLessThan(4096);
             assertThat(tokenizer.specialTokens().byText().keySet())

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the lab's isolation and network faults from inside its machines. Needs root. */
+/**
+ * Tests the file system isolation and network faults of a {@link Lab}, by running commands on its simulated machines.
+ * Needs root.
+ */
 class LabSystemTest {
     private static final int CLOSED_PORT = 9;
 

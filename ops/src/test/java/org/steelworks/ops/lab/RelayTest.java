@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Chains two relays as a lab does: from a TCP port through a Unix socket to another TCP port. */
+/** Tests {@link Relay} in the chain that a lab uses: from a TCP port through a Unix socket to another TCP port. */
 class RelayTest {
     private static final int BYTES = 1 << 20;
 

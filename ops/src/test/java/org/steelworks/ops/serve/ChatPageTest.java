@@ -114,7 +114,7 @@ class ChatPageTest {
         assertThat(page.locator("#send")).hasText("Send");
         server.release(4);
         assertThat(server.disconnected.await(20, TimeUnit.SECONDS))
-                .as("the server hears that nobody reads on")
+                .as("the server detects the client's disconnect")
                 .isTrue();
         assertThat(answer()).hasText("Iron and carbon");
     }

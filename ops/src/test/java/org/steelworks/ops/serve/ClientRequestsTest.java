@@ -26,7 +26,10 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.node.http.OpenApiContract;
 
-/** Sends requests as OpenAI API clients do, to a real server with a random byte-level model. */
+/**
+ * Tests compatibility with the requests that OpenAI API clients send, using a real server with a random byte-level
+ * model.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientRequestsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

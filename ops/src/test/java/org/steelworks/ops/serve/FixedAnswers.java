@@ -50,7 +50,7 @@ final class FixedAnswers implements AutoCloseable {
     private volatile Semaphore pieces = new Semaphore(Integer.MAX_VALUE);
     private volatile String key = "";
     final List<JsonNode> requests = new CopyOnWriteArrayList<>();
-    /** Counted down when a client leaves in the middle of an answer. */
+    /** Counted down when a client disconnects during a streamed response. */
     final CountDownLatch disconnected = new CountDownLatch(1);
 
     FixedAnswers() throws IOException {

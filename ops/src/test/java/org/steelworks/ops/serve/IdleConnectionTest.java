@@ -22,7 +22,10 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.Test;
 
-/** A real server with the settings of {@code steel serve}, whose answers take twice as long as the idle limit. */
+/**
+ * Tests that the idle timeout closes idle connections but does not cut off slow responses. The server has the settings
+ * of {@code steel serve}, and its responses take twice the timeout.
+ */
 class IdleConnectionTest {
     private static final Duration LIMIT = Duration.ofSeconds(1);
     private static final Duration SLOW = LIMIT.multipliedBy(2);

@@ -11,7 +11,7 @@ import org.steelworks.eval.inference.ModelSize;
 class KvCacheRuleTest {
     private static final long GIB = 1L << 30;
 
-    /** The shape of Llama 3.2 1B: 4.6 GiB of weights, 64 KiB for each position, and so 8 GiB for a full sequence. */
+    /** The shape of Llama 3.2 1B: 4.6 GiB of weights and 64 KiB of KV cache per token, or 8 GiB for a full context. */
     private final ModelSpec spec = ModelConfigReader.read(
             """
             {"model_type": "llama", "vocab_size": 128256, "hidden_size": 2048, "intermediate_size": 8192, "num_hidden_layers": 16,

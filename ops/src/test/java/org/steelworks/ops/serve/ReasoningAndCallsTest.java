@@ -25,7 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.node.http.OpenApiContract;
 
-/** Reasoning and call formats, against real servers over models with fixed answers. Single quotes stand for double quotes. */
+/**
+ * Tests the parsing of reasoning and tool calls, using real servers with scripted models. In JSON literals, single
+ * quotes stand for double quotes.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ReasoningAndCallsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

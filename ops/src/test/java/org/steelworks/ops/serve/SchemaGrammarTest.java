@@ -27,7 +27,9 @@ import org.steelworks.text.grammar.RefusedSchema;
 import org.steelworks.text.grammar.SchemaCompiler;
 import org.steelworks.text.grammar.TokenTrie;
 
-/** Checks the grammars of schemas against an independent validator, which is a test dependency of this module. */
+/**
+ * Tests JSON Schema constrained decoding against an independent validator, which is a test dependency of this module.
+ */
 class SchemaGrammarTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<byte[]> TOKENS = Stream.concat(
@@ -267,7 +269,7 @@ class SchemaGrammarTest {
         assertThat(automaton.matches("[[" + deep + "]]")).isFalse();
     }
 
-    /** Following each branch on its own would need 8^15 positions. */
+    /** Tracking each branch separately would need 8^15 parser states. */
     @Test
     void shouldReadRecursiveUnionsWhoseBranchesStartAlike() throws IOException {
         String branches = IntStream.range(0, 8)

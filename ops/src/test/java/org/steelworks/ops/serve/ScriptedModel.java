@@ -32,8 +32,8 @@ public final class ScriptedModel {
     /**
      * Writes the model and its tokenizer.
      *
-     * @param special the pieces that are special tokens
-     * @param pieces the tokens of the answer, which must all differ and have several characters
+     * @param special the output tokens to register as special tokens
+     * @param pieces the tokens to generate, which must be distinct and have several characters each
      */
     public static Path write(Path folder, String template, Set<String> special, List<String> pieces)
             throws IOException {

@@ -37,7 +37,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.node.http.OpenApiContract;
 
-/** Tests a real server with a random byte-level model. Token 261 ends a message, and 259 is padding. */
+/** Tests the OpenAI-compatible server with a random byte-level model. Token 261 ends a message, and 259 is padding. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ServingTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -86,7 +86,10 @@ class ServingTest {
         return send(request(path).build());
     }
 
-    /** Every response must be as {@code openapi.json} describes it. The files of the chat page are not described there. */
+    /**
+     * Sends a request and validates the response against {@code openapi.json}. The chat page's static files are not
+     * validated.
+     */
     private HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
         HttpResponse<String> response =
                 client.send(request, HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8));

@@ -62,7 +62,10 @@ class StopStringMatcherTest {
         return text.toString();
     }
 
-    /** Returns the expected cut: the start of the stop string that ends first, or of the longest one in a tie. */
+    /**
+     * Returns the expected truncation offset: the start of the stop string that ends first, or of the longest one in a
+     * tie.
+     */
     private static int firstStop(String answer, List<String> stops) {
         for (int end = 1; end <= answer.length(); end++) {
             int start = end;

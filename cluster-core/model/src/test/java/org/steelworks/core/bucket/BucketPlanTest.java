@@ -10,7 +10,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
 class BucketPlanTest {
-    /** As wide as Llama 3's 70 B. */
+    /** Returns the parameter table of Llama 3 70B with the given number of layers. */
     private static ParameterTable model(int layers) {
         return ParameterTable.of(ModelSpec.builder()
                 .vocabSize(128_256)

@@ -43,7 +43,10 @@ class Digest128Test {
                 .isEqualTo(whole);
     }
 
-    /** Every length around the borders of short inputs, stripes and blocks, against another implementation. */
+    /**
+     * Compares with an independent XXH3 implementation at lengths that cover the short-input, stripe and block
+     * boundaries.
+     */
     @Test
     void shouldGiveTheDigestsOfAnotherImplementation() {
         Random random = new Random(7);

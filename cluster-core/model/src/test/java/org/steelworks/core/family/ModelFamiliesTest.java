@@ -19,7 +19,7 @@ class ModelFamiliesTest {
         return ModelConfigReader.read("{" + keys.replace('\'', '"') + "}", "config.json");
     }
 
-    /** The values of the configuration classes in transformers. */
+    /** The expected values are the defaults of the transformers config classes. */
     @ParameterizedTest
     @CsvSource({
         "llama,   32000,  11008, 32, 2048,   2048,  1,  2",

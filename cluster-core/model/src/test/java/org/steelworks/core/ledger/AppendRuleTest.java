@@ -25,12 +25,12 @@ class AppendRuleTest {
         DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
         assertThat(carriedAt(ledger, 0)).isEqualTo(10);
         assertThat(carriedAt(ledger, 3)).isEqualTo(7);
-        assertThat(carriedAt(ledger, 10)).as("a pass has just ended").isZero();
-        assertThat(carriedAt(ledger, 13)).as("in the second pass").isEqualTo(7);
+        assertThat(carriedAt(ledger, 10)).as("at an epoch boundary").isZero();
+        assertThat(carriedAt(ledger, 13)).as("in the second epoch").isEqualTo(7);
         DataLedger two = accepted(AppendRule.decide(ledger, List.of(B), 3));
         assertThat(carriedAt(two, 3)).isEqualTo(11);
         assertThat(carriedAt(two, 14)).isZero();
-        assertThat(carriedAt(two, 15)).as("a pass of all 14 blocks").isEqualTo(13);
+        assertThat(carriedAt(two, 15)).as("the next epoch covers all 14 blocks").isEqualTo(13);
     }
 
     @Test
@@ -58,7 +58,7 @@ class AppendRuleTest {
         DataLedger extended = accepted(decision);
         assertThat(extended.sets().get(0)).isEqualTo(initial.sets().get(0));
         assertThat(extended.sets().get(1).segments().get(1))
-                .as("set 1 has 6 of the first 9 samples, half of its second pass of 4")
+                .as("set 1 (4 blocks) supplied 6 of the first 9 samples, or 1.5 epochs")
                 .isEqualTo(new Segment(6, 2, 2, List.of(C.entry())));
         assertThat(decision.reason())
                 .isEqualTo("segment 2 begins at sample 6 of set 1: 6 new blocks permuted together"

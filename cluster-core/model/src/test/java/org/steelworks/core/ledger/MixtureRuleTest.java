@@ -17,7 +17,7 @@ class MixtureRuleTest {
         DataLedger mixed = accepted(decision);
 
         assertThat(decision.reason()).isEqualTo("sets are drawn as 3 : 1 from sample 9 of the run on");
-        assertThat(mixed.sets()).as("what they have and what they delivered").isEqualTo(INITIAL.sets());
+        assertThat(mixed.sets()).as("the sets are unchanged").isEqualTo(INITIAL.sets());
         assertThat(mixed.weights()).containsExactly(3L, 1L);
         for (long n = 0; n < 9; n++) {
             assertThat(mixed.mixture().at(n)).isEqualTo(INITIAL.mixture().at(n));
@@ -32,7 +32,7 @@ class MixtureRuleTest {
         DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         DataLedger extended = accepted(AppendRule.decide(mixed, List.of(shard(1, 'c', 6)), 13));
         assertThat(extended.sets().get(1).segments().get(1))
-                .as("six samples before the change and one behind it, one of the second pass is left")
+                .as("6 samples before the change and 1 after it leave 1 block of the second epoch")
                 .isEqualTo(new Segment(7, 1, 2, List.of(shard(1, 'c', 6).entry())));
         assertThat(extended.changes()).isEqualTo(mixed.changes());
     }
@@ -88,13 +88,13 @@ class MixtureRuleTest {
     void shouldReturnThePartUsedBeforeASample() {
         DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
         DataLedger later = accepted(MixtureRule.decide(mixed, List.of(0L, 1L), 20));
-        assertThat(later.usedBefore(9)).as("nothing was drawn with them yet").isEqualTo(INITIAL);
+        assertThat(later.usedBefore(9)).as("no sample has used the new weights yet").isEqualTo(INITIAL);
         assertThat(later.usedBefore(10)).isEqualTo(mixed);
         assertThat(later.usedBefore(20)).isEqualTo(mixed);
         assertThat(later.usedBefore(21)).isEqualTo(later);
         DataLedger paused = accepted(AppendRule.decide(later, List.of(shard(0, 'c', 6)), 24));
         assertThat(paused.usedBefore(1000))
-                .as("a set that rests has delivered nothing of what it got")
+                .as("shards appended to a zero-weight set are unused")
                 .isEqualTo(later);
         DataLedger resumed = accepted(MixtureRule.decide(paused, List.of(1L, 1L), 30));
         assertThat(resumed.usedBefore(30)).isEqualTo(later);

@@ -75,10 +75,10 @@ class MixtureScheduleTest {
                         .as("seed %d, set %d, sample %d of weights %s from %d on", seed, set, n, weights, lastChange)
                         .isLessThan(sets == 2 ? 1 : sets);
                 if (weights.get(set) == 0) {
-                    assertThat(since).as("set %d rests", set).isZero();
+                    assertThat(since).as("set %d has weight zero", set).isZero();
                 }
                 if ((n + 1 - lastChange) % (long) total == 0) {
-                    assertThat(since).as("exact after whole rounds").isEqualTo((long) share);
+                    assertThat(since).as("exact after each full cycle of the weights").isEqualTo((long) share);
                 }
             }
         }

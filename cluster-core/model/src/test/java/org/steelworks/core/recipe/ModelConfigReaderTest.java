@@ -97,7 +97,7 @@ class ModelConfigReaderTest {
                 .hasMessageContaining(expectedMessage);
     }
 
-    /** The forms that transformers 4 and 5 write for a base of 500,000. */
+    /** Covers each config layout in which transformers 4 and 5 store a RoPE base of 500,000. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -77,10 +77,10 @@ class PipelineRecipeTest {
         assertThat(stages.get(1).training().model().init()).isNull();
         assertThat(stages.get(1).training().model().spec()).isEqualTo(MODEL);
         assertThat(stages.get(1).training().data().sequenceLength())
-                .as("as long as the model allows")
+                .as("defaults to the model's context length")
                 .isEqualTo(MODEL.maxPositions());
         assertThat(stages.get(1).training().examples().train().get(0).path())
-                .as("counted from the stage's own file")
+                .as("relative to the stage's recipe file")
                 .isEqualTo(folder.resolve("later/pairs.jsonl").toString());
         assertThat(stages.get(2).evaluation().model()).isNull();
     }

@@ -13,7 +13,7 @@ class RecipeSchemaTest {
 
         JsonNode train = schema.at("/properties/train");
         assertThat(train.get("additionalProperties").booleanValue()).isFalse();
-        // other kinds of run also take 0
+        // The key has two alternatives, because some run kinds also accept 0 steps.
         assertThat(train.at("/properties/steps/anyOf/0/type").textValue()).isEqualTo("integer");
         assertThat(train.at("/properties/steps/anyOf/0/minimum").intValue()).isEqualTo(1);
         assertThat(train.at("/properties/steps/anyOf/1/minimum").intValue()).isZero();

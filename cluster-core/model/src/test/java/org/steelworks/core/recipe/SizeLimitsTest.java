@@ -19,7 +19,7 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 
-/** The limits of {@code docs/reference/limits.md}. */
+/** Tests the model and recipe size limits documented in {@code docs/reference/limits.md}. */
 class SizeLimitsTest {
     private static final String SMALL =
             """

@@ -61,7 +61,7 @@ public class SpecDigestTest {
 
     @Test
     void shouldEqualTheDigestComputedFromTheDocumentedText() {
-        // sha256 of the documented text, computed by Python's json, decimal and hashlib.
+        // SHA-256 of the documented canonical JSON, computed with Python's json, decimal and hashlib.
         assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12")))
                 .isEqualTo("16aa0626e6198528bf68eebdca31f38bbded6e266cdab0c5c95cb48a2f8170cd");
     }
@@ -149,7 +149,10 @@ public class SpecDigestTest {
                 .isNotEqualTo(digest);
     }
 
-    /** Returns the digest of a two-set mixture. Folders named y or two have "content 1", and the others "content 0". */
+    /**
+     * Returns the spec digest for a mixture of two datasets. Folders named y or two have the content digest "content
+     * 1", and the others "content 0".
+     */
     private static String mixture(String first, double weight, String second, double secondWeight) {
         RunSpec.Training spec = run("/a", 20, 3407, ONE_WORKER, 3);
         Map<String, String> contents =

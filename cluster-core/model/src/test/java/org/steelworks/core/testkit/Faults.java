@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * The rows of docs/internals/fault-tests.md that a test causes. {@code steel test --fault N} finds the test by this
- * annotation, which must be on one line.
+ * Lists the faults that a test injects, by row number in docs/internals/fault-tests.md. {@code steel test --fault N}
+ * finds the test by this annotation, which must be on one line.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.METHOD})

@@ -29,7 +29,9 @@ public final class Fuzzer {
     private static final String CORPUS = "corpus";
     private static final String TEST = "steel.fuzz.test";
 
-    /** The property with a pattern for the names of the readers to fuzz, in tests that name their readers. */
+    /**
+     * A system property holding a regex that selects readers by name. It applies only to tests that name their readers.
+     */
     public static final String ONLY = "steel.fuzz.only";
 
     /** Populated only in the fuzzer's process. */
@@ -65,7 +67,8 @@ public final class Fuzzer {
     }
 
     private static List<String> command(Class<?> test, int seconds) throws IOException {
-        // Through a shell: a direct child inherits this JVM's peak of resident memory, which libFuzzer limits.
+        // Launch through a shell, because a direct child inherits this JVM's peak RSS, which counts against libFuzzer's
+        // limit.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "\"$@\"; exit $?", "fuzzer"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {

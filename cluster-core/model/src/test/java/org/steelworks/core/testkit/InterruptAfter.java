@@ -11,6 +11,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(InterruptAfterExtension.class)
 public @interface InterruptAfter {
-    /** Seconds a test method may take. */
+    /** The timeout of each test method, in seconds. */
     int value();
 }

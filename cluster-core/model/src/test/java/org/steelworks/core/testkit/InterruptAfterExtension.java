@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Executes {@link InterruptAfter}. */
+/** The JUnit extension that implements {@link InterruptAfter}. */
 final class InterruptAfterExtension implements InvocationInterceptor {
     @Override
     public void interceptTestMethod(

@@ -32,7 +32,7 @@ public final class ReferencePage {
         text.append('\n').append(wrapped(markdown));
     }
 
-    /** Preformatted lines. */
+    /** Adds a fenced code block. */
     public void block(String lines) {
         text.append("\n```text\n");
         lines.lines().forEach(line -> text.append(wrapped(line)));
@@ -56,7 +56,7 @@ public final class ReferencePage {
         text.append("|\n");
     }
 
-    /** Plain text as Markdown. */
+    /** Escapes plain text for Markdown. */
     public static String escaped(String plain) {
         return plain.strip().replaceAll("[\\\\*<$]", "\\\\$0");
     }
@@ -65,7 +65,7 @@ public final class ReferencePage {
         return "`" + value + "`";
     }
 
-    /** Fails unless the file of that name has this content. */
+    /** Asserts that the named file in docs/reference matches this page. */
     public void assertStoredAs(String name) throws IOException {
         Path file = Path.of(System.getProperty("steel.home"), "docs/reference", name);
         if (Boolean.getBoolean("steel.docs.write")) {

@@ -9,7 +9,9 @@ import org.steelworks.core.spec.ModelSpec;
 public final class TestModels {
     private TestModels() {}
 
-    /** A small Qwen2: 512 tokens, width 64, 2 layers, 4 heads, 128 positions. */
+    /**
+     * Returns a builder for a small Qwen2: vocabulary size 512, hidden size 64, 2 layers, 4 heads and 128 positions.
+     */
     public static ModelSpec.Builder small() {
         return ModelSpec.builder()
                 .vocabSize(512)

@@ -356,7 +356,7 @@ class CoordinatorMachineTest {
     @Faults(18)
     void shouldScaleTheTimeUntilADeviceIsHungWithItsLongestKernelCall() {
         run(member(0, 1), member(1, 1));
-        // calls of 60 s, in which only the CPU time advances
+        // Each kernel call takes 60 s, during which only the CPU time advances.
         advanceTime(600, member -> new Progress(Activity.COMPUTING, nowNs / (60 * SECOND), nowNs, 0));
         decide(1);
         assertThat(reasons(RunNotice.Type.WORKING))
@@ -436,14 +436,14 @@ class CoordinatorMachineTest {
         run(member(0, 1), member(1, 1), member(2, 1));
         machine.onTick(nowNs);
         machine.onNotice(members.get(0), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1, 2)), nowNs);
-        assertThat(machine.phase()).as("who is at fault is not known yet").isEqualTo(Phase.RUNNING);
+        assertThat(machine.phase()).as("the faulty member is not identified yet").isEqualTo(Phase.RUNNING);
 
         machine.onNotice(members.get(2), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
         machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
         machine.onStopReport(members.get(2), machine.generationNumber(), StopReport.empty(), nowNs);
-        assertThat(machine.phase()).as("nobody waits for its answer").isNotEqualTo(Phase.STOPPING);
+        assertThat(machine.phase()).as("the expelled member's stop report is not awaited").isNotEqualTo(Phase.STOPPING);
     }
 
     @Test
@@ -469,7 +469,11 @@ class CoordinatorMachineTest {
         return reportAt(step, enteredIn, 1);
     }
 
-    /** @param unrecorded the first step that has not been acknowledged to the member */
+    /**
+     * Returns the report of a member that holds the full state of a step.
+     *
+     * @param unrecorded the first step that has not been acknowledged to the member
+     */
     private static StopReport reportAt(long step, long enteredIn, long unrecorded) {
         BitSet all = new BitSet();
         all.set(0);
@@ -502,7 +506,7 @@ class CoordinatorMachineTest {
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
         machine.onJournaled(2, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
-        assertThat(machine.phase()).as("once").isEqualTo(Phase.RUNNING);
+        assertThat(machine.phase()).as("the data change forms only one generation").isEqualTo(Phase.RUNNING);
     }
 
     @Test
@@ -529,7 +533,7 @@ class CoordinatorMachineTest {
         machine.onJournaled(2, nowNs);
         assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
 
-        // The member returns, having decided a further step that no one else knows about.
+        // The member reconnects with an extra step that it decided but never reported.
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
@@ -578,9 +582,9 @@ class CoordinatorMachineTest {
         successor.onStopReport(members.get(0), 1, reportAt(7, 1), nowNs);
         successor.onStopReport(members.get(1), 1, reportAt(8, 1), nowNs);
         assertThat(successorEffects.journalled.base().step())
-                .as("what was made durable counts")
+                .as("the persisted data change point applies")
                 .isEqualTo(7);
-        assertThat(successorEffects.placed).as("they have their place").isNull();
+        assertThat(successorEffects.placed).as("the data change is not scheduled again").isNull();
 
         Effects other = new Effects();
         CoordinatorMachine elsewhere = new CoordinatorMachine(settings(2), other, 7, 0);
@@ -588,7 +592,7 @@ class CoordinatorMachineTest {
         members.forEach(member -> elsewhere.onRegistered(member, 0, nowNs));
         members.forEach(member -> elsewhere.onStopReport(member, 0, reportAt(8, 0), nowNs));
         assertThat(other.journalled.base().step())
-                .as("generations of another cluster's journal say nothing of this one's")
+                .as("generation numbers from another cluster's journal are ignored")
                 .isEqualTo(8);
         assertThat(other.placed).isEqualTo(new DataPlace(8, 1));
     }
@@ -635,7 +639,10 @@ class CoordinatorMachineTest {
         return new Member(new WorkerId(node, 0), incarnation);
     }
 
-    /** Step 9 is recorded, the only holder is cut off, and a worker with the state of step 4 has stopped. */
+    /**
+     * Records step 9, disconnects the only worker that holds its state, and registers a worker whose state is from step
+     * 4.
+     */
     private void loseTheHolder(Member holder, Member stale) {
         machine = new CoordinatorMachine(settings(1), effects, 0, 0);
         run(holder);
@@ -703,7 +710,7 @@ class CoordinatorMachineTest {
         assertThat(effects.journalled.base().step()).isEqualTo(3);
     }
 
-    /** Forms a generation whose only task is to save its base. */
+    /** Runs a generation that trains no steps and only saves a checkpoint of its starting step. */
     private void enterLast(long step, long generation) {
         machine.onRecorded(step - 1, nowNs);
         machine.onJournaled(generation, nowNs);

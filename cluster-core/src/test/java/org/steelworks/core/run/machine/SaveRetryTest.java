@@ -28,11 +28,11 @@ class SaveRetryTest {
             pauseAfterFailure(true);
         }
         assertThat(pauseAfterFailure(true)).isEqualTo(30);
-        assertThat(pauseAfterFailure(false)).as("while steps go on").isEqualTo(300);
+        assertThat(pauseAfterFailure(false)).as("while training continues").isEqualTo(300);
 
         saves.onPublished(60, SECOND);
         assertThat(saves.isDue(Long.MAX_VALUE)).isFalse();
-        assertThat(pauseAfterFailure(true)).as("it starts over").isEqualTo(2);
+        assertThat(pauseAfterFailure(true)).as("the backoff resets after a successful save").isEqualTo(2);
     }
 
     @Test
@@ -65,7 +65,7 @@ class SaveRetryTest {
         saves.onStarted(20);
         assertThat(saves.needsSave()).isTrue();
         saves.onGeneration(23);
-        assertThat(saves.isDue(Long.MAX_VALUE)).as("it is being written").isFalse();
+        assertThat(saves.isDue(Long.MAX_VALUE)).as("the save is in flight").isFalse();
         saves.onPublished(23, 0);
         assertThat(saves.needsSave()).isFalse();
     }

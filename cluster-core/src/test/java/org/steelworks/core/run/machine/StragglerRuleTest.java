@@ -14,7 +14,7 @@ class StragglerRuleTest {
 
     private final StragglerRule rule = new StragglerRule();
 
-    /** Reports the times of all three members and returns the finding for the last one. */
+    /** Reports the times of all three members and returns the last member's status change, or null if there is none. */
     private StragglerRule.StatusChange reportRound(long lastMemberMs) {
         assertThat(rule.onReport(member(0), 100 * MS, 3)).isNull();
         assertThat(rule.onReport(member(1), 120 * MS, 3)).isNull();
@@ -30,7 +30,7 @@ class StragglerRuleTest {
         assertThat(reportRound(1000)).isNull();
         assertThat(reportRound(1000))
                 .isEqualTo(new StragglerRule.StatusChange(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
-        assertThat(reportRound(1000)).as("said once").isNull();
+        assertThat(reportRound(1000)).as("a straggler is reported only once").isNull();
         assertThat(reportRound(110)).isNull();
         assertThat(reportRound(110)).isEqualTo(new StragglerRule.StatusChange(false, ReasonCode.STEADY.of()));
     }

@@ -191,7 +191,7 @@ class DataNodesActorTest {
                 .count();
     }
 
-    /** Processes a unit without checking that the order is still current. */
+    /** Processes a work unit locally, without checking whether it has been reassigned. */
     private UnitTally attempt(UnitOrder order) {
         var executor = Executors.newSingleThreadExecutor();
         try {
@@ -241,7 +241,7 @@ class DataNodesActorTest {
         assertThat(result("out")).isEqualTo(referenceResult());
     }
 
-    /** Registers a host that answers every order with the given function. */
+    /** Registers a host that replies to every work request with {@code answer} applied to the attempt ID. */
     private void registerStubHost(Function<String, UnitReport> answer) {
         ActorRef<UnitHost.Command> host = kit.spawn(Behaviors.receive(UnitHost.Command.class)
                 .onMessage(UnitHost.Do.class, order -> {
@@ -290,7 +290,7 @@ class DataNodesActorTest {
         TestProbe<UnitHost.Command> fakeHost = fakeHost();
         PrepareRun run = onNodes("out");
         UnitOrder order = order(fakeHost).order();
-        // Stop the run, so that the host receives only the test's orders.
+        // Stop the run, so that the host receives only this test's requests.
         run.stop();
         assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);

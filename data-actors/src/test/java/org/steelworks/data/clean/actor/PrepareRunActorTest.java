@@ -271,7 +271,7 @@ class PrepareRunActorTest {
         assertThat(lines.get(0))
                 .isEqualTo("{\"source\":\"a.jsonl\",\"index\":0,\"kept\":false,\"dropped_by\":\"even_length_filter\","
                         + "\"stats\":{\"odd\":1.0,\"sorrows\":0.0},\"text\":null}");
-        // Line 11 of the file is its record 9: one of the ten lines before it is blank.
+        // Line 11 has the zero-based record index 9, because one earlier line is blank.
         assertThat(lines.get(7))
                 .isEqualTo("{\"source\":\"a.jsonl\",\"index\":9,\"kept\":true,\"dropped_by\":null,"
                         + "\"stats\":{\"odd\":0.0,\"sorrows\":0.0},\"text\":\"É\\nÉ\\nÉ\\n10\"}");
@@ -447,7 +447,7 @@ class PrepareRunActorTest {
         assertThat(again).isEqualTo(first);
     }
 
-    /** The digest that the first releases gave to {@link #oneFile}. */
+    /** Computes the plan digest of {@link #oneFile} in the format of the first releases. */
     private String releasedDigest(PrepareSpec spec) throws Exception {
         Path file = raw.resolve("a.jsonl");
         String described = "2|CORRECTED|0|2000|" + spec.longestLine() + "\ntexts|shout|1|text\n0|a.jsonl|" + file + "|"
@@ -535,7 +535,7 @@ class PrepareRunActorTest {
         run(withLanguages(input, "out"));
         Map<String, String> first = result("out");
         assertThat(run(withLanguages(input, "out"), new DyingStore(0)).total().kept())
-                .as("the same model: nothing is done again")
+                .as("the result is reused if the model is unchanged")
                 .isPositive();
         // A different model with the same size and modification time.
         replaceModel(model, "parts-11.bin");
@@ -738,7 +738,10 @@ class PrepareRunActorTest {
                 .hasMessageContaining("a.jsonl has changed since cleaning began");
     }
 
-    /** Each run gets only a few disk operations, so the job can finish only if the publication resumes. */
+    /**
+     * Each run is allowed only a few disk operations, so the job finishes only if writing the final output is
+     * resumable.
+     */
     @Test
     void shouldPublishInPartsAndDeleteWhatItNoLongerNeeds() throws Exception {
         PrepareReport whole = run(withDuplicates("whole", 1, 1 << 20));
@@ -747,7 +750,8 @@ class PrepareRunActorTest {
         DyingStore store = new DyingStore(Integer.MAX_VALUE);
         ProgressListener limiting = progress -> {
             if (progress.finalizationStatus().is(ReasonCode.PREPARE_SEARCHING)) {
-                // enough for the quarantine, the trace, the page, the summary and one part
+                // Enough operations for the quarantine file, the trace, the HTML report, the summary and one output
+                // part.
                 store.remainingOperations.set(10);
             }
         };

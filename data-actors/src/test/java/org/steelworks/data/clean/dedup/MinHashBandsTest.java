@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The expected values were computed with NumPy and SciPy from Data-Juicer's formulas. */
+/**
+ * Tests MinHash permutations and LSH band selection. The expected values were computed with NumPy and SciPy from
+ * Data-Juicer's formulas.
+ */
 final class MinHashBandsTest {
     @ParameterizedTest
     @CsvSource({"0.7, 256, 25, 10", "0.5, 64, 14, 4", "0.9, 128, 5, 25"})

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Signatures of five million documents, 80 MB, in a heap of 32 MB. */
+/** Tests out-of-core deduplication: five million documents with 80 MB of signatures, in a 32 MB heap. */
 @Timeout(300)
 final class DuplicateMemoryTest {
     private static final int DOCUMENTS = 5_000_000;

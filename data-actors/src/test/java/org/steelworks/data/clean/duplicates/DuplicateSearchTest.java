@@ -34,7 +34,7 @@ final class DuplicateSearchTest {
     @TempDir
     private Path folder;
 
-    /** Parses a text of hexadecimal longs as its signature. */
+    /** A fake deduplicator whose signature is the text itself, parsed as hexadecimal longs. */
     private record Literal(int longs, MatchCriterion similarity) implements Deduplicator {
         @Override
         public int signatureLongs(long first) {
@@ -199,7 +199,7 @@ final class DuplicateSearchTest {
     @Test
     void shouldKeepRelatedPartsButDropTheirCopies() throws Exception {
         List<Path> files = List.of(folder.resolve("signatures"));
-        // two parts of a book, and a copy of it
+        // The first two documents are chunks of one book. The last two are a copy of that book.
         for (MatchCriterion similarity :
                 List.of(new MatchCriterion.Equal(), new MatchCriterion.WithinHammingDistance(4, 1))) {
             try (OutputStream out = Files.newOutputStream(files.get(0))) {
@@ -271,7 +271,10 @@ final class DuplicateSearchTest {
         assertThat(kept.subList(80, 83)).containsExactly(true, false, true);
     }
 
-    /** Each hash differs from the one before in four of the six blocks, so only one mask finds each link. */
+    /**
+     * Each hash differs from the previous one in four of six blocks, so each adjacent pair matches under exactly one
+     * mask.
+     */
     @Test
     void shouldJoinAChainWhoseLinksDifferentTasksFind() throws Exception {
         MatchCriterion.WithinHammingDistance near = new MatchCriterion.WithinHammingDistance(6, 4);

@@ -78,7 +78,7 @@ class RecordSorterTest {
         try (RecordSorter sorter = new RecordSorter(folder, longs, memoryLongs)) {
             for (int i = 0; i < records; i++) {
                 long[] record = generator.apply(i);
-                // some records twice
+                // Add every tenth record twice.
                 for (int copy = i % 10 == 0 ? 2 : 1; copy > 0; copy--) {
                     sorter.add(record);
                     expected.add(record);

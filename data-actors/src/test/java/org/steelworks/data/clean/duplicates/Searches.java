@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.clean.Deduplicator;
 
-/** Runs searches over a few texts. */
+/** Test helpers that run a {@link DuplicateSearch} over a list of texts. */
 final class Searches {
     private Searches() {}
 
@@ -46,8 +46,8 @@ final class Searches {
     }
 
     /**
-     * Creates a search in a new folder, with up to {@code tasks} tasks per stage. The last file should hold the
-     * remaining documents.
+     * Creates a search in a new folder, with up to {@code tasks} tasks per stage. The last file's document count is
+     * inferred from {@code partEnds}, without reading the file.
      */
     static DuplicateSearch search(
             List<Path> files,

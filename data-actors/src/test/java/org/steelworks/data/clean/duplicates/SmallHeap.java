@@ -10,7 +10,7 @@ import org.steelworks.data.clean.dedup.ExactDeduplicator;
 final class SmallHeap {
     private SmallHeap() {}
 
-    /** @param arguments file of signatures, documents in it, folder for temporary files */
+    /** @param arguments the signature file, its document count, and a folder for temporary files */
     public static void main(String[] arguments) throws Exception {
         List<Deduplicator> exact = List.of(new ExactDeduplicator(false, false));
         try (Duplicates duplicates = Searches.run(

@@ -22,7 +22,7 @@ import org.steelworks.data.clean.MatchCriterion;
 import org.steelworks.data.clean.dedup.ExactDeduplicator;
 import org.steelworks.data.clean.dedup.JaccardDeduplicator;
 
-/** The recommended deduplicator drops planted copies and nothing else. */
+/** Tests that {@link JaccardDeduplicator} drops injected near-duplicates and keeps all other documents. */
 final class VerifiedSearchTest {
     private static final Deduplicator JACCARD = new JaccardDeduplicator(0.75);
 
@@ -117,7 +117,8 @@ final class VerifiedSearchTest {
 
     @Test
     void shouldCompareOnlyWithDocumentsThatAreKept() throws IOException {
-        // Windows of 1,000 words, each 100 later. Neighbours have a similarity of 9/11, the next ones of 8/12.
+        // Windows of 1,000 words with a stride of 100. The Jaccard similarity is 9/11 for adjacent windows and 8/12 for
+        // windows two apart.
         List<String> words = words("english", 1600);
         List<String> chain = IntStream.range(0, 7)
                 .mapToObj(i -> String.join("", words.subList(100 * i, 100 * i + 1000)))

@@ -77,7 +77,7 @@ final class PrepareGoldenTest {
             trace.get("stats").fields().forEachRemaining(stat -> assertThat(
                             stat.getValue().asDouble())
                     .as("%s %s", id, stat.getKey())
-                    // both sides divide whole numbers once; the bound covers the printing
+                    // Both sides compute one ratio of integers. The tolerance covers only decimal formatting.
                     .isCloseTo(
                             wanted.get("stats").get(stat.getKey()).asDouble(),
                             within(1e-9 * Math.abs(stat.getValue().asDouble()))));

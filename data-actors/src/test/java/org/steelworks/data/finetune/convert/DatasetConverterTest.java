@@ -20,7 +20,10 @@ import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.text.encoding.Encoding;
 
-/** Converts synthetic records in each dataset's layout. The expected lines were derived from Steel-LLM's rules. */
+/**
+ * Tests dataset conversion on synthetic records in each dataset's format. The expected lines were derived from
+ * Steel-LLM's rules.
+ */
 class DatasetConverterTest {
     private static final String CHOICE =
             "The following is a multiple-choice question. Please choose the most suitable one"
@@ -133,7 +136,8 @@ class DatasetConverterTest {
     }
 
     /**
-     * 70/340 of ten examples is two. In Python 3.11, {@code random.seed(666); random.sample(range(10), 2)} gives 7, 6.
+     * The sampling fraction of 70/340 keeps two of the ten examples. In Python 3.11, {@code random.seed(666);
+     * random.sample(range(10), 2)} gives 7, 6.
      */
     @Test
     void codeFeedbackIsSampled() throws IOException {
@@ -304,7 +308,7 @@ class DatasetConverterTest {
                 .containsExactly("{\"instruction\": \"问\", \"input\": \"\", \"chosen\": \"好\", \"rejected\": \"差\"}");
 
         TuningReport english = convert(FineTuningDataset.ULTRAFEEDBACK_EN, resource("ultrafeedback.parquet"));
-        // random.seed(666); random.sample(range(3), 3)
+        // The order matches Python's random.seed(666); random.sample(range(3), 3).
         assertThat(lines("ultrafeedback_english.jsonl"))
                 .containsExactly(
                         "{\"instruction\": \"p1\", \"input\": \"\", \"chosen\": \"good 1\", \"rejected\": \"bad 1\"}",

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The sizes are those that Steel-LLM reports. The expected samples come from Python 3.11. */
+/**
+ * Tests dataset subsampling and splitting. The expected sizes come from Steel-LLM, and the expected indices from Python
+ * 3.11.
+ */
 class SamplingStrategyTest {
     private static List<SamplingStrategy.OutputFile> parts(SamplingStrategy draw, int examples) {
         return draw.outputFiles(List.of(new SamplingStrategy.SplitRange("", 0, examples)));
@@ -24,7 +27,10 @@ class SamplingStrategyTest {
                 .startsWith(29_892, 59_200, 24_708);
     }
 
-    /** {@code random.seed(42); l = list(range(11914)); random.shuffle(l); print(l[:3], l[8000], l[9000], l[9049])}. */
+    /**
+     * The expected indices come from Python: {@code random.seed(42); l = list(range(11914)); random.shuffle(l);
+     * print(l[:3], l[8000], l[9000], l[9049])}.
+     */
     @Test
     void shouldSplitShuffledQuestions() {
         List<SamplingStrategy.OutputFile> parts = parts(SamplingStrategy.SHUFFLED_SPLITS, 11_914);

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Uses the file names of the upstream releases and of dataset hubs. */
+/** Tests split detection and file ordering, using file names from the upstream releases and dataset hubs. */
 class SourceOrderTest {
     @ParameterizedTest
     @CsvSource({

@@ -118,7 +118,7 @@ class ExampleFormatsTest {
         }
     }
 
-    /** The table has Steel-LLM's columns, which contain lists and structs. */
+    /** The Parquet file has Steel-LLM's columns, which contain lists and structs. */
     @Test
     void shouldReadPromptsWithTheirRightAnswers() throws IOException, URISyntaxException {
         requests.kind = RunKind.GRPO;

@@ -19,7 +19,10 @@ class ExampleSplitTest {
     @TempDir
     Path folder;
 
-    /** In a row, # stands for its number and % for one of three classes. */
+    /**
+     * Writes 30 rows and returns the detected layout. In the template {@code row}, # is replaced by the row index and %
+     * by one of three class labels.
+     */
     private DataLayout layout(String name, String header, String row) throws IOException {
         StringBuilder text = new StringBuilder(header == null ? "" : header + "\n");
         for (int i = 0; i < 30; i++) {

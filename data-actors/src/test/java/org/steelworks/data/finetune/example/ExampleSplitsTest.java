@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.DataSpec;
 
-/** The data set comes from tools/make_table_cases.py. It has two rows in each of its three splits. */
+/**
+ * Tests the use of a dataset's predefined train, validation and test splits. The dataset comes from
+ * tools/make_table_cases.py and has two rows per split.
+ */
 class ExampleSplitsTest {
     private static final Path SAVED = Path.of("src/test/resources/raw/tables/saved");
 

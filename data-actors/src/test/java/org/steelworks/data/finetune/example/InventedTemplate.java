@@ -2,11 +2,14 @@ package org.steelworks.data.finetune.example;
 
 import java.util.List;
 
-/** Chat templates with the habits of real ones. Each has its prompts and targets written out in Java too, as expected values. */
+/**
+ * Synthetic chat templates that reproduce quirks of real ones. Each also has a Java reference implementation that
+ * produces the expected prompts and targets.
+ */
 enum InventedTemplate {
     /** Never changes an earlier turn. */
     STABLE("{{ m.content }}", "", ""),
-    /** Gives the last answer a reasoning block, and removes that of earlier answers. */
+    /** Adds a think block to the last assistant turn and strips it from earlier turns. */
     BLOCK_IN_LAST(
             "{% if loop.last and '</think>' not in m.content %}<think>\n\n</think>\n\n{% endif %}{{ m.content if loop.last else m.content.split('</think>\n\n')[-1] }}",
             "", "") {
@@ -20,7 +23,7 @@ enum InventedTemplate {
             return "<think>\n" + answer.reasoning() + "\n</think>\n\n" + answer.text();
         }
     },
-    /** Removes all reasoning, and opens the block in the prompt. */
+    /** Strips all reasoning, and ends the generation prompt with an opening think tag. */
     OPENS_BLOCK("{{ m.content.split('</think>\n\n')[-1] }}", "", "<think>\n") {
         @Override
         String earlier(Message answer) {
@@ -37,7 +40,7 @@ enum InventedTemplate {
             return "<think>\n";
         }
     },
-    /** Has thinking turned off. */
+    /** Disables thinking by ending the generation prompt with an empty think block. */
     CLOSES_BLOCK("{{ m.content }}", "", "<think></think>") {
         @Override
         String generated(Message answer) {
@@ -49,21 +52,26 @@ enum InventedTemplate {
             return "<think></think>";
         }
     },
-    /** Writes a reminder only before the question that ends the conversation. */
+    /** Prefixes the last message with "Now: " unless it is an assistant turn. */
     MARKS_LAST("{{ m.content }}", "{% if loop.last %}Now: {% endif %}", "") {
         @Override
         String lead(List<Message> all, int index) {
             return index == all.size() - 1 ? "Now: " : "";
         }
     },
-    /** Does so only for some questions, which a long conversation may have anywhere. */
+    /**
+     * Like {@link #MARKS_LAST}, but only if the message ends in "7". This can occur at any turn of a long conversation.
+     */
     MARKS_SOME("{{ m.content }}", "{% if loop.last and m.content.endswith('7') %}Now: {% endif %}", "") {
         @Override
         String lead(List<Message> all, int index) {
             return index == all.size() - 1 && all.get(index).text().endsWith("7") ? "Now: " : "";
         }
     },
-    /** Numbers its messages, so no window of a long conversation has the right text. */
+    /**
+     * Prefixes non-assistant messages with their position, so rendering only a window of a long conversation gives the
+     * wrong text.
+     */
     NUMBERS("{{ m.content }}", "{{ loop.index }}. ", "") {
         @Override
         String lead(List<Message> all, int index) {
@@ -73,7 +81,7 @@ enum InventedTemplate {
 
     final String jinja;
 
-    /** @param level the last argument of a call, or -1 for no call */
+    /** @param level the argument of the message's tool call, or -1 if there is no tool call */
     record Message(String role, String text, String reasoning, int level) {
         String content() {
             return reasoning.isEmpty() ? text : "<think>\n" + reasoning + "\n</think>\n\n" + text;

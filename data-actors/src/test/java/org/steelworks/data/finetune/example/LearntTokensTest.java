@@ -23,7 +23,10 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.example.InventedTemplate.Message;
 import org.steelworks.text.tokens.Tokenizer;
 
-/** The context of a learnt answer is its prompt at inference, and the learnt tokens are what the model must then generate. */
+/**
+ * Tests the loss mask under different chat templates. The tokens before a trained assistant turn must equal its
+ * inference prompt, and the target tokens must be exactly those that the model should generate.
+ */
 class LearntTokensTest {
     private static final long SEED = Long.getLong("steel.seed", 53);
     private static final List<String> WORDS = List.of("the sea", "潮汐", "a\nline", "\"quoted\" ", "No.");
@@ -150,7 +153,10 @@ class LearntTokensTest {
         }
     }
 
-    /** In the whole text, the prompt's last space would be a part of the answer's first token. */
+    /**
+     * If prompt and answer were tokenized together, the prompt's trailing space would merge into the answer's first
+     * token.
+     */
     @Test
     void shouldKeepThePromptsLastToken() throws IOException {
         assertThat(encode(
@@ -249,7 +255,7 @@ class LearntTokensTest {
         return messages;
     }
 
-    /** For each run of learnt tokens, all ids before it and then its own. */
+    /** Returns two arrays for each span of target tokens: all preceding token ids, then the ids of the span. */
     private List<int[]> contextsAndTargets() {
         List<int[]> found = new ArrayList<>();
         for (ExamplePreview.Sample sample : shown) {
@@ -268,7 +274,7 @@ class LearntTokensTest {
         return found;
     }
 
-    /** The samples as text, with what is learnt in brackets. Rows may use single quotes. */
+    /** Encodes the rows and returns the decoded samples, with target tokens in brackets. Rows may use single quotes. */
     private List<String> encode(String template, String... rows) throws IOException {
         requests.useTemplate(folder, template);
         shown.clear();

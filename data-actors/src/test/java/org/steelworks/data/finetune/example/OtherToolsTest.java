@@ -22,8 +22,10 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Rows in the forms that other tools define, and the report of their fields. In the rows here, ' stands for " and ´ for '. In the
- * expected texts, {@code <role>} starts a turn, | ends it, and the loss is between brackets.
+ * Tests reading the dataset row formats of other fine-tuning frameworks, and the report of used and unused fields.
+ *
+ * <p>In input rows, ' stands for " and ´ for '. In expected texts, {@code <role>} starts a turn, | ends it, and
+ * brackets enclose the target tokens.
  */
 class OtherToolsTest {
     private static final String USER = "{'role': 'user', 'content': 'Oven?'}";
@@ -333,7 +335,7 @@ class OtherToolsTest {
         assertThat(texts.get(0)).matches("<user>" + cut + "\\|<assistant>\\[Hot.\\|]");
         assertThat(texts.get(1)).matches("<user>Oven\\?\\|<assistant>\\[" + cut + "\\|]");
         assertThat(texts.get(2)).matches("<user>" + cut + "\\|<assistant>\\[" + cut + "\\|]");
-        // each of two texts loses at most the four bytes of one character more than it must
+        // Truncating at a character boundary removes at most four extra byte tokens from each of the two texts.
         assertThat(shown)
                 .allSatisfy(sample -> assertThat(sample.rows().get(0).length).isBetween(length - 8, length));
 
@@ -374,7 +376,7 @@ class OtherToolsTest {
                 .toList();
     }
 
-    /** The name, the count and the example of each unused field. */
+    /** Returns the name, row count and an example value of each unused field. */
     private List<String> unused() {
         return counts.input().fields().stream()
                 .filter(field -> field.use() == null)

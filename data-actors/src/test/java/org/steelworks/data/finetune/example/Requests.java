@@ -21,7 +21,7 @@ import org.steelworks.text.tokens.Tokenizer;
 
 /** A mutable builder of a recipe's data section, for tests. */
 final class Requests {
-    /** The tokenizer that comes with the project. */
+    /** The bundled quickstart tokenizer. */
     static final Path TOKENIZER = Path.of("src/main/resources/quickstart/tokenizer");
 
     Path tokenizer = TOKENIZER;
@@ -89,7 +89,7 @@ final class Requests {
         return samples;
     }
 
-    /** Decodes a row, with brackets around the tokens that have a loss. */
+    /** Decodes a row, with brackets around the tokens that contribute to the loss. */
     String text(int[] row) throws IOException {
         try (Tokenizer open = Tokenizer.open(tokenizer)) {
             return text(open, row);

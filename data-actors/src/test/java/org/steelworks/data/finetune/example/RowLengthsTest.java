@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RowLengthsTest {
     private static final String SHORT = "{\"instruction\": \"One?\", \"output\": \"Two.\"}";
     private static final String LONG = "{\"instruction\": \"One?\", \"output\": \"" + "Two. ".repeat(10) + "\"}";
-    /** Rounding of sums of a few fractions. */
+    /** The tolerance for floating-point rounding in short sums. */
     private static final double ROUNDING = 1e-9;
 
     @TempDir
@@ -35,7 +35,7 @@ class RowLengthsTest {
 
         assertThat(sides.train().count()).hasValue(4);
         assertThat(sides.train().expectedMaxLength(1)).isCloseTo((shorter + longer) / 2.0, within(ROUNDING));
-        // two draws are both short in one case of four
+        // Both rows of a micro-batch of two are short with probability 1/4.
         assertThat(sides.train().expectedMaxLength(2)).isCloseTo((shorter + 3 * longer) / 4.0, within(ROUNDING));
         assertThat(sides.train().expectedMaxLength(1e9)).isEqualTo(longer);
         assertThat(sides.validation().count()).hasValue(1);

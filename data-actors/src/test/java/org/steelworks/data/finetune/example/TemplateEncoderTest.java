@@ -47,7 +47,10 @@ class TemplateEncoderTest {
                 .isEqualTo("<|im_start|>user\nOne?<|im_end|><|im_start|>assistant\n{<think></think> Two. <|im_end|>}");
     }
 
-    /** Encoded alone, the template's space before an answer would be a token that no prompt has. */
+    /**
+     * If tokenized separately, the template's space before an answer would become a token that never occurs in a
+     * prompt.
+     */
     @Test
     void shouldGiveTheIdsOfTheWholeText() throws IOException {
         text("{% for m in messages %}{% if m.role == 'user' %}Q: {{ m.content }} A:"
@@ -70,7 +73,10 @@ class TemplateEncoderTest {
                 .endsWith("{<|assistant|>\nThree.<|im_end|>}");
     }
 
-    /** An export holds the qwen format as Jinja, while training writes it in Java. */
+    /**
+     * Exported models store the qwen chat format as a Jinja template, while training implements it in Java. The two
+     * must agree.
+     */
     @Test
     void shouldExportATemplateThatWritesToolsAsQwenDoes() throws IOException {
         JsonNode tools = new ObjectMapper().readTree("[{\"name\": \"潮\", \"parameters\": {\"n\": [1, 2.5]}}]");

@@ -8,7 +8,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TruncationRuleTest {
-    /** Lengths come from Python, whose division rounds before it multiplies: the last two rows depend on it. */
+    /**
+     * The expected lengths come from Python. The last two cases depend on floating-point rounding of the division
+     * before the multiplication.
+     */
     @ParameterizedTest
     @CsvSource({
         "10, 10, 30, 10, 10",

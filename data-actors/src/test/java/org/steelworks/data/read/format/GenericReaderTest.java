@@ -77,7 +77,7 @@ class GenericReaderTest {
                 .isEqualTo(chat(
                         "system:[{\"name\":\"f\"}]", "user:Q", "assistant:C", "tool:R", "assistant:A", "narrator:N"));
         assertThat(read("{'conversations': [{'from': 'gpt', 'value': 'A'}, {'from': 'human', 'value': 'Q'}]}"))
-                .as("places do not say who speaks")
+                .as("roles are not inferred from turn order")
                 .isEqualTo(chat("assistant:A", "user:Q"));
     }
 

@@ -66,7 +66,7 @@ class FormatDetectorTest {
         assertThat(format("a.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(49) + BAIKE))
                 .isEqualTo(RawFormat.BAIKE);
         assertThat(format("b.jsonl", MAX_RECORD_BYTES, TOO_LONG.repeat(60)))
-                .as("each is reported when the file is read")
+                .as("oversized records are reported during reading, not detection")
                 .isEqualTo(RawFormat.JSONL);
         assertThat(format("c.txt", MAX_RECORD_BYTES, TOO_LONG.repeat(60))).isEqualTo(RawFormat.DOCUMENT);
         assertThatThrownBy(() -> format("d.jsonl", MAX_RECORD_BYTES, TOO_LONG + "{\"other\": 1}\n".repeat(60)))

@@ -33,7 +33,10 @@ import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.sheet.TableLayout;
 import org.steelworks.data.read.unit.TextFileOptions;
 
-/** The binary files come from tools/make_table_cases.py, which also has the expected values. */
+/**
+ * Tests reading rows from Excel, CSV, Parquet, Arrow and JSON files. The binary fixtures and their expected values come
+ * from tools/make_table_cases.py.
+ */
 class RowFileTest {
     private static final Path TABLES = Path.of("src/test/resources/raw/tables");
 

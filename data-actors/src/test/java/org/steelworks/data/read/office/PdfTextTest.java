@@ -45,7 +45,7 @@ class PdfTextTest {
         page.endText();
     }
 
-    /** A page whose lines are 12 points apart, in a font that is as wide as high. */
+    /** Builds a page with 12-point line spacing, in which each character is 10 points wide and high. */
     private static PdfLine.Page page(String... lines) {
         List<PdfLine> placed = new ArrayList<>();
         for (String line : lines) {

@@ -20,6 +20,6 @@ class TextFileOptionsTest {
                         .isEqualTo(encoding);
             }
         }
-        assertThat(PrepareSpec.ENCODINGS).as("and auto").hasSize(Encoding.values().length + 1);
+        assertThat(PrepareSpec.ENCODINGS).as("every encoding plus auto").hasSize(Encoding.values().length + 1);
     }
 }

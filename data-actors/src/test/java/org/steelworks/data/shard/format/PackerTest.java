@@ -51,7 +51,7 @@ class PackerTest {
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, true, 100, 150)).containsExactly(100);
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, false, 100, 200)).containsExactly(100, 100);
         assertThat(lengths(RemainderRule.ORIGINAL_MULTIPLE, true, 100, 200))
-                .as("a full shard is only written when more comes")
+                .as("a full shard is written only when another token arrives")
                 .containsExactly(100);
         assertThat(lengths(RemainderRule.ORIGINAL_SINGLE, false, 100, 106)).containsExactly(100, 6, 0);
         assertThat(lengths(RemainderRule.ORIGINAL_SINGLE, false, 100, 105)).containsExactly(100, 5);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares the grammars of patterns with {@link Pattern}. */
+/** Tests constrained decoding of the JSON Schema {@code pattern} keyword, with {@link Pattern} as the reference. */
 class PatternGrammarTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long SEED = Long.getLong("steel.seed", 1);
@@ -52,7 +52,10 @@ class PatternGrammarTest {
         return options[random.nextInt(options.length)];
     }
 
-    /** Anchors stay out of repetitions, because Java ends a repetition at its first empty match. */
+    /**
+     * Generates a random regex. Repeated groups contain no anchors, because Java ends a repetition at its first empty
+     * match.
+     */
     private String randomPattern(int depth, boolean anchors) {
         return switch (depth == 0 ? 0 : random.nextInt(6)) {
             case 0 ->
@@ -107,7 +110,8 @@ class PatternGrammarTest {
                     .isEqualTo(expected);
             assertThat(generate(automaton)).as(label).containsPattern(reference);
         }
-        // An unanchored pattern with counts can need exponentially many states. Such refusals must stay rare.
+        // An unanchored pattern with counted repetitions can need exponentially many states. Rejections for size must
+        // stay rare.
         assertThat(tooLarge).isLessThanOrEqualTo(patterns / 1000);
     }
 

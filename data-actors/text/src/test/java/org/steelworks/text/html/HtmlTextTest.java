@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The expected values come from selectolax 0.3.21. */
+/** Tests HTML text extraction. The expected values come from selectolax 0.3.21. */
 final class HtmlTextTest {
     private static final int MANY = 100_000;
 

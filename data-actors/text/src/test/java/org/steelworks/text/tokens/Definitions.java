@@ -10,16 +10,16 @@ import java.util.zip.GZIPInputStream;
 import org.steelworks.text.Goldens;
 import org.steelworks.text.bpe.WordSplit;
 
-/** Definitions of tokenizers for tests, in the form of {@code tokenizer.json}. */
+/** Builds {@code tokenizer.json} definitions for tests. */
 public final class Definitions {
     private Definitions() {}
 
-    /** {@link TinyTokenizer} with the split of Qwen2 and NFC. */
+    /** Returns {@link TinyTokenizer} with Qwen2's pre-tokenizer regex and NFC normalization. */
     public static ObjectNode tiny() {
         return tiny(WordSplit.QWEN2);
     }
 
-    /** {@link TinyTokenizer} with the given split pattern. */
+    /** Returns {@link TinyTokenizer} with the given pre-tokenizer regex. */
     public static ObjectNode tiny(WordSplit split) {
         ObjectNode definition = Goldens.JSON.createObjectNode();
         definition.put("version", "1.0").putNull("truncation").putNull("padding");

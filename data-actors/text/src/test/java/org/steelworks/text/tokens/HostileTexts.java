@@ -123,7 +123,7 @@ public final class HostileTexts {
         this.extraSnippets = extraSnippets;
     }
 
-    /** The next text, of up to some hundred characters. */
+    /** Returns the next text, which is up to a few hundred characters long. */
     public String next() {
         StringBuilder text = new StringBuilder();
         int parts = random.nextInt(40);

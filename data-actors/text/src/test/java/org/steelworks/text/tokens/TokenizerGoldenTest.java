@@ -23,7 +23,7 @@ class TokenizerGoldenTest {
             assertThat(tokenizer.engine()).contains("our encoder");
             checkAll(tokenizer);
             assertThat(tokenizer.digest())
-                    .as("shards of older packings name this")
+                    .as("existing shards record this digest, so it must not change")
                     .isEqualTo("9a576d7ab5466d038e1c164e1da1a790d91266d9c3412f8efaa3e6884f79e215");
             assertThat(tokenizer.vocabularySize()).isEqualTo(151_646);
             assertThat(tokenizer.specialTokens().pad()).hasValue(151_643);

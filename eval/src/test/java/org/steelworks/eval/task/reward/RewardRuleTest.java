@@ -12,7 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.eval.task.answer.ExtractedAnswer;
 
-/** The expected letters follow Steel-LLM's functions. The expected numbers were derived from its strict rule. */
+/**
+ * Tests the rule-based GRPO rewards. The expected letters follow Steel-LLM's extraction functions, and the expected
+ * numbers follow its strict GSM8K matching.
+ */
 class RewardRuleTest {
     private static final List<String> LAYERS = List.of("网络层", "会话层", "传输层", "物理层");
     private static final List<String> ANIMALS = List.of("cat", "dog.", "big dog", "fish");

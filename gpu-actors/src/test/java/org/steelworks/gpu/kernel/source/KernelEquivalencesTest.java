@@ -41,7 +41,7 @@ class KernelEquivalencesTest {
 
         assertThat(results.name(source(F, G), List.of("f"))).isEqualTo("first");
         assertThat(results.name(source("# said anew\n" + G, H, F), List.of("f")))
-                .as("another kernel, another order and comments")
+                .as("extra kernels, kernel order and comments do not change the id")
                 .isEqualTo("first");
     }
 
@@ -53,10 +53,10 @@ class KernelEquivalencesTest {
         String name = results.name(changed, List.of("f"));
         assertThat(name).matches("[0-9a-f]{64}");
         assertThat(results.name(changed, List.of("h")))
-                .as("which is not concerned")
+                .as("h does not call the changed kernel")
                 .isEqualTo("first");
         assertThat(results.name(source(F, changed.kernels().get("g")), List.of("f")))
-                .as("of kernels that are not used nothing depends")
+                .as("unused kernels do not change the id")
                 .isEqualTo(name);
         assertThatThrownBy(() -> results.name(changed, List.of("k"))).hasMessage("there is no kernel k");
     }
@@ -98,7 +98,7 @@ class KernelEquivalencesTest {
 
             assertThat(KernelEquivalences.ofResources().name(current, kernels))
                     .as(
-                            "lines of the present text:%n%s",
+                            "equivalence table entries for the current source:%n%s",
                             String.join("\n", KernelEquivalences.lines(current.kernels(kernels))))
                     .isEqualTo(KernelSource.digest(archived.kernels(kernels)));
         }
@@ -119,13 +119,13 @@ class KernelEquivalencesTest {
 
             assertThat(KernelEquivalences.ofResources().name(current, kernels))
                     .as(
-                            "lines of the present text:%n%s",
+                            "equivalence table entries for the current source:%n%s",
                             String.join("\n", KernelEquivalences.lines(current.kernels(kernels))))
                     .isEqualTo(KernelSource.digest(archived.kernels(kernels)));
         }
     }
 
-    /** The expected name was written by the first build that computed logits only for target tokens. */
+    /** The expected kernel id was recorded by the first build that computed logits only for target tokens. */
     @Test
     void shouldKeepTheNameOfSftRunsThatSkipMaskedTokens() {
         ModelSpec llama = TestModels.small()

@@ -65,7 +65,7 @@ class CudaInstallerTest {
         server.createContext("/simple/tiny-torch/", this::page);
         server.createContext("/files/" + NAME, this::file);
         server.start();
-        // The login is the example of RFC 7617.
+        // These are the example credentials from RFC 7617.
         index = "http://Aladdin:open%20sesame@127.0.0.1:" + server.getAddress().getPort() + "/simple/";
         environment.putAll(Map.of("HOME", folder.toString(), "PIP_INDEX_URL", index, "HF_TOKEN", "unrelated"));
     }

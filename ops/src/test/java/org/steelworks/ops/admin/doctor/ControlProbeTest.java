@@ -26,7 +26,7 @@ import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.JoinKeys;
 
-/** Tests the probe against servers on the loopback interface. */
+/** Tests {@link ControlProbe}, the TLS connectivity check for control nodes, against loopback servers. */
 @Timeout(60)
 @Faults(63)
 class ControlProbeTest {

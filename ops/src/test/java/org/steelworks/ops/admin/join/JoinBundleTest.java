@@ -46,7 +46,7 @@ class JoinBundleTest {
                 certificate(bundle.trustStore(), bundle.password(), "authority").getPublicKey());
         assertThat(nodeCertificate.getSubjectAlternativeNames()).containsExactly(List.of(7, "192.0.2.7"));
         assertThat(nodeCertificate.getBasicConstraints())
-                .as("it signs nobody else")
+                .as("the node certificate is not a CA")
                 .isEqualTo(-1);
         assertThat(certificate(named.keyStore(), named.password(), "node").getSubjectAlternativeNames())
                 .containsExactly(List.of(2, "gpu-3.example.org"));

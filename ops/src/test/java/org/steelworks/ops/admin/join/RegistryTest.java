@@ -35,7 +35,9 @@ import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
 import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
 import org.steelworks.ops.admin.join.RegistryProtocol.Survey;
 
-/** Enrolment against the registry port of a control node, over TLS and with a database. */
+/**
+ * Tests machine enrolment and revocation against a control node's registry server, with real TLS and a real database.
+ */
 @Timeout(120)
 class RegistryTest {
     private static final String HOST = "127.0.0.1";
@@ -57,7 +59,7 @@ class RegistryTest {
                 1);
     }
 
-    /** The control port whose registry port is free. */
+    /** Returns a control port whose registry port (control port + 100) is free. */
     private static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
             return socket.getLocalPort() - 100;
@@ -129,7 +131,7 @@ class RegistryTest {
 
         stop();
         assertThat(enrol(invitation, "a").keyStore())
-                .as("needs no control node")
+                .as("an enrolled machine needs no running control node")
                 .isEqualTo(first.keyStore());
         assertRefused(invitation, "b", null, "Connection refused");
         serve(control.port());
@@ -271,7 +273,7 @@ class RegistryTest {
         RegistryService.start(remaining, folder, null).close();
         remaining.unpack(folder, 0, false);
         assertThat(folder.resolve("data.key"))
-                .as("after a restart with the old file")
+                .as("the rotated key survives a restart with the old join file")
                 .hasContent(key);
         assertThat(folder.resolve("revoked.txt")).content().startsWith("a ");
 

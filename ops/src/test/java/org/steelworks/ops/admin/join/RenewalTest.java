@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Verifies certificates with openssl, and tests renewal for authorities whose certificates lack key identifiers and
- * usages.
+ * Tests that certificates pass strict openssl verification, and that legacy certificates without key identifier and key
+ * usage extensions can be renewed.
  */
 @Timeout(60)
 class RenewalTest {
@@ -145,7 +145,10 @@ class RenewalTest {
         }
     }
 
-    /** Writes an authority and a join file whose certificates have basic constraints and a host, and no other extension. */
+    /**
+     * Writes a legacy CA and join file. Their only X.509 extensions are basic constraints and the node's subject
+     * alternative name.
+     */
     private JoinBundle oldCluster() throws Exception {
         KeyPair authorityKeys = KeyPairGenerator.getInstance("EC").generateKeyPair();
         KeyPair nodeKeys = KeyPairGenerator.getInstance("EC").generateKeyPair();

@@ -19,7 +19,7 @@ import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.MalformedInputs;
 import org.steelworks.core.testkit.SeedExtension;
 
-/** A damaged invitation, and a damaged request to the registry port, are refused. */
+/** Fuzzes the parsing of invitation files and the handling of registry requests. */
 @ExtendWith(SeedExtension.class)
 class WrongInvitationTest implements Fuzzed {
     private static final long MAX_MEMORY = 1L << 28;

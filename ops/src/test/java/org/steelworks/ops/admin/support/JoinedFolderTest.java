@@ -21,7 +21,7 @@ import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.LocalSettings;
 import org.steelworks.ops.node.wiring.NodeFile;
 
-/** Support bundles and backups of the folder that {@code steel node --join} makes. */
+/** Tests support bundles and backups of a node folder created by {@code steel node --join}. */
 class JoinedFolderTest {
     @TempDir
     Path dir;

@@ -48,7 +48,7 @@ import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 
-/** {@code steel download} against a server whose jobs' files the test writes. */
+/** Tests {@code steel download} against a server with fake runs. Each test writes the job's output files itself. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DownloadCommandTest {

@@ -21,7 +21,7 @@ class DownloadFolderTest {
     @TempDir
     Path folder;
 
-    /** A good file, then the given entry. */
+    /** Returns a tar archive with one valid file followed by the given entry. */
     private static InputStream archive(String name, byte type) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes)) {

@@ -22,7 +22,10 @@ import org.steelworks.ops.cli.SparseModel;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import picocli.CommandLine;
 
-/** Plans for a model of 8 billion parameters, whose bf16 weights take 16 GiB, on a machine without a GPU. */
+/**
+ * Tests how {@code finetune} chooses training settings from a cluster's reported hardware. The model has 8 billion
+ * parameters (16 GB in bf16). No local GPU is needed.
+ */
 class ClusterPlanTest {
     private static final long GIB = 1L << 30;
 

@@ -14,7 +14,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
 
-/** Bad input is refused before any training, and leaves no folder. */
+/** Tests that {@code steel finetune} rejects invalid input before training and leaves no output folder. */
 class FinetuneCommandTest {
     @TempDir
     Path folder;

@@ -15,7 +15,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.text.chat.ChatMessage;
 
-/** A model with random weights, 256 positions and a token for each byte. */
+/** Tests {@code steel chat} on a model with random weights, a 256-token context and a byte-level tokenizer. */
 class ChatCommandTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -42,7 +42,7 @@ class DemoPromptsTest {
         assertThat(DemoPrompts.of(List.of(), List.of(chats, prose))).isEqualTo(new DemoPrompts(words, "为什么花会开？"));
         assertThat(DemoPrompts.of(List.of(), List.of(prose))).isEqualTo(new DemoPrompts(words, ""));
         assertThat(DemoPrompts.of(List.of(), List.of(chats)).prompts())
-                .as("of an answer, not of what stands before all of them")
+                .as("prompts come from assistant turns, not from the system prompt")
                 .contains("One")
                 .isSubsetOf("One", "它喜欢阳光和水");
     }

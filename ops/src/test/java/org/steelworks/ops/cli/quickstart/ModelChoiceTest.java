@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class ModelChoiceTest {
     private static final int SEQUENCE = 256;
 
-    /** A machine whose time for a token grows with the parameters. */
+    /** Returns the throughput of a simulated machine, which falls as the parameter count grows. */
     private static double pace(ModelChoice.Size size) {
         return 3e9 / (size.parameters() + 300_000);
     }

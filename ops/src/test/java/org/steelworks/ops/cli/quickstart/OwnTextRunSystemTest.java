@@ -22,7 +22,7 @@ import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.console.FittedLine;
 
-/** Trains a model on a folder of files in mixed formats, with real worker processes. */
+/** Tests the quickstart on a user's own text: trains a model on files in mixed formats, with real worker processes. */
 @Timeout(300)
 class OwnTextRunSystemTest {
     @TempDir
@@ -104,14 +104,14 @@ class OwnTextRunSystemTest {
         assertThat(runDir.resolve("recipe.yaml")).content().contains("path: shards", "tokenizer: tokenizer");
 
         List<String> again = run(folder.resolve("texts"), "mine", true);
-        assertThat(again).as("all is there").anyMatch(line -> line.startsWith("Loss "));
+        assertThat(again).as("resuming a finished run still prints the loss").anyMatch(line -> line.startsWith("Loss "));
         assertThat(new ObjectMapper()
                         .readTree(runDir.resolve("summary.json").toFile())
                         .path("weights_sha256"))
                 .isEqualTo(summary.path("weights_sha256"));
     }
 
-    /** The first estimate is replaced by one that is far too low, so the run is extended at least once. */
+    /** The planned step count is overwritten with one that is far too low, so the run is extended at least once. */
     @Test
     @Tag("long")
     void shouldUseItsTimeDespiteAWrongEstimateAndLeaveARecipeThatGivesTheSameWeights() throws Exception {

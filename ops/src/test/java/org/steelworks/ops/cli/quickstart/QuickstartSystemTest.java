@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.FittedLine;
 
 /**
- * Runs a short quickstart with real workers, interrupts it after the kill, and resumes it in a moved folder with more
- * workers.
+ * Tests the quickstart with real workers. It is interrupted after its deliberate worker kill, then resumed in a moved
+ * folder with more workers.
  */
 @Timeout(300)
 class QuickstartSystemTest {

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.FittedLine;
 
-/** A quickstart that the first released build left unfinished, with its own corpus, tokenizer, model and steps. */
+/**
+ * Tests resuming an unfinished quickstart written by the first release. The archived folder has its own corpus,
+ * tokenizer, model and step count.
+ */
 @Timeout(300)
 class ReleasedQuickstartSystemTest {
     private static final int STEPS = 280;

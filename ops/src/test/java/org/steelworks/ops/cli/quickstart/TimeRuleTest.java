@@ -21,7 +21,10 @@ class TimeRuleTest {
         return new LearningRateSchedule(wsd, 1, steps).rate(step);
     }
 
-    /** The plan assumes 0.1 s per step. A step takes {@code before} until a share of the budget, and then {@code after}. */
+    /**
+     * The plan assumes 0.1 s per step. A step takes {@code before} seconds until the fraction {@code change} of the
+     * time budget has elapsed, and {@code after} seconds from then on.
+     */
     @ParameterizedTest
     @CsvSource({
         "120, 0.1, 1, 0.1", "120, 0.02, 1, 0.02", "120, 0.9, 1, 0.9", "60, 0.13, 1, 0.13", "3600, 0.08, 1, 0.08",

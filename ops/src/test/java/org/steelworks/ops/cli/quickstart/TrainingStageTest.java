@@ -48,7 +48,7 @@ class TrainingStageTest {
         TrainingStage stage = stage(new Kill(4, 1));
         stage.event(event("joined", "node-1/w0"));
         stage.step(step(4));
-        assertThat(killed).as("w1 is not there").isEmpty();
+        assertThat(killed).as("w1 has not joined yet").isEmpty();
         stage.event(event("joined", "node-1/w1"));
         stage.step(step(5));
         assertThat(killed).containsExactly(1);

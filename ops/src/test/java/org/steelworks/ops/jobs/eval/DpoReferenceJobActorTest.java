@@ -25,7 +25,10 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
 
-/** The reference pass of a GPU run, with a real process that computes on the CPU. */
+/**
+ * Tests the job that precomputes DPO reference log-probabilities for a GPU run. The test runs the real scoring process
+ * on the CPU.
+ */
 @Timeout(300)
 class DpoReferenceJobActorTest {
     @TempDir

@@ -41,7 +41,7 @@ import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.Score;
 import org.steelworks.ops.run.scores.ScoresFile;
 
-/** Evaluations with real processes. */
+/** Tests evaluation jobs with real evaluation processes. */
 @Timeout(400)
 class EvalJobActorTest {
     private static final Duration WAIT = Duration.ofMinutes(2);

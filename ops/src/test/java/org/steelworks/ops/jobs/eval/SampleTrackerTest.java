@@ -43,10 +43,10 @@ class SampleTrackerTest {
 
         assertThat(tracker.assign("a")).contains(new Slice("arts", 0, 4));
         assertThat(tracker.assign("b")).contains(new Slice("arts", 4, 6));
-        assertThat(tracker.assign("a")).as("it has one").isEmpty();
+        assertThat(tracker.assign("a")).as("the process already has a slice").isEmpty();
         assertThat(tracker.recordAnswer("a", 0)).contains("arts");
-        assertThat(tracker.recordAnswer("a", 0)).as("told twice").isEmpty();
-        assertThat(tracker.recordAnswer("a", 3)).as("one before it was lost").isEmpty();
+        assertThat(tracker.recordAnswer("a", 0)).as("a duplicate answer is ignored").isEmpty();
+        assertThat(tracker.recordAnswer("a", 3)).as("an out-of-order answer is ignored").isEmpty();
         assertThat(tracker.outstanding("a")).contains(new Slice("arts", 1, 4));
         assertThat(tracker.recordAnswer("b", 4)).contains("arts");
         assertThat(tracker.recordAnswer("b", 5)).contains("arts");
@@ -63,7 +63,7 @@ class SampleTrackerTest {
         tracker.requeue("a");
 
         assertThat(tracker.recordAnswer("a", 1))
-                .as("it is not expected any more")
+                .as("an answer for a requeued slice is ignored")
                 .isEmpty();
         assertThat(tracker.assign("b")).contains(new Slice("arts", 1, 4));
     }

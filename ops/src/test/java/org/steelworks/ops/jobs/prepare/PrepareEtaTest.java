@@ -20,7 +20,7 @@ class PrepareEtaTest {
 
         assertThat(pace.estimate(progress(4_000_000), 7 * SECOND).secondsLeft()).isNull();
         assertThat(pace.estimate(progress(4_000_000), 9 * SECOND).secondsLeft()).isNull();
-        // 1 MB in 4 s leaves 5 MB for 20 s
+        // at 1 MB per 4 s, the remaining 5 MB take 20 s
         assertThat(pace.estimate(progress(5_000_000), 11 * SECOND).secondsLeft())
                 .isEqualTo(20.0);
         assertThat(pace.estimate(progress(10_000_000), 31 * SECOND).secondsLeft())

@@ -140,7 +140,7 @@ class PrepareJobActorTest {
         ActorRef<RunCommand> first = launch(false, 1);
         await(RunUpdate.Finished.class);
         kit.stop(first, WAIT);
-        // 2 of 13 bytes
+        // the filter drops 2 of 13 bytes
         assertThat(temp.resolve("job/events.jsonl"))
                 .content()
                 .contains("15.4 % of the text was dropped", "add text_length_filter to prepare.skip_operators");
@@ -154,7 +154,7 @@ class PrepareJobActorTest {
 
     @Test
     void shouldFailOnlyTheJobWhoseFileExhaustsAChildsMemory() throws IOException {
-        // 30 MB of text is within the limit of a line, but its JSON tree takes more than 700 MB
+        // This 30 MB line is within the line length limit, but its JSON tree takes more than 700 MB.
         Path large = Files.writeString(
                 temp.resolve("large.jsonl"),
                 "{\"text\": \"long enough\"}\n".repeat(1000) + "{\"text\": [" + "{},".repeat(10_000_000) + "{}]}\n");

@@ -31,14 +31,14 @@ class DataOutputTest {
         DataOutput ours = documents("a", "b", "b", "c");
 
         assertThat(documents("a", "b", "\\u0062", "c").differenceFrom(ours, "steel"))
-                .as("however they are escaped")
+                .as("JSON escaping is ignored")
                 .isEmpty();
         assertThat(documents("a", "b", "d").differenceFrom(ours, "steel"))
                 .contains(
                         "produces different output than steel: 3 documents instead of 4, 1 of them are not among those of"
                                 + " steel, 2 of steel are missing; the first difference is at number 3");
         assertThat(documents("b", "a", "b", "c").differenceFrom(ours, "steel"))
-                .as("another order")
+                .as("reordered documents")
                 .hasValueSatisfying(text -> assertThat(text).contains("0 of steel are missing", "at number 1"));
         assertThat(documents("a", "b", "b", "c").digest())
                 .isEqualTo(ours.digest())

@@ -13,7 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs real member processes, each of which checks that it ends with the mean of all gradients.
+ * Tests the gradient all-reduce benchmark with real processes, each of which checks that it ends with the mean of all
+ * gradients.
  *
  * <p>{@link TrainBenchSystemTest} is the quick variant, with two workers.
  */

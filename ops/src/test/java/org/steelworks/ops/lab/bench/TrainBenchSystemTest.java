@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 
-/** Real training processes, started as the launcher would start them. */
+/** Tests the training benchmark with real processes started through {@link TestLauncher}. */
 class TrainBenchSystemTest {
     private static final BenchModel TINY =
             new BenchModel(16, 1, 2, 32, 2, 1, FeedForwardKind.SOFTMOE_V1, MlpKind.RAW, 64, 16, 1, 2);

@@ -32,7 +32,7 @@ class CpuProfileTest {
         };
         new Thread(device, "steel-device").start();
 
-        // the kernel counts in ticks of 10 ms, and this thread's own readings count too
+        // The OS accounts CPU time in 10 ms ticks, and this thread also spends CPU time on reading the profile.
         assertThat(counted.get()).isBetween(0.27, 0.75);
     }
 

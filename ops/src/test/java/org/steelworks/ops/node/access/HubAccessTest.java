@@ -27,7 +27,10 @@ import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.LocalHub;
 
-/** Hub models of a confined token, on a node whose cache an administrator's job has filled. */
+/**
+ * Tests which Hugging Face Hub models a restricted API token may use, on a node whose cache was filled with the
+ * administrator's Hub credentials.
+ */
 class HubAccessTest {
     @TempDir
     Path folder;
@@ -64,7 +67,10 @@ class HubAccessTest {
                 .containsOnlyNulls();
     }
 
-    /** A private model is hidden altogether; a gated one is listed, but its files are refused. */
+    /**
+     * Covers a private model, for which the Hub rejects every request, and a gated model, for which it rejects only
+     * file downloads.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"/", "/resolve/"})
     void shouldRefuseACachedModelThatNeedsAToken(String refusedPaths) {

@@ -23,7 +23,9 @@ import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 
-/** A job's inputs, from the check at submit to the check at its start. */
+/**
+ * Tests access control for a job's inputs, which are authorized at submission and checked again when the job starts.
+ */
 class JobInputsTest {
     private static final JobOwner ADA = new JobOwner("ada", 0, 0, "1", true);
     private static final String UNLISTED = "not among the job's checked inputs";

@@ -24,7 +24,7 @@ import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.browser.Visit;
 import org.steelworks.ops.node.http.RunningServer;
 
-/** Two evaluations compared in a real browser. */
+/** Tests the page that compares two evaluations, in a real browser. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ComparisonPageTest {
@@ -105,7 +105,7 @@ class ComparisonPageTest {
 
         assertThat(page.locator("h1")).hasText("Two evaluations compared");
         assertThat(page.locator("#compared tr[data-row=exam]")).containsText("in another way: num_fewshot 0 / 5");
-        // both right 2, only the first 31, only the second 1, neither 1
+        // Both models are correct on 2 questions, only the first on 31, only the second on 1, and neither on 1.
         assertThat(page.locator("#compared tr[data-row=exam] td.n").allInnerTexts())
                 .startsWith("0.5000", "0.5000", "35", "2", "31", "1", "1", "< 0.0001");
         assertThat(page.locator(".questions > li")).hasCount(ComparisonPage.PAGE_SIZE);

@@ -49,12 +49,15 @@ import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
-/** Tests the pages in a real browser. The test sends status messages directly to the board. */
+/**
+ * Tests the dashboard pages in a real browser. Cluster state is simulated by sending messages directly to the status
+ * board.
+ */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DashboardBrowserTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
-    /** The bound we promise: a lost worker shows within two seconds. */
+    /** The maximum delay before a lost worker appears on the page. */
     private static final double SHOWN_WITHIN_MS = 2_000;
 
     private Path folder;

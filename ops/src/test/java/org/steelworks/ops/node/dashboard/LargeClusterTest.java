@@ -30,7 +30,7 @@ import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.StatusBoard;
 
-/** The pages of 1,000 workers, 1,250 actors and 200 jobs, in a real browser. */
+/** Tests dashboard performance and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs. */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LargeClusterTest {
@@ -45,7 +45,7 @@ class LargeClusterTest {
 
     private static final int MAX_BYTES = 300 * 1024;
     private static final int MAX_ROWS = 25;
-    /** A lost worker shows within two seconds, whatever else changes. */
+    /** The maximum delay before a lost worker appears on the page, even during other updates. */
     private static final double SHOWN_WITHIN_MS = 2_000;
 
     private static final double LONG_TIMEOUT_MS = 20_000;
@@ -226,7 +226,7 @@ class LargeClusterTest {
             cluster.step(98);
             assertThat(page.locator(".contents")).not().containsText("2 to look at", LONG_TIMEOUT);
         } while (latenciesMs.get(latenciesMs.size() - 1) >= SHOWN_WITHIN_MS && latenciesMs.size() < MAX_ATTEMPTS);
-        assertThat(latenciesMs).as("lost workers shown after, ms").last().satisfies(ms -> assertThat(ms)
+        assertThat(latenciesMs).as("latency until a lost worker is shown, in ms").last().satisfies(ms -> assertThat(ms)
                 .isLessThan(SHOWN_WITHIN_MS));
         assertThat(page.locator("#link.on")).isVisible();
     }

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Results of an evaluation as {@code steel eval} writes them, with two subjects. */
+/** Writes fake evaluation results for two subjects in the format of {@code steel eval}. */
 public final class SavedAnswers {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String TIME = "2026-01-02T03-04-05.000006";

@@ -68,7 +68,7 @@ class AccessGuardTest {
                 "kind: sft\nmodel: {init: '%s'}\ndata: {train: [{path: rows.jsonl}]}\ntrain: {global_batch: 8}\n";
         String evaluation = "kind: eval\neval: {model: '%s', tasks: [bpb], data: rows.jsonl}\n";
 
-        // the first name also has the form of a hub name
+        // The first path also looks like a Hugging Face Hub id with a revision.
         for (String init : List.of("steps/run@3", root + "/steps/run@3", cluster.outside + "@3")) {
             cluster.submit(ada, recipe.formatted(init), "folder", root).forbidden("read-roots");
             cluster.submit(ada, evaluation.formatted(init), "folder", root).forbidden("read-roots");

@@ -423,7 +423,7 @@ class ApiRoutesTest {
         List<String> lines = new ArrayList<>();
         while (true) {
             String line = in.readLine();
-            assertThat(line).as("the stream goes on").isNotNull();
+            assertThat(line).as("the stream is still open").isNotNull();
             if (line.startsWith("id:") || line.startsWith("event:") || line.startsWith("data:")) {
                 lines.add(line);
             } else if (line.isEmpty() && !lines.isEmpty()) {
@@ -522,7 +522,7 @@ class ApiRoutesTest {
         }
     }
 
-    /** The status of a route, without reading a stream's body. */
+    /** Returns the HTTP status of a request without reading the body, which may be an endless stream. */
     private int statusOf(String method, String path) throws Exception {
         HttpRequest request = server.request(path)
                 .header("Authorization", "Bearer " + server.admin)

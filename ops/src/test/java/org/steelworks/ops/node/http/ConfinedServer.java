@@ -25,7 +25,7 @@ final class ConfinedServer implements AutoCloseable {
     static final List<String> REWARD = List.of("/usr/bin/env", "reward", "--strict");
     static final int MAX_PRIORITY = 5;
 
-    /** The read root. It contains the node's folder and the hub's. */
+    /** The read root. It contains the node's folder and {@code HF_HOME}. */
     final Path root;
     /** The write root, inside the read root. */
     final Path scratch;
@@ -71,7 +71,7 @@ final class ConfinedServer implements AutoCloseable {
                 .token();
     }
 
-    /** A valid fine-tuning recipe that trains on a path. */
+    /** Returns a valid SFT recipe with {@code data} as its training data path. */
     String sft(Object data) {
         return "kind: sft\nmodel: {init: '%s'}\ndata: {train: [{path: '%s'}]}\ntrain: {steps: 1, global_batch: 8}\n"
                 .formatted(root.resolve("model"), data);

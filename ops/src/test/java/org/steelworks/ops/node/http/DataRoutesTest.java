@@ -21,7 +21,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 
-/** Tests data changes whose shards take long to read. */
+/** Tests the HTTP routes for adding training data when reading the new shards is slow. */
 @Timeout(60)
 class DataRoutesTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -88,7 +88,7 @@ class DataRoutesTest {
         CompletableFuture<HttpResponse<String>> pending = add("respond-async, wait=20");
         nextCommand().replyTo().tell(ADDED);
         assertThat(json(pending.get(20, TimeUnit.SECONDS)).path("shards").asInt())
-                .as("ended while it waited")
+                .as("the change completed within the requested wait")
                 .isEqualTo(3);
     }
 
@@ -123,7 +123,7 @@ class DataRoutesTest {
                         HttpResponse.BodyHandlers.ofInputStream());
         RunCommand.AddData command = nextCommand();
         HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
-        assertThat(head.statusCode()).as("told before the end").isEqualTo(202);
+        assertThat(head.statusCode()).as("headers are sent before the change completes").isEqualTo(202);
         command.replyTo().tell(ADDED);
         assertThat(JSON.readTree(head.body()).path("shards").asInt()).isEqualTo(3);
     }

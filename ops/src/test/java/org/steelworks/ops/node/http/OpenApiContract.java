@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Checks responses against an OpenAPI document: status, media type and JSON body. The published schemas are open, so that
- * clients accept fields that are added later. Here they are closed, so an undocumented field is a violation.
+ * Validates responses against an OpenAPI document: status, media type and JSON body. The published schemas allow extra
+ * properties for forward compatibility. This validator forbids them, so an undocumented field is a violation.
  */
 public final class OpenApiContract {
     /** The cluster's API. */
@@ -46,7 +46,9 @@ public final class OpenApiContract {
                         .schemaLoaders(loaders -> loaders.schemas(Map.of(LOCATION, closed.toString()))));
     }
 
-    /** Closes every use of a named schema, except as the base of another schema. */
+    /**
+     * Forbids extra properties at every reference to a named schema, except where another schema extends it with allOf.
+     */
     private static void close(JsonNode node) {
         if (node.path("$ref").asText().startsWith("#/components/schemas/")) {
             ((ObjectNode) node).put("unevaluatedProperties", false);
@@ -64,7 +66,7 @@ public final class OpenApiContract {
     }
 
     /**
-     * The ways in which a response differs from the document. A request that matches no operation must get 404 or 405.
+     * Returns a response's contract violations. A request that matches no operation must get 404 or 405.
      *
      * @param body null for a streamed body, which is not checked
      */
@@ -112,7 +114,7 @@ public final class OpenApiContract {
         return body == null || !mediaType.endsWith("json") ? List.of() : violations(content + "/schema", body);
     }
 
-    /** The ways in which a JSON text differs from the schema at a JSON pointer. */
+    /** Validates a JSON body against the schema at a JSON pointer and returns the violations. */
     private List<String> violations(String pointer, String body) {
         try {
             return schemas.computeIfAbsent(pointer, this::schema).validate(json.readTree(body)).stream()

@@ -30,7 +30,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.recipe.RecipeSchema;
 import org.steelworks.ops.node.http.ConfinedServer.Answer;
 
-/** Every role on every route, and on every recipe key that names a path or a program. A new route or key needs a line here. */
+/**
+ * Tests authorization for every role on every route, and on every recipe key that holds a path or a command. New routes
+ * and keys must be added to the tables here.
+ */
 @Timeout(120)
 class RoleTableTest {
     /** The lowest role that may use each route. */
@@ -84,7 +87,7 @@ class RoleTableTest {
             admin     DELETE /api/v1/tokens/{id}
             """;
 
-    /** Keys that take any text, and name neither a path nor a program. */
+    /** Free-text keys that hold neither a path nor a command. */
     private static final Set<String> PLAIN_TEXT = Set.of(
             "data.system",
             "train.optimizer.no_decay",
@@ -110,7 +113,11 @@ class RoleTableTest {
         RUNS
     }
 
-    /** @param shape the key's value in JSON, with {@code %s} for the path or the command */
+    /**
+     * A recipe key that is subject to access control.
+     *
+     * @param shape the key's value in JSON, with {@code %s} for the path or the command
+     */
     private record Key(String kind, String name, Use use, String shape) {
         Key(String kind, String name, Use use) {
             this(kind, name, use, "%s");
@@ -170,7 +177,7 @@ class RoleTableTest {
         List<String> order = List.of("anyone", "viewer", "submitter", "operator", "admin");
         for (var route : lowest.entrySet()) {
             if (route.getValue().equals("anyone")) {
-                // the login form refuses its own empty body
+                // The login route rejects the empty request body.
                 assertThat(status(route.getKey(), null))
                         .as(route.getKey())
                         .isIn(route.getKey().startsWith("GET") ? List.of(200, 503) : List.of(400, 401));
@@ -295,7 +302,7 @@ class RoleTableTest {
         return cluster.submit(cluster.token(role), recipe(key, value(key, folder)), "dir", dir);
     }
 
-    /** A valid value of the key, in a folder. */
+    /** Creates a valid value for the key, using a path inside {@code folder}. */
     private static Object value(Key key, Path folder) throws Exception {
         Path path = folder.resolve(key.kind() + "-" + key.name());
         String sft = cluster.sft(cluster.root.resolve("model"));
@@ -312,7 +319,7 @@ class RoleTableTest {
         };
     }
 
-    /** A recipe, as JSON, in which everything but the key's value is allowed. */
+    /** Returns a JSON recipe in which only the key's value can violate access control. */
     private static String recipe(Key key, Object value) throws Exception {
         String data = "'data': {'train': [{'path': 'MODEL'}], 'sequence_length': 8}, ";
         String train = "'train': {'steps': 1, 'global_batch': 8}";

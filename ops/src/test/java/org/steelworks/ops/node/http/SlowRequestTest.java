@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 
-/** A request whose body does not end is refused, and others are answered meanwhile. */
+/** Tests that the server rejects stalled or endless request bodies while it keeps serving other requests. */
 @InterruptAfter(60)
 @Faults(64)
 class SlowRequestTest {

@@ -53,7 +53,7 @@ class TokensTest {
         Tokens.Issued bob = open(1000).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofSeconds(2), "admin");
 
         assertThat(open(63_000).byToken(bob.token()))
-                .as("a minute for clocks that differ")
+                .as("one minute of clock skew is tolerated")
                 .isPresent();
         assertThat(open(63_001).byToken(bob.token())).isEmpty();
         assertThatThrownBy(() -> open(1000).create(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
@@ -136,10 +136,10 @@ class TokensTest {
             secondNode.sync("node");
             assertThat(secondNode.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
             secondNode.revoke(issued.entry().id());
-            assertThat(firstNode.byToken(eve)).as("one has not asked since").isPresent();
+            assertThat(firstNode.byToken(eve)).as("the first node has not synced since the revocation").isPresent();
             firstNode.sync("node");
             assertThat(firstNode.byToken(eve))
-                    .as("what one still has in its file does not bring it back")
+                    .as("a stale local copy does not restore a revoked token")
                     .isEmpty();
 
             eve = secondNode
@@ -149,14 +149,14 @@ class TokensTest {
             open.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
             firstNode.sync("node");
             assertThat(firstNode.byToken(eve))
-                    .as("known while the database is away")
+                    .as("accepted during a database outage")
                     .isPresent();
             assertThatThrownBy(() -> firstNode.create(new JobOwner("bob", 0, 0), Role.VIEWER, null, "admin"))
                     .hasMessageContaining("the job and token database does not answer");
             assertThat(firstNode.valid()).extracting(TokenEntry::name).doesNotContain("bob");
         }
         assertThat(Tokens.open(folder.resolve("one"), clock, new SecureRandom()).byToken(eve))
-                .as("known after a restart without the database")
+                .as("accepted after a restart without the database")
                 .isPresent();
     }
 

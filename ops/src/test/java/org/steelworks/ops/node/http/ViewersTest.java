@@ -29,9 +29,9 @@ import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.StatusBoard;
 
 /**
- * Opens many event streams, of which one in ten stalls. Stalled clients of the unmerged stream must be dropped, all
- * other clients must receive the last change, and the server must stay responsive. {@code -Dsteel.viewers=N} opens N
- * connections.
+ * Tests event stream backpressure with many clients, of which one in ten stalls. Stalled clients whose events are not
+ * coalesced must be disconnected, all other clients must receive the last change, and the server must stay responsive.
+ * {@code -Dsteel.viewers=N} opens N connections.
  */
 @InterruptAfter(300)
 @Faults(67)
@@ -132,7 +132,7 @@ class ViewersTest {
             long last = lastChange();
             boolean all = true;
             for (Viewer reader : readers) {
-                assertThat(reader.read(buffer)).as("its stream goes on").isTrue();
+                assertThat(reader.read(buffer)).as("the stream is still open").isTrue();
                 all &= reader.lastEventId >= last;
             }
             return all;
@@ -163,7 +163,7 @@ class ViewersTest {
         awaitLastChange(stalledPages);
         for (Viewer viewer : stalled) {
             await().atMost(DEADLINE).until(() -> !viewer.read(buffer));
-            assertThat(viewer.lastEventId).as("what was kept for it").isLessThan(lastChange());
+            assertThat(viewer.lastEventId).as("the last event buffered for the stalled client").isLessThan(lastChange());
         }
         assertThat(server.get("/api/v1/status").statusCode()).isEqualTo(200);
     }

@@ -157,7 +157,7 @@ class KitTest {
         assertThat(config.at("/scrape_configs/0/honor_labels").asBoolean()).isTrue();
     }
 
-    /** The default policy, stop, ends the whole unit when the OOM killer takes one of its processes. */
+    /** With systemd's default, OOMPolicy=stop, the whole unit stops when the OOM killer kills one of its processes. */
     @Test
     void theUnitSurvivesAnOomKillOfAWorker() throws IOException {
         assertThat(Files.readAllLines(KIT.resolve("steel-node.service"))).contains("OOMPolicy=continue");

@@ -30,7 +30,10 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.serve.ServeMetricsSample;
 
-/** Builds the page from real scrapes, so names, types and labels are those that Prometheus sees. */
+/**
+ * Tests that the metrics reference page is up to date. The page is generated from real scrapes, so its names, types and
+ * labels match the exported ones.
+ */
 class MetricsReferenceTest {
     private static final Pattern FAMILY =
             Pattern.compile("(?m)^# HELP (steel_\\w+) (.*)\n# TYPE \\w+ (\\w+)\n\\w+(\\{.*})? ");
@@ -117,7 +120,7 @@ class MetricsReferenceTest {
         }
     }
 
-    /** A value in which nothing is empty or zero, because a gauge without rows is not exposed. */
+    /** Builds an instance with no empty collections or zero values, because a gauge without rows is not exported. */
     private static Object sample(Type type) throws ReflectiveOperationException {
         if (type instanceof ParameterizedType generic) {
             Type[] typeArguments = generic.getActualTypeArguments();

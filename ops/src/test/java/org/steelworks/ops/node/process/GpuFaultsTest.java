@@ -38,7 +38,7 @@ class GpuFaultsTest {
         ended(FULL, "b", 2);
         assertThat(refusal("a", TrainSpec.Device.CUDA)).isEmpty();
         assertThat(refusal("b", TrainSpec.Device.CUDA)).contains(FULL, "train.micro_batch");
-        assertThat(refusal("b", TrainSpec.Device.CUDA)).as("when it is resumed").isEmpty();
+        assertThat(refusal("b", TrainSpec.Device.CUDA)).as("the run is accepted again on resume").isEmpty();
     }
 
     private void ended(String error, String run, int minute) {

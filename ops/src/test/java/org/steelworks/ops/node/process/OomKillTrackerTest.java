@@ -18,7 +18,7 @@ class OomKillTrackerTest {
         assertThat(kills.recordKill(RUN, 20_000).english())
                 .contains("killed the worker 2 times because memory ran out");
         assertThat(kills.recordKill(new RunId("pretrain-0002"), 20_000).english())
-                .as("another run may need less")
+                .as("another run may need less memory")
                 .isEmpty();
     }
 

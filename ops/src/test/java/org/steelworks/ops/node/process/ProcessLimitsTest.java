@@ -41,7 +41,7 @@ class ProcessLimitsTest {
         assertThat(ProcessLimits.refusal(LIMITS.formatted("256", "unlimited"), false))
                 .isEmpty();
         assertThat(ProcessLimits.refusal("", false)).isEmpty();
-        assertThat(ProcessLimits.refusal()).as("of this machine").isEmpty();
+        assertThat(ProcessLimits.refusal()).as("this machine's limits").isEmpty();
     }
 
     @Test
@@ -90,7 +90,7 @@ class ProcessLimitsTest {
                 .redirectOutput(outputFile.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("it ends").isTrue();
+            assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("the process exits").isTrue();
         } finally {
             process.destroyForcibly();
         }

@@ -21,7 +21,7 @@ class WorkerCommandTest {
     void shouldOfferTheWorkerToTheOomKillerBeforeItsNode(@TempDir Path dir) throws IOException {
         int node = adjustment(ProcessHandle.current().pid());
 
-        // stands in for java, and ignores its flags
+        // A fake java executable that ignores its flags.
         Path program = Files.writeString(dir.resolve("java"), "#!/bin/sh\nexec cat\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
 

@@ -330,7 +330,7 @@ class AlertRuleTest {
         Alert alert = alertsAt(4 * SECOND).get(0);
         assertThat(alert.kind()).isEqualTo(Kind.CHECKPOINTS_FAIL);
         assertThat(alert.sinceMs()).isEqualTo(START + 2 * SECOND);
-        assertThat(alert.arguments()).as("steps since 200").contains("230");
+        assertThat(alert.arguments()).as("steps since the checkpoint at step 200").contains("230");
 
         event(5 * SECOND, "checkpoint", 500L, "");
         event(5 * SECOND, "checkpoint", 600L, "");

@@ -27,7 +27,7 @@ class BuildRuleTest {
                         MEMBERS, List.of(runs("gpu-2", "b"), runs("gpu-3", "a"), runs("node-1", "a"))))
                 .containsExactly("gpu-2");
         assertThat(BuildRule.mismatchedNodes(MEMBERS, List.of(runs("gpu-2", null), runs("node-1", "a"))))
-                .as("too old to say")
+                .as("a node too old to report its build counts as a mismatch")
                 .containsExactly("gpu-2");
     }
 

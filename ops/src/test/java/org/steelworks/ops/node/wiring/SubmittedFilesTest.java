@@ -34,7 +34,10 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.cli.TinyLora;
 import org.steelworks.ops.cli.TinyModel;
 
-/** A node without workers, whose child processes read the files of a submitter. */
+/**
+ * Tests how a node validates the files of a submitted job, which it reads in isolated child processes. The node has no
+ * workers.
+ */
 @Timeout(180)
 class SubmittedFilesTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -73,7 +73,7 @@ class ChildTasksTest {
                 case MISSING_FILE -> throw new NoSuchFileException("rows.xlsx");
                 case BAD_RECIPE -> RunRecipes.reader().read("kind: none", "job.yaml", Path.of("/"), Overrides.none());
                 case HEAP -> new byte[1 << 30];
-                // below the JVM's own limit of direct memory, so only the parent can notice it
+                // This stays below the JVM's direct memory limit, so only the parent process can detect it.
                 case NATIVE -> List.of(ByteBuffer.allocateDirect(250 << 20), new CompletableFuture<>().join());
                 case STACK -> List.of(perform());
                 case LARGE_RESULT -> new byte[17 << 20];
@@ -206,7 +206,7 @@ class ChildTasksTest {
             codec.write(child.stdin(), new Endless());
             assertThat(codec.read(child.stdout())).isInstanceOf(TaskMessage.Progress.class);
 
-            // the kernel does this when a parent dies
+            // Simulate the parent's death, which closes the child's stdin.
             child.stdin().close();
 
             assertThat(child.waitFor()).isZero();

@@ -14,7 +14,7 @@ class SystemStatsParserTest {
         SystemStatsParser.Ticks after = SystemStatsParser.ticks("cpu  160 10 60 860 60 0 0 0 9 9\n");
 
         assertThat(before).isEqualTo(new SystemStatsParser.Ticks(1000, 850));
-        // 150 ticks, of which 60 idle and 10 waiting for a disk
+        // 150 ticks elapsed, of which 60 were idle and 10 were iowait.
         assertThat(after.utilizationSince(before)).isEqualTo(1 - 70.0 / 150);
         assertThat(after.utilizationSince(after)).isNull();
     }

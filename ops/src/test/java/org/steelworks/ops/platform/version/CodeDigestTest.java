@@ -42,7 +42,7 @@ class CodeDigestTest {
         Path folder = folder("classes", Map.of("a/A.class", "one", "b.txt", "two"));
         Path jar = jar("a.jar", "META-INF/MANIFEST.MF", "packed somewhere", "b.txt", "two", "a/A.class", "one");
 
-        // the standard CRC-32 of "one", which any other implementation confirms
+        // 0x7a6c86f1 is the standard CRC-32 of "one".
         assertThat(CodeDigest.files(folder))
                 .isEqualTo(CodeDigest.files(jar))
                 .containsEntry("a/A.class", 0x7a6c86f1L)

@@ -46,7 +46,7 @@ import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 
-/** Proxies and certificates, as in a company's network. */
+/** Tests Hugging Face Hub downloads through an authenticating proxy and with a custom CA certificate. */
 @Timeout(60)
 class HubConnectionTest {
     @TempDir
@@ -104,7 +104,7 @@ class HubConnectionTest {
                 .fetch(new HubName(LocalHub.NAME, ""), HubPart.MODEL);
     }
 
-    /** The work ends with an exception when its socket is closed. */
+    /** Runs a task on a daemon thread. The task ends with an ignored exception when its socket is closed. */
     private static void background(Callable<?> work) {
         Thread thread = new Thread(new FutureTask<>(work));
         thread.setDaemon(true);

@@ -30,7 +30,10 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import org.steelworks.ops.cli.TinyModel;
 
-/** A hub on loopback with the one repository {@link #NAME}, and on a second port the CDN to which it redirects. */
+/**
+ * A mock Hugging Face Hub on loopback that serves the single repository {@link #NAME}. It redirects weight downloads to
+ * a mock CDN on a second port.
+ */
 public final class LocalHub implements AutoCloseable {
     public static final String NAME = "acme/tiny";
     public static final String FIRST = "1".repeat(40);
@@ -40,7 +43,7 @@ public final class LocalHub implements AutoCloseable {
     private static final Pattern API = Pattern.compile("/api/models/acme/tiny/(revision|tree)/([^/]+)");
     private static final Pattern FILE = Pattern.compile("/acme/tiny/resolve/([^/]+)/(.+)");
 
-    /** Where a server states sizes and checksums. */
+    /** Which responses carry file sizes and checksums. */
     public enum Style {
         LISTING,
         HEADERS,
@@ -88,7 +91,7 @@ public final class LocalHub implements AutoCloseable {
         return server;
     }
 
-    /** The files of {@link TinyModel}, which it writes into a folder. */
+    /** Writes {@link TinyModel} to a folder and returns its file contents by name. */
     public static Map<String, byte[]> tinyModel(Path folder) throws IOException {
         Map<String, byte[]> files = new TreeMap<>();
         try (var written = Files.list(TinyModel.write(folder))) {
@@ -123,7 +126,7 @@ public final class LocalHub implements AutoCloseable {
         return new HubSettings(variables, Duration.ofMillis(1));
     }
 
-    /** The requests for the bytes of files, after redirects. */
+    /** Returns the recorded file downloads, excluding requests that were redirected. */
     public List<RecordedRequest> downloads() {
         return seen.stream()
                 .filter(request ->
@@ -132,7 +135,7 @@ public final class LocalHub implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether a request is the one that the CDN answers with weights. */
+    /** Returns whether the request downloads weights from the CDN. */
     public boolean asksForWeights(HttpExchange exchange) {
         return exchange.getLocalAddress().getPort() == cdn.getAddress().getPort()
                 && exchange.getRequestMethod().equals("GET");

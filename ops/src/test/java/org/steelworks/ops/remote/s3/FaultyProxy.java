@@ -23,23 +23,26 @@ import org.steelworks.core.io.Daemons;
 
 /** An HTTP proxy on loopback that injects faults. It keeps the signed headers, and serves one request per connection. */
 public final class FaultyProxy implements AutoCloseable {
-    /** What happens to a request. */
+    /** A fault to inject into a request. */
     public enum Fault {
-        /** It is answered with 503. */
+        /** Responds with HTTP 503. */
         SLOW_DOWN,
-        /** The connection breaks halfway through the request's body, or through the answer if there is no body. */
+        /**
+         * Closes the connection halfway through the request body, or halfway through the response if the request has no
+         * body.
+         */
         BREAK,
-        /** The server executes it, but the connection breaks before the answer. */
+        /** Forwards the request to the server, but closes the connection without sending the response. */
         LOSE_ANSWER,
-        /** It is neither read nor answered. */
+        /** Never reads the request body and never responds. */
         STALL
     }
 
     /**
-     * A request.
+     * A recorded request.
      *
-     * @param path with the query
-     * @param headers by their names in lower case
+     * @param path the path, including the query string
+     * @param headers the headers, keyed by lower-case name
      */
     public record Request(String method, String path, Map<String, String> headers) {
         public boolean isDownload() {
@@ -78,7 +81,7 @@ public final class FaultyProxy implements AutoCloseable {
         return S3Server.settings(environment());
     }
 
-    /** While this is set, every connection is closed without an answer. */
+    /** While set, every connection is closed without a response. */
     public void unreachable(boolean value) {
         unreachable = value;
     }

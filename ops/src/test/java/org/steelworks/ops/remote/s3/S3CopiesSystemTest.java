@@ -23,7 +23,10 @@ import org.steelworks.ops.remote.s3.FaultyProxy.Fault;
 import org.steelworks.ops.remote.s3.FaultyProxy.Request;
 import org.steelworks.ops.remote.s3.S3Input.Part;
 
-/** Folders to and from a real server. It is long because of the server's installation. */
+/**
+ * Tests downloading and uploading folders against a real S3 server. Tagged long because the server must be installed
+ * first.
+ */
 @Tag("long")
 @Timeout(300)
 class S3CopiesSystemTest {
@@ -123,7 +126,7 @@ class S3CopiesSystemTest {
         assertThat(storage.list(folder)).isEmpty();
     }
 
-    /** Leaves one of two files in S3. */
+    /** Runs an upload that fails after one of its two files has reached S3. */
     private void interruptedUpload() throws IOException {
         try (S3Output output = output()) {
             assertThat(output.claimFolder("first")).isFalse();

@@ -127,7 +127,10 @@ public final class S3Server {
         return new FaultyProxy(port);
     }
 
-    /** Variables for a process that is to use this server. They override those of the developer's own account. */
+    /**
+     * Returns the AWS environment variables that point a process at this server. They override the developer's own AWS
+     * settings.
+     */
     public Map<String, String> environment() {
         return environment(port);
     }
@@ -151,7 +154,7 @@ public final class S3Server {
                 "true");
     }
 
-    /** Settings with three attempts, short pauses and small parts. */
+    /** Returns settings with three attempts, a short retry backoff and the minimum multipart size. */
     public S3Settings settings() {
         return settings(environment());
     }

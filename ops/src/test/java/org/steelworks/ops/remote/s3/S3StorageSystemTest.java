@@ -31,7 +31,7 @@ import org.steelworks.ops.remote.s3.FaultyProxy.Fault;
 import org.steelworks.ops.remote.s3.FaultyProxy.Request;
 import org.steelworks.ops.remote.s3.S3Failure.Kind;
 
-/** The client against a real server. It is long because of the server's installation. */
+/** Tests {@link S3Storage} against a real S3 server. Tagged long because the server must be installed first. */
 @Tag("long")
 @Timeout(300)
 class S3StorageSystemTest {
@@ -88,7 +88,7 @@ class S3StorageSystemTest {
                 request -> request.method().equals("POST") && request.path().contains("uploadId"),
                 1,
                 Fault.LOSE_ANSWER);
-        // more breaks than attempts, which do not count because each one brings progress
+        // The connection drops more often than the retry limit allows, but attempts that make progress do not count.
         proxy.fail(request -> range(request).endsWith("-" + (PART - 1)), 4, Fault.BREAK);
 
         storage.upload(file, url);

@@ -507,14 +507,14 @@ final class GrowingRun implements AutoCloseable {
         Map<Long, List<DataChange>> changes = new HashMap<>();
         List<List<Double>> mixed = new ArrayList<>();
         for (DataChange change : RunDataFile.read(run).changes()) {
-            assertThat(change.place()).as("everything that was changed came in").isNotNull();
+            assertThat(change.place()).as("every data change was applied").isNotNull();
             changes.computeIfAbsent(change.place().step(), step -> new ArrayList<>())
                     .add(change);
             if (change instanceof MixtureChange mixture) {
                 mixed.add(mixture.weights());
             }
         }
-        assertThat(mixed).as("weights that were asked for").isEqualTo(mixtures);
+        assertThat(mixed).as("requested mixture weights").isEqualTo(mixtures);
         List<Pass> passes = new ArrayList<>();
         for (int set = 0; set < sets; set++) {
             passes.add(new Pass());
@@ -544,13 +544,16 @@ final class GrowingRun implements AutoCloseable {
                     shares.take(set, step);
                 }
                 assertThat(record.gradient())
-                        .as("step %d of a run with the same changes that nothing befell", step)
+                        .as("step %d of a fault-free run with the same data changes", step)
                         .isEqualTo(decision(uninterrupted, step).gradientDigest());
             }
         }
     }
 
-    /** Checks each set's share of the samples since the last mixture change, after every sample. */
+    /**
+     * Checks after every sample that each shard set's sample count since the last mixture change is proportional to its
+     * weight.
+     */
     private static final class Shares {
         private final List<Double> weights;
         private final long[] counts;
@@ -617,7 +620,7 @@ final class GrowingRun implements AutoCloseable {
                 left.addAll(all);
             }
             assertThat(left.remove((Integer) block))
-                    .as("block %d, trained in step %d, was still to be trained in this pass", block, step)
+                    .as("block %d in step %d is not a repeat within the epoch", block, step)
                     .isTrue();
         }
     }

@@ -34,7 +34,10 @@ import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.ops.run.files.RunDataFile;
 
-/** The data of recipes with several shard sets. */
+/**
+ * Tests {@link RunData}: weighted mixing of shard sets, compatibility checks, and changes to the data of an existing
+ * run.
+ */
 class RunDataTest {
     private static final int VOCABULARY = 512;
     private static final int BLOCK = 5;
@@ -150,8 +153,8 @@ class RunDataTest {
         }
         assertThat(add(spec, null, "c").blocks()).isEqualTo(4);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(data.recipeDigest()).as("that of the first shards").isEqualTo(digest);
-            assertThat(data.ledger().blocks()).as("it waits").isEqualTo(6);
+            assertThat(data.recipeDigest()).as("the digest covers only the initial shards").isEqualTo(digest);
+            assertThat(data.ledger().blocks()).as("a pending change has no effect").isEqualTo(6);
         }
         assignPosition(0);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
@@ -196,21 +199,21 @@ class RunDataTest {
                             RequestedWeights.of(spec, Map.of(dir.resolve("a").toString(), 0.0, "1", 7.0)));
         }
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(sets(data, 0, 12)).as("it waits").containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
+            assertThat(sets(data, 0, 12)).as("a pending change has no effect").containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
         }
         assignPosition(1);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(data.recipeDigest()).as("that of the recipe").isEqualTo(digest);
+            assertThat(data.recipeDigest()).as("the digest covers only the recipe's weights").isEqualTo(digest);
             assertThat(sets(data, 0, 12)).containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 1, 1, 1);
             int[] ids = new int[BLOCK];
             data.blocks().read(8, ids, 0);
             assertThat(ids[0])
-                    .as("set b goes on where it stood: it had five of its three")
+                    .as("set b keeps its position after five reads of its three blocks")
                     .isEqualTo(110);
         }
         Files.move(dir.resolve("a"), dir.resolve("moved"));
         assertThatThrownBy(() -> RunData.open(spec, dir.resolve("run")))
-                .as("a set that rests is still a set of the run")
+                .as("a set with weight 0 must still exist")
                 .hasMessageContaining(dir.resolve("a").toString());
     }
 
@@ -254,7 +257,7 @@ class RunDataTest {
         assertThatThrownBy(() -> add(spec, null, "c"))
                 .hasMessageContainingAll(mismatchMessageParts("c", "tokenizer-2", "a", "tokenizer-1"));
         assertThatThrownBy(() -> add(spec, null, "c/s_0000000000.bin"))
-                .as("the index beside a file counts too")
+                .as("a single shard is checked against its folder's index")
                 .hasMessageContaining("tokenizer-2");
         index("c", "tokenizer-1", VOCABULARY, BLOCK + 1);
         assertThatThrownBy(() -> add(spec, null, "c")).hasMessageContaining("blocks of 6 tokens");
@@ -317,7 +320,9 @@ class RunDataTest {
         }
     }
 
-    /** Assigns pending changes their position, as a run does when its next generation forms. */
+    /**
+     * Schedules pending data changes to take effect after {@code step}, as a run does when its next generation forms.
+     */
     private void assignPosition(long step) throws IOException {
         Path file = dir.resolve("run").resolve(RunDataFile.FILE);
         String text = Files.readString(file);
@@ -361,7 +366,7 @@ class RunDataTest {
                 .training();
     }
 
-    /** One shard without an index, with the tokens {@code first}, first + 1, … */
+    /** Writes one shard of consecutive token ids starting at {@code first}, without an index.json. */
     private void shards(String set, int blocks, int first) throws IOException {
         int tokens = blocks * BLOCK;
         ByteBuffer bytes =

@@ -44,7 +44,7 @@ class OllamaTemplateTest {
                 .containsSubsequence(
                         "{{ if .Tools }}",
                         "<tools>[{{ range $j, $_ := $.Tools }}{{ if $j }}, {{ end }}{{ json . }}{{ end }}]<end>",
-                        // Ollama reads its call tag from this text, so the text must not be escaped
+                        // Ollama infers the tool-call tag from this text, so it must not be escaped
                         "{{ if .ToolCalls }}<call>{\"name\": \"{{ range $j, $_ := .ToolCalls }}",
                         "{{ .Function.Name }}\", \"arguments\": {{ json .Function.Arguments }}{{ end }}{{ end }}}<end>",
                         "{{ if eq .Role \"tool\" }}",

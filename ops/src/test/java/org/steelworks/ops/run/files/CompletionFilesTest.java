@@ -74,7 +74,7 @@ class CompletionFilesTest {
         }
 
         assertThat(CompletionRetention.stepsToDelete(bytes, 1000)).isEmpty();
-        // the ten newest, and 1, 5, 9, …, 89 before them: 33 steps
+        // keeps 33 steps: the ten newest, and every fourth older one (1, 5, 9, …, 89)
         assertThat(CompletionRetention.stepsToDelete(bytes, 400))
                 .hasSize(67)
                 .contains(2L, 3L, 4L, 90L)

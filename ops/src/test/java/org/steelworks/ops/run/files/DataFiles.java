@@ -9,7 +9,7 @@ import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.growth.ListedShard;
 
-/** Data record fixtures for tests that never open the shards. */
+/** Creates {@link RunDataFile} fixtures for tests that never open the shards. */
 final class DataFiles {
     private DataFiles() {}
 

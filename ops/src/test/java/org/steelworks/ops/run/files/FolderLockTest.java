@@ -13,7 +13,7 @@ class FolderLockTest {
     @TempDir
     Path dir;
 
-    /** Whether the kernel has a lock on the file, which is all that other processes see. */
+    /** Returns whether the OS-level file lock is held. Only that lock is visible to other processes. */
     private boolean isLocked() throws IOException {
         Object inode = Files.getAttribute(dir.resolve(FolderLock.FILE), "unix:ino");
         return Files.readString(Path.of("/proc/locks")).lines().anyMatch(line -> line.contains(":" + inode + " "));

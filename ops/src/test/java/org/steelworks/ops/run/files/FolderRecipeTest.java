@@ -100,7 +100,7 @@ class FolderRecipeTest {
                 .hasMessageContaining("data.train is [weight 1.0, weight 3.0], the run has [weight 1.0, weight 2.0]")
                 .hasMessageContaining("`steel data mix`");
         assertThatThrownBy(() -> FolderRecipe.requireSame(folder(RECIPE, "5678"), recipes))
-                .as("sets cannot be mixed in or out")
+                .as("steel data mix cannot add or remove sets")
                 .hasMessageContaining("data.train is [weight 1.0], the run has")
                 .hasMessageNotContaining("steel data mix");
     }

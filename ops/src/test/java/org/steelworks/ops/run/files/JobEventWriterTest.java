@@ -39,7 +39,7 @@ class JobEventWriterTest {
             assertThat(lines()).containsExactly(LOST);
             events.accept(event(RunObservation.JobNotice.PROGRESS, "", "1 of 2 MB"));
         }
-        // torn by a crash
+        // simulate a partial last line left by a crash
         Files.writeString(dir.resolve("events.jsonl"), LOST + "\n{\"time\":");
         try (JobEventWriter events = JobEventWriter.open(dir, 1)) {
             events.accept(event("ended", "", "all done"));

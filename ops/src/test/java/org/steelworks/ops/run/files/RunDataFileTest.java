@@ -29,7 +29,7 @@ class RunDataFileTest {
         RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
-        assertThat(data.ledger().blocks()).as("what waits is not trained").isEqualTo(20);
+        assertThat(data.ledger().blocks()).as("pending shards are not used for training").isEqualTo(20);
 
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
@@ -63,7 +63,7 @@ class RunDataFileTest {
                 .containsExactly(0L, 40L, 40L);
         data.add(addition('d', 1));
         data.schedulePending(new DataPlace(2, 4), 2);
-        assertThat(data.record().place()).as("never before the last ones").isEqualTo(new DataPlace(5, 4));
+        assertThat(data.record().place()).as("a change is never scheduled before earlier changes").isEqualTo(new DataPlace(5, 4));
         assertThat(data.schedulePending(new DataPlace(9, 5), 9)).isEqualTo(new DataChangeSummary("", ""));
     }
 
@@ -92,13 +92,13 @@ class RunDataFileTest {
                 .as("set 0 keeps the weight of the recipe")
                 .containsExactly(1.0, 2.0);
         assertThat(data.ledger().toCanonicalJson())
-                .as("what waits does not count")
+                .as("pending weights do not change the ledger")
                 .isEqualTo(initialLedger);
 
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
         assertThat(reopened.changeMixture(Map.of(0, 0.0)).weights())
-                .as("set 1 keeps the weight that waits")
+                .as("set 1 keeps its pending weight")
                 .containsExactly(0.0, 2.0);
         reopened.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
         DataChangeSummary effect = reopened.schedulePending(new DataPlace(3, 7), 2);
@@ -147,7 +147,7 @@ class RunDataFileTest {
         DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(1, 3.0));
         DataFiles.mixture(dir).addToStopped(addition('d', 4));
         assertThat(DataFiles.mixture(dir).changeMixtureOfStopped(Map.of(0, 0.0)).weights())
-                .as("from what others wrote meanwhile")
+                .as("includes changes written by other instances")
                 .containsExactly(0.0, 3.0);
         assertThat(RunDataFile.read(dir).changes())
                 .extracting(change -> change.getClass().getSimpleName())

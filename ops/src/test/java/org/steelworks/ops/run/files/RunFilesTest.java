@@ -281,11 +281,11 @@ class RunFilesTest {
         assertThat(first.get("seconds").doubleValue()).isEqualTo(2.0);
         assertThat(first.get("tokens").longValue()).isEqualTo(512);
         assertThat(first.get("tokens_per_second").doubleValue()).isEqualTo(256.0);
-        // 6 x 64 tokens x (2 layers x (19,456 weights + 64 x 64 for attention) + 32,768 in the head) FLOP a sequence,
-        // 8 sequences in 2 s on two devices of 1e9 FLOP/s
+        // FLOPs per sequence = 6 x 64 tokens x (2 layers x (19,456 weights + 64 x 64 for attention) + 32,768 in the LM
+        // head). The step has 8 sequences and takes 2 s on two devices of 1e9 FLOP/s.
         assertThat(first.get("mfu").doubleValue()).isCloseTo(30_670_848.0 * 8 / 2 / 2e9, within(1e-12));
         assertThat(metrics.get(1).get("data_wait").doubleValue())
-                .as("only where the step had to wait for blocks")
+                .as("data_wait is written only for steps that waited for data")
                 .isEqualTo(0.25);
         assertThat(metrics.get(2).get("seconds").doubleValue()).isEqualTo(1.5);
         assertThat(metrics.get(2).get("tokens_total").longValue()).isEqualTo(1536);
@@ -500,7 +500,7 @@ class RunFilesTest {
         assertThat(get(files.beginChapter(Chapter.first(FINGERPRINT), other))).isEqualTo(second);
         String opening = "step-00000002";
         assertThat(get(files.findBase(second)).base())
-                .as("the checkpoint of other workers counts as the chapter's own")
+                .as("the chapter's base checkpoint is accepted despite its old fingerprint")
                 .isEqualTo(Base.checkpoint(2, 2, opening));
         files.onNewGeneration(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
         assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3))))))
@@ -526,7 +526,10 @@ class RunFilesTest {
         assertThat(FolderRecipe.steps(folder.resolve("D"))).isEqualTo(4);
     }
 
-    /** In sequential order, shard a has steps 1 to 6, b has 7 and 8, and a follows again. Shard f is for validation. */
+    /**
+     * Opens a run that reads shard a in steps 1 to 6, shard b in steps 7 and 8, and then shard a again. Shard f holds
+     * the validation data.
+     */
     private RunFiles openWithTwoShards() throws Exception {
         RunDataFile.write(
                 Files.createDirectories(folder.resolve("D")),
@@ -534,7 +537,7 @@ class RunFilesTest {
         return open(1);
     }
 
-    /** Saves every second step. */
+    /** Records the steps after {@code from} up to {@code to}, and publishes a checkpoint every second step. */
     private void train(RunFiles files, long from, long to) throws Exception {
         for (long step = from + 2; step <= to; step += 2) {
             get(files.record(List.of(step(step - 1), step(step))));
@@ -654,7 +657,7 @@ class RunFilesTest {
                 .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, second, false, null));
     }
 
-    /** The damage shows whether the checkpoint was read again. */
+    /** Corrupts the checkpoint after opening the run, so the result shows which lookup verifies it again. */
     @Test
     void shouldVerifyACheckpointOncePerResume() throws Exception {
         RunFiles before = open(1);

@@ -126,7 +126,7 @@ class CompletionScorerTest {
         assertThat(judged(settings, "q", stored, "#### 4", true).verdict()).isEqualTo(Verdict.WRONG);
     }
 
-    /** A run that resumes must give the rewards that it gave before. */
+    /** A resumed run must compute the same rewards as the release that started it. */
     @Test
     void shouldKeepTheRewardsOfRowsFromEarlierVersions() throws IOException {
         assertThat(judged(settings("gsm8k", List.of(), false), "q", "{\"answer\": 40.0}", "#### 40", true)

@@ -13,10 +13,13 @@ import org.steelworks.core.spec.ModelSpec;
 class UntrainedRowTest {
     private static final int WIDTH = 64;
 
-    /** More rows than one read takes. */
+    /** Large enough that the matrix is read in several chunks. */
     private static final int ROWS = 5000;
 
-    /** Row 7 is {@code twin} times the last row plus noise. All rows are shifted by {@code shared}. */
+    /**
+     * Row 7 of the LM head is {@code twin} times the last row, plus Gaussian noise. {@code shared} is added to every
+     * element.
+     */
     @ParameterizedTest
     @CsvSource({
         "true, 1, 0, 0, is almost the same as that of another token",

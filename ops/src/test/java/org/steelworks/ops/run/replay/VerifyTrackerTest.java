@@ -33,7 +33,7 @@ class VerifyTrackerTest {
         tracker.onProcessLost("p");
         assertThat(tracker.completedSteps()).isZero();
         assertThat(tracker.verified("p", verdict(A, null)))
-                .as("it is not the dead one's")
+                .as("a result from a lost process is ignored")
                 .isFalse();
         assertThat(tracker.verified("q", verdict(B, null))).isTrue();
         assertThat(tracker.isComplete()).isFalse();
@@ -61,7 +61,7 @@ class VerifyTrackerTest {
 
         tracker.verified("q", verdict(B, "step 12"));
 
-        assertThat(tracker.assign("q", ONE)).as("what is behind it").isEmpty();
+        assertThat(tracker.assign("q", ONE)).as("steps after a mismatch are not assigned").isEmpty();
         assertThat(tracker.isComplete()).as("an earlier step may differ").isFalse();
         tracker.verified("p", verdict(A, "step 3"));
         assertThat(tracker.isComplete()).isTrue();
@@ -76,7 +76,7 @@ class VerifyTrackerTest {
                 .isPresent();
         assertThat(tracker.incompatibility(TWO)).isEmpty();
         assertThat(tracker.assign("two", TWO)).contains(C);
-        assertThat(tracker.incompatibility(TWO)).as("its part may be lost").isEmpty();
+        assertThat(tracker.incompatibility(TWO)).as("still needed in case its range must be reassigned").isEmpty();
         tracker.verified("two", verdict(C, null));
         assertThat(tracker.incompatibility(TWO))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("libtorch"));

@@ -17,7 +17,7 @@ import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.ops.cli.TinyModel;
 
-/** Tests with a run that writes and deletes checkpoints while they are scored. */
+/** Tests which checkpoint is evaluated next while a run is still writing and deleting checkpoints. */
 class CheckpointSeriesTest {
     @TempDir
     private Path run;
@@ -36,7 +36,7 @@ class CheckpointSeriesTest {
 
         TinyModel.writeCheckpoints(run, 2, 3);
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Evaluate(2));
-        assertThat(series.skipReason(2)).as("it is there and whole").isEmpty();
+        assertThat(series.skipReason(2)).as("the checkpoint exists and is intact").isEmpty();
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000002");
         assertThat(series.skipReason(2).orElseThrow()).contains("step 2").contains("checkpoint.keep");
         series.done(2);
@@ -49,7 +49,7 @@ class CheckpointSeriesTest {
         Files.writeString(run.resolve("events.jsonl"), "{\"type\":\"ended\",\"reason\":\"stopped as requested\"}\n");
         assertThat(series.next()).isEqualTo(new NextCheckpoint.End("stopped as requested"));
         assertThat(CheckpointSeries.of(spec.withLimit(1), Clock.systemUTC()).next())
-                .as("asked otherwise")
+                .as("different settings require a new evaluation")
                 .isEqualTo(new NextCheckpoint.Evaluate(1));
     }
 

@@ -45,7 +45,7 @@ import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 
-/** Mirrors and restores run folders with a real server. The short form is {@link MirrorRulesTest}. */
+/** Tests mirroring and restoring run folders against a real S3 server. {@link MirrorRulesTest} is the faster test. */
 @Tag("long")
 @Timeout(300)
 class MirrorStorageTest {

@@ -57,7 +57,7 @@ class FolderCopyTest {
         return bytes;
     }
 
-    /** All files of a run but its lock. */
+    /** Returns the contents of a run's files by relative path, excluding the lock file. */
     private static Map<String, String> files(Path jobs) throws IOException {
         Map<String, String> found = new TreeMap<>();
         Path run = jobs.resolve(RUN);
@@ -216,13 +216,13 @@ class FolderCopyTest {
         assertThat(source.runs("")).containsExactly("pipeline-0003", "pipeline-0003/1-sft", "pretrain-0001");
         assertThat(source.runs("pipeline-0003/1-sft")).containsExactly("pretrain-0001");
         assertThat(source.files("pipeline-0003", true, ""))
-                .as("a run of its own")
+                .as("a stage's files are listed under the stage, not the pipeline")
                 .isEmpty();
         assertThat(source.activeRuns()).isEmpty();
         try (FolderLock lock = FolderLock.acquireUnfenced(remoteDir.resolve(RUN))) {
             assertThat(source.activeRuns()).containsExactly(new Change(RUN, 0));
         }
-        assertThat(source.activeRuns()).as("its last lines are to be copied").hasSize(1);
+        assertThat(source.activeRuns()).as("a run stays active after it ends so that its last lines are copied").hasSize(1);
         nowNs.addAndGet(600_000_000_000L);
         assertThat(source.activeRuns()).isEmpty();
     }
@@ -231,7 +231,7 @@ class FolderCopyTest {
     void shouldWaitOnlyForInSyncStandbys() {
         Replication run = tracker.of(remoteDir.resolve(RUN));
         long first = run.markChanged();
-        assertThat(run.isReplicated(first, true)).as("nobody copies").isTrue();
+        assertThat(run.isReplicated(first, true)).as("there is no standby").isTrue();
 
         tracker.onAck(new Copied("node-2", RUN, first, false));
         long second = run.markChanged();
@@ -241,14 +241,14 @@ class FolderCopyTest {
         tracker.onAck(new Copied("node-2", RUN, first, true));
         assertThat(run.isReplicated(second, false)).isTrue();
         assertThat(run.isReplicated(second, true))
-                .as("its checkpoints are on their way")
+                .as("the standby is still copying checkpoints")
                 .isFalse();
 
         tracker.onAck(new Copied("node-2", RUN, -1, true));
-        assertThat(run.isReplicated(second, true)).as("it cannot take them").isTrue();
+        assertThat(run.isReplicated(second, true)).as("a standby that cannot copy checkpoints is not awaited").isTrue();
         tracker.onAck(new Copied("node-2", RUN, first, false));
         nowNs.addAndGet(StandbyTracker.ACK_TIMEOUT_NS + 1);
-        assertThat(run.isReplicated(second, false)).as("it is silent").isTrue();
+        assertThat(run.isReplicated(second, false)).as("a standby that timed out is not awaited").isTrue();
         assertThat(tracker.of(folder.resolve("elsewhere")).isReplicated(9, true))
                 .isTrue();
     }

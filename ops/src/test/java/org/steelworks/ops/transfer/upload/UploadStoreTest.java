@@ -23,7 +23,7 @@ import org.steelworks.ops.transfer.upload.UploadManifest.Entry;
 import org.steelworks.ops.transfer.upload.UploadRefused.Reason;
 
 class UploadStoreTest {
-    /** The SHA-256 of "abc" and of nothing, from FIPS 180-2. */
+    /** The SHA-256 of "abc" (from FIPS 180-2). The next constant is the SHA-256 of empty input. */
     private static final String ABC = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
     private static final String EMPTY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";

@@ -22,7 +22,10 @@ import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
 
-/** The texts of cases.json come from Jinja2 with the settings of transformers: {@code tools/make_chat_cases.py}. */
+/**
+ * Tests {@link JinjaTemplate} against Jinja2, configured as in transformers. {@code tools/make_chat_cases.py} writes
+ * the expected output to cases.json.
+ */
 class JinjaTemplateTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final LocalDateTime FIXED_TIME = LocalDateTime.of(2025, 3, 7, 14, 5, 9);
