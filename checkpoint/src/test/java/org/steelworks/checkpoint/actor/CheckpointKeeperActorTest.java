@@ -24,9 +24,9 @@ class CheckpointKeeperActorTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
 
     /** A request to sync the ledger through a step. The test completes the future manually. */
-    private record Request(long step, CompletableFuture<Long> answer) {}
+    private record LedgerSyncRequest(long step, CompletableFuture<Long> durableStep) {}
 
-    private final LinkedBlockingQueue<Request> gate = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<LedgerSyncRequest> ledgerRequests = new LinkedBlockingQueue<>();
     private final ActorTestKit kit = ActorTestKit.create();
     private final TestProbe<CheckpointKeeper.SaveResult> probe = kit.createTestProbe(CheckpointKeeper.SaveResult.class);
     private final CrashingStore store = new CrashingStore(1);
@@ -43,54 +43,54 @@ class CheckpointKeeperActorTest {
         return spawn(CheckpointKeeper.TemporaryFolderPolicy.KEEP);
     }
 
-    private ActorRef<CheckpointKeeper.Command> spawn(CheckpointKeeper.TemporaryFolderPolicy leftovers) {
+    private ActorRef<CheckpointKeeper.Command> spawn(CheckpointKeeper.TemporaryFolderPolicy temporaryFolderPolicy) {
         return kit.spawn(CheckpointKeeper.create(
                 new CheckpointPublisher(store, 2),
                 step -> {
-                    Request request = new Request(step, new CompletableFuture<>());
-                    gate.add(request);
-                    return request.answer();
+                    LedgerSyncRequest request = new LedgerSyncRequest(step, new CompletableFuture<>());
+                    ledgerRequests.add(request);
+                    return request.durableStep();
                 },
-                leftovers));
+                temporaryFolderPolicy));
     }
 
     private CheckpointKeeper.Begin begin(long step) {
         return new CheckpointKeeper.Begin(
-                3, SampleState.facts(step, SampleState.TINY), Set.copyOf(MEMBERS), false, probe.ref());
+                3, SampleState.metadata(step, SampleState.TINY), Set.copyOf(MEMBERS), false, probe.ref());
     }
 
-    private List<BucketGroup> write(long step) throws IOException {
+    private List<BucketGroup> writeParts(long step) throws IOException {
         return SampleState.write(store, step, SampleState.TINY, MEMBERS);
     }
 
-    private Request awaitLedgerRequest() throws InterruptedException {
-        Request request = gate.poll(5, TimeUnit.SECONDS);
+    private LedgerSyncRequest awaitLedgerRequest() throws InterruptedException {
+        LedgerSyncRequest request = ledgerRequests.poll(5, TimeUnit.SECONDS);
         assertThat(request).as("ledger sync request within 5 s").isNotNull();
         return request;
     }
 
     private void save(ActorRef<CheckpointKeeper.Command> keeper, long step) throws Exception {
         keeper.tell(begin(step));
-        write(step).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request request = awaitLedgerRequest();
-        request.answer().complete(request.step());
+        writeParts(step).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        LedgerSyncRequest request = awaitLedgerRequest();
+        request.durableStep().complete(request.step());
         assertThat(probe.expectMessageClass(CheckpointKeeper.Published.class).step())
                 .isEqualTo(step);
     }
 
     @Test
-    void shouldPublishOnceAllPartsAreThereAndTheLedgerIsDurable() throws Exception {
+    void shouldPublishOnceAllPartsAreWrittenAndTheLedgerIsDurable() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
-        List<BucketGroup> groups = write(10);
+        List<BucketGroup> groups = writeParts(10);
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(0)));
         probe.expectNoMessage();
-        assertThat(gate).isEmpty();
+        assertThat(ledgerRequests).isEmpty();
 
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(1)));
-        Request request = awaitLedgerRequest();
+        LedgerSyncRequest request = awaitLedgerRequest();
         assertThat(store.list("")).containsExactly("step-00000010.tmp");
-        request.answer().complete(12L);
+        request.durableStep().complete(12L);
 
         CheckpointKeeper.Published published = probe.expectMessageClass(CheckpointKeeper.Published.class);
         assertThat(published.step()).isEqualTo(10);
@@ -99,30 +99,30 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
-    void shouldKeepGroupsThatComeBeforeTheirBegin() throws Exception {
+    void shouldBufferPartsThatArriveBeforeBegin() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
-        write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        writeParts(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
 
         keeper.tell(begin(10));
 
-        awaitLedgerRequest().answer().complete(10L);
+        awaitLedgerRequest().durableStep().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
     @Test
-    void shouldDropWhatOtherGenerationsWrote() throws Exception {
+    void shouldIgnorePartsFromOtherGenerations() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
-        List<BucketGroup> groups = write(10);
+        List<BucketGroup> groups = writeParts(10);
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(0)));
         keeper.tell(new CheckpointKeeper.PartWritten(2, groups.get(0)));
         keeper.tell(begin(10));
         keeper.tell(new CheckpointKeeper.PartFailed(2, 10, "b/w0", "old"));
         keeper.tell(new CheckpointKeeper.PartWritten(2, groups.get(1)));
         probe.expectNoMessage();
-        assertThat(gate).isEmpty();
+        assertThat(ledgerRequests).isEmpty();
 
         keeper.tell(new CheckpointKeeper.PartWritten(3, groups.get(1)));
-        awaitLedgerRequest().answer().complete(10L);
+        awaitLedgerRequest().durableStep().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
@@ -131,7 +131,7 @@ class CheckpointKeeperActorTest {
     void shouldNeverHaveTwoSavesInFlight() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
-        write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        writeParts(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
         keeper.tell(begin(20));
 
         CheckpointKeeper.Failed refused = probe.expectMessageClass(CheckpointKeeper.Failed.class);
@@ -139,8 +139,8 @@ class CheckpointKeeperActorTest {
         assertThat(refused.reason().english())
                 .contains("step 10 is still in flight")
                 .contains("a/w0");
-        write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        awaitLedgerRequest().answer().complete(10L);
+        writeParts(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        awaitLedgerRequest().durableStep().complete(10L);
         assertThat(probe.expectMessageClass(CheckpointKeeper.Published.class).step())
                 .isEqualTo(10);
         assertThat(store.list("")).containsExactly("step-00000010");
@@ -151,7 +151,7 @@ class CheckpointKeeperActorTest {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         save(keeper, 10);
         keeper.tell(begin(20));
-        keeper.tell(new CheckpointKeeper.PartWritten(3, write(20).get(0)));
+        keeper.tell(new CheckpointKeeper.PartWritten(3, writeParts(20).get(0)));
         keeper.tell(new CheckpointKeeper.PartFailed(3, 20, "b/w0", "No space left on device"));
 
         CheckpointKeeper.Failed failed = probe.expectMessageClass(CheckpointKeeper.Failed.class);
@@ -167,10 +167,10 @@ class CheckpointKeeperActorTest {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         save(keeper, 10);
         keeper.tell(begin(20));
-        write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request request = awaitLedgerRequest();
+        writeParts(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        LedgerSyncRequest request = awaitLedgerRequest();
         store.limitBytes(store.usedBytes());
-        request.answer().complete(20L);
+        request.durableStep().complete(20L);
 
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
                         .reason()
@@ -181,19 +181,19 @@ class CheckpointKeeperActorTest {
     }
 
     @Test
-    void shouldAbandonAndIgnoreTheLateLedger() throws Exception {
+    void shouldIgnoreALateLedgerReplyForAnAbandonedSave() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
-        write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        Request late = awaitLedgerRequest();
+        writeParts(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        LedgerSyncRequest staleRequest = awaitLedgerRequest();
         keeper.tell(new CheckpointKeeper.Abandon(10, "generation 3"));
         probe.expectMessage(new CheckpointKeeper.Abandoned(10, "generation 3"));
 
         keeper.tell(begin(10));
-        late.answer().complete(10L);
+        staleRequest.durableStep().complete(10L);
         probe.expectNoMessage();
-        write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        awaitLedgerRequest().answer().complete(10L);
+        writeParts(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        awaitLedgerRequest().durableStep().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
     }
 
@@ -201,16 +201,16 @@ class CheckpointKeeperActorTest {
     void shouldNotPublishAheadOfTheLedger() throws Exception {
         ActorRef<CheckpointKeeper.Command> keeper = spawn();
         keeper.tell(begin(10));
-        write(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        awaitLedgerRequest().answer().complete(9L);
+        writeParts(10).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        awaitLedgerRequest().durableStep().complete(9L);
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
                         .reason()
                         .english())
                 .contains("through step 9 only");
 
         keeper.tell(begin(20));
-        write(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        awaitLedgerRequest().answer().completeExceptionally(new IOException("disk gone"));
+        writeParts(20).forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
+        awaitLedgerRequest().durableStep().completeExceptionally(new IOException("disk gone"));
         assertThat(probe.expectMessageClass(CheckpointKeeper.Failed.class)
                         .reason()
                         .english())
@@ -220,7 +220,7 @@ class CheckpointKeeperActorTest {
 
     @Test
     void shouldRemoveTemporaryFoldersAtAColdStart() throws Exception {
-        write(40);
+        writeParts(40);
         ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.TemporaryFolderPolicy.CLEAR);
         keeper.tell(begin(50));
         keeper.tell(new CheckpointKeeper.Abandon(50, "it has started"));
@@ -231,12 +231,12 @@ class CheckpointKeeperActorTest {
 
     @Test
     void shouldKeepTemporaryFoldersAfterAFailover() throws Exception {
-        write(5);
-        List<BucketGroup> groups = write(10);
+        writeParts(5);
+        List<BucketGroup> groups = writeParts(10);
         ActorRef<CheckpointKeeper.Command> keeper = spawn(CheckpointKeeper.TemporaryFolderPolicy.KEEP);
         keeper.tell(begin(10));
         groups.forEach(group -> keeper.tell(new CheckpointKeeper.PartWritten(3, group)));
-        awaitLedgerRequest().answer().complete(10L);
+        awaitLedgerRequest().durableStep().complete(10L);
         probe.expectMessageClass(CheckpointKeeper.Published.class);
 
         assertThat(store.list("")).containsExactly("step-00000010");

@@ -24,21 +24,21 @@ import org.steelworks.core.testkit.Faults;
  */
 class CheckpointCrashTest {
     private static final List<String> MEMBERS = List.of("a/w0", "b/w0");
-    private static final RecoveryRule.Requirements WANTED =
+    private static final RecoveryRule.Requirements REQUIREMENTS =
             new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     private static void save(CrashingStore store, long step, int keep) throws IOException {
         List<BucketGroup> groups = SampleState.write(store, step, SampleState.TINY, MEMBERS);
-        new CheckpointPublisher(store, keep).publish(SampleState.facts(step, SampleState.TINY), groups);
+        new CheckpointPublisher(store, keep).publish(SampleState.metadata(step, SampleState.TINY), groups);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     @Faults({8, 9, 14})
-    void shouldFindTheOldOrTheNewCheckpointAfterACutAtAnyOperation(long seed) throws IOException {
+    void shouldRecoverTheOldOrNewCheckpointAfterAPowerCutAtAnyOperation(long seed) throws IOException {
         boolean finished = false;
-        int old = 0;
-        int fresh = 0;
+        int oldCheckpointCount = 0;
+        int newCheckpointCount = 0;
         for (long k = 1; !finished; k++) {
             CrashingStore before = new CrashingStore(seed * 1000 + k);
             save(before, 10, 1);
@@ -51,52 +51,56 @@ class CheckpointCrashTest {
             }
 
             CrashingStore after = before.reopen();
-            long step = newestValid(after);
+            long step = recoverAndVerifyStep(after);
             assertThat(step).as("seed %d, cut at operation %d", seed, k).isIn(10L, 20L);
             if (finished) {
                 assertThat(step).isEqualTo(20);
             }
-            old += step == 10 ? 1 : 0;
-            fresh += step == 20 ? 1 : 0;
+            oldCheckpointCount += step == 10 ? 1 : 0;
+            newCheckpointCount += step == 20 ? 1 : 0;
 
             new CheckpointCatalog(after).clearTemporary(Long.MAX_VALUE);
             save(after, 20, 1);
             assertThat(after.list("")).containsExactly("step-00000020");
-            assertThat(newestValid(after)).isEqualTo(20);
+            assertThat(recoverAndVerifyStep(after)).isEqualTo(20);
         }
-        assertThat(old).as("power cuts that recovered the old checkpoint").isGreaterThan(20);
-        assertThat(fresh).as("power cuts that recovered the new checkpoint").isGreaterThan(2);
+        assertThat(oldCheckpointCount)
+                .as("power cuts that recovered the old checkpoint")
+                .isGreaterThan(20);
+        assertThat(newCheckpointCount)
+                .as("power cuts that recovered the new checkpoint")
+                .isGreaterThan(2);
     }
 
     @Test
     @Faults(14)
     void shouldFallBackToThePreviousCheckpointWhenFsyncWasIgnored() throws IOException {
-        int torn = 0;
+        int tornCount = 0;
         for (long seed = 0; seed < 500; seed++) {
             CrashingStore before = new CrashingStore(seed);
             save(before, 10, 2);
             save(before, 20, 2);
-            before.lieAboutSync();
+            before.ignoreSyncs();
             save(before, 30, 2);
 
             CrashingStore after = before.reopen();
-            CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(WANTED);
+            CheckpointCatalog.Recovery recovery = new CheckpointCatalog(after).recover(REQUIREMENTS);
             assertThat(recovery.checkpoint().manifest().facts().step())
                     .as("seed %d", seed)
                     .isEqualTo(20);
             if (after.exists("step-00000030")) {
-                torn++;
+                tornCount++;
                 assertThat(recovery.reason().english()).contains("skipped step").contains("30");
             }
             new CheckpointCatalog(after).clearTemporary(Long.MAX_VALUE);
             save(after, 30, 2);
-            assertThat(newestValid(after)).isEqualTo(30);
+            assertThat(recoverAndVerifyStep(after)).isEqualTo(30);
         }
-        assertThat(torn).as("checkpoints published with unsynced data").isGreaterThan(100);
+        assertThat(tornCount).as("checkpoints published with unsynced data").isGreaterThan(100);
     }
 
-    private static long newestValid(CrashingStore store) throws IOException {
-        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(WANTED);
+    private static long recoverAndVerifyStep(CrashingStore store) throws IOException {
+        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS);
         assertThat(recovery.checkpoint()).as(recovery.reason().english()).isNotNull();
         assertThat(recovery.reason().english()).doesNotContain("skipped step");
         long step = recovery.checkpoint().manifest().facts().step();
@@ -110,7 +114,7 @@ class CheckpointCrashTest {
 
     @Test
     @Faults(48)
-    void shouldKeepTheOldOneAndTryAgainWhenTheDiskIsFull() throws IOException {
+    void shouldKeepTheOldCheckpointAndAllowARetryWhenTheDiskIsFull() throws IOException {
         CrashingStore store = new CrashingStore(3);
         save(store, 10, 1);
         long checkpointBytes = store.usedBytes();
@@ -120,12 +124,12 @@ class CheckpointCrashTest {
                     .as("%d bytes free", freeBytes)
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("No space left");
-            assertThat(newestValid(store)).isEqualTo(10);
+            assertThat(recoverAndVerifyStep(store)).isEqualTo(10);
             new CheckpointPublisher(store, 1).discard(20);
         }
 
         store.limitBytes(Long.MAX_VALUE);
         save(store, 20, 1);
-        assertThat(newestValid(store)).isEqualTo(20);
+        assertThat(recoverAndVerifyStep(store)).isEqualTo(20);
     }
 }

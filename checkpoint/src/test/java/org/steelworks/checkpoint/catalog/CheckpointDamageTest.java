@@ -25,9 +25,9 @@ import org.steelworks.core.testkit.SeedExtension;
 @ExtendWith(SeedExtension.class)
 @Faults({50, 51})
 class CheckpointDamageTest {
-    private static final int DAMAGES = Integer.getInteger("steel.damages", 3_000);
-    private static final int SECTOR = 512;
-    private static final RecoveryRule.Requirements WANTED =
+    private static final int TRIAL_COUNT = Integer.getInteger("steel.damages", 3_000);
+    private static final int SECTOR_BYTES = 512;
+    private static final RecoveryRule.Requirements REQUIREMENTS =
             new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     @TempDir
@@ -42,7 +42,7 @@ class CheckpointDamageTest {
         for (long step : new long[] {10, 20}) {
             new CheckpointPublisher(store, 9)
                     .publish(
-                            SampleState.facts(step, SampleState.TINY),
+                            SampleState.metadata(step, SampleState.TINY),
                             SampleState.write(store, step, SampleState.TINY, List.of("a/w0", "b/w0")));
         }
         catalog = new CheckpointCatalog(store);
@@ -52,49 +52,49 @@ class CheckpointDamageTest {
     @Test
     void shouldReportAnyDamageAndUseTheOlderCheckpoint(Random random) throws IOException {
         List<String> names = List.of("manifest.json", "buckets-a-w0.safetensors", "buckets-b-w0.safetensors");
-        for (int i = 0; i < DAMAGES; i++) {
+        for (int i = 0; i < TRIAL_COUNT; i++) {
             Path file = newest.resolve(names.get(random.nextInt(names.size())));
-            byte[] good = Files.readAllBytes(file);
+            byte[] original = Files.readAllBytes(file);
 
-            String damage = damage(file, good, random);
+            String damage = damage(file, original, random);
             assertSkipped(file, "damage " + i + ", " + damage);
 
-            Files.write(file, good);
+            Files.write(file, original);
         }
-        assertThat(catalog.recover(WANTED).checkpoint().name()).isEqualTo(newest.toString());
+        assertThat(catalog.recover(REQUIREMENTS).checkpoint().name()).isEqualTo(newest.toString());
     }
 
     private void assertSkipped(Path file, String damage) throws IOException {
-        CheckpointCatalog.Recovery recovery = catalog.recover(WANTED);
+        CheckpointCatalog.Recovery recovery = catalog.recover(REQUIREMENTS);
         assertThat(recovery.checkpoint()).as(damage + ": " + recovery.reason()).isNotNull();
         assertThat(recovery.checkpoint().manifest().facts().step()).as(damage).isEqualTo(10);
         assertThat(recovery.reason().english()).as(damage).contains("skipped step 20: ", file.toString());
     }
 
     /** Damages a file and returns a description of the damage. */
-    private static String damage(Path file, byte[] good, Random random) throws IOException {
+    private static String damage(Path file, byte[] original, Random random) throws IOException {
         int kind = random.nextInt(20);
         if (kind == 0) {
             Files.delete(file);
             return file + " removed";
         }
         if (kind < 5) {
-            int length = kind == 1 ? 0 : random.nextInt(good.length);
-            Files.write(file, Arrays.copyOf(good, length));
+            int length = kind == 1 ? 0 : random.nextInt(original.length);
+            Files.write(file, Arrays.copyOf(original, length));
             return file + " cut to " + length + " bytes";
         }
-        byte[] bad = good.clone();
+        byte[] corrupted = original.clone();
         // Repeat until the content changes: flips can cancel out, and a zeroed sector may already have been zero.
-        while (Arrays.equals(bad, good)) {
+        while (Arrays.equals(corrupted, original)) {
             if (kind == 5) {
-                int start = random.nextInt(good.length);
-                Arrays.fill(bad, start, Math.min(good.length, start + SECTOR), (byte) 0);
+                int start = random.nextInt(original.length);
+                Arrays.fill(corrupted, start, Math.min(original.length, start + SECTOR_BYTES), (byte) 0);
             } else {
                 int flips = kind < 15 ? 1 : 2 + random.nextInt(30);
-                random.ints(flips, 0, 8 * bad.length).forEach(bit -> bad[bit / 8] ^= (byte) (1 << bit % 8));
+                random.ints(flips, 0, 8 * corrupted.length).forEach(bit -> corrupted[bit / 8] ^= (byte) (1 << bit % 8));
             }
         }
-        Files.write(file, bad);
-        return file + " changed from byte " + Arrays.mismatch(good, bad) + " on";
+        Files.write(file, corrupted);
+        return file + " changed from byte " + Arrays.mismatch(original, corrupted) + " on";
     }
 }

@@ -24,15 +24,15 @@ import org.steelworks.core.ledger.StepRecord;
 
 class CheckpointLocationTest {
     @TempDir
-    Path run;
+    Path runDir;
 
     @BeforeEach
-    void saveTwo() throws IOException {
-        DirectoryStore store = new DirectoryStore(run.resolve("checkpoints"));
+    void saveTwoCheckpoints() throws IOException {
+        DirectoryStore store = new DirectoryStore(runDir.resolve("checkpoints"));
         CheckpointPublisher publisher = new CheckpointPublisher(store, 5);
         for (long step : new long[] {10, 20}) {
             publisher.publish(
-                    SampleState.facts(step, SampleState.TINY),
+                    SampleState.metadata(step, SampleState.TINY),
                     SampleState.write(store, step, SampleState.TINY, List.of("a/w0")));
         }
     }
@@ -43,65 +43,66 @@ class CheckpointLocationTest {
 
     @Test
     void shouldResolveARunACheckpointsFolderOrACheckpoint() throws IOException {
-        assertThat(step(run)).isEqualTo(20);
-        assertThat(step(run.resolve("checkpoints"))).isEqualTo(20);
-        assertThat(step(run.resolve("checkpoints/step-00000010"))).isEqualTo(10);
-        assertThat(CheckpointLocation.catalog(run).list()).hasSize(2);
+        assertThat(step(runDir)).isEqualTo(20);
+        assertThat(step(runDir.resolve("checkpoints"))).isEqualTo(20);
+        assertThat(step(runDir.resolve("checkpoints/step-00000010"))).isEqualTo(10);
+        assertThat(CheckpointLocation.catalog(runDir).list()).hasSize(2);
     }
 
     @Test
     void shouldSkipAndReportADamagedCheckpoint() throws IOException {
-        Path file = run.resolve("checkpoints/step-00000020/buckets-a-w0.safetensors");
+        Path file = runDir.resolve("checkpoints/step-00000020/buckets-a-w0.safetensors");
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length - 1] ^= 1;
         Files.write(file, bytes);
 
-        CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
+        CheckpointLocation.SearchResult result = CheckpointLocation.find(runDir);
 
-        assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
-        assertThat(found.skipMessages())
+        assertThat(result.checkpoint().manifest().facts().step()).isEqualTo(10);
+        assertThat(result.skipMessages())
                 .singleElement()
                 .asString()
                 .contains("step 20 was skipped")
                 .contains("v.4");
-        assertThatThrownBy(() -> CheckpointLocation.find(run.resolve("checkpoints/step-00000020")))
+        assertThatThrownBy(() -> CheckpointLocation.find(runDir.resolve("checkpoints/step-00000020")))
                 .hasMessageContaining("damaged");
     }
 
     @Test
     void shouldSkipCheckpointsSupersededByALaterChapter() throws IOException {
         Chapter second = Chapter.first(SampleState.FINGERPRINT).next(10, new Fingerprint(Map.of("threads", "7")));
-        try (StepLedgerFile ledger = StepLedgerFile.open(new DirectoryStore(run), "")) {
+        try (StepLedgerFile ledger = StepLedgerFile.open(new DirectoryStore(runDir), "")) {
             for (long s = 1; s <= 20; s++) {
                 ledger.record(new StepRecord(s, StepRecord.Outcome.APPLIED, new Digest128(s, s), null, s, s + 1, null));
             }
-            assertThat(step(run)).isEqualTo(20);
+            assertThat(step(runDir)).isEqualTo(20);
             ledger.begin(second);
         }
 
-        CheckpointLocation.SearchResult found = CheckpointLocation.find(run);
+        CheckpointLocation.SearchResult result = CheckpointLocation.find(runDir);
 
-        assertThat(found.checkpoint().manifest().facts().step()).isEqualTo(10);
-        assertThat(found.skipMessages())
+        assertThat(result.checkpoint().manifest().facts().step()).isEqualTo(10);
+        assertThat(result.skipMessages())
                 .containsExactly("step 20 was skipped: chapter 2 began after step 10 and superseded it");
-        assertThat(StepLedgerReader.chapter(new DirectoryStore(run), "")).isEqualTo(second);
+        assertThat(StepLedgerReader.chapter(new DirectoryStore(runDir), "")).isEqualTo(second);
     }
 
     @Test
     void shouldReportAMissingCheckpoint() throws IOException {
-        Path empty = Files.createDirectory(run.resolve("empty"));
+        Path empty = Files.createDirectory(runDir.resolve("empty"));
 
         assertThatThrownBy(() -> CheckpointLocation.find(empty))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("holds no checkpoint");
-        assertThatThrownBy(() -> CheckpointLocation.find(run.resolve("nowhere")))
+        assertThatThrownBy(() -> CheckpointLocation.find(runDir.resolve("nowhere")))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("is not a folder");
     }
 
     @Test
-    void shouldSummarise() throws IOException {
-        ObjectNode summary = CheckpointSummary.of(CheckpointLocation.find(run).checkpoint());
+    void shouldSummariseACheckpointAsJson() throws IOException {
+        ObjectNode summary =
+                CheckpointSummary.of(CheckpointLocation.find(runDir).checkpoint());
 
         assertThat(summary.path("step").asLong()).isEqualTo(20);
         assertThat(summary.path("applied_steps").asLong()).isEqualTo(18);

@@ -27,7 +27,7 @@ import org.steelworks.core.bucket.Bucket;
 
 class CheckpointPublisherTest {
     private static final List<String> TWO_MEMBERS = List.of("node-1/w0", "node-1/w1");
-    private static final RecoveryRule.Requirements WANTED =
+    private static final RecoveryRule.Requirements REQUIREMENTS =
             new RecoveryRule.Requirements(SampleState.RECIPE, SampleState.FINGERPRINT, 0, false);
 
     @TempDir
@@ -38,7 +38,7 @@ class CheckpointPublisherTest {
     private static CheckpointPublisher.Publication save(Store store, long step, int keep, List<String> members)
             throws IOException {
         List<BucketGroup> groups = SampleState.write(store, step, SampleState.TINY, members);
-        return new CheckpointPublisher(store, keep).publish(SampleState.facts(step, SampleState.TINY), groups);
+        return new CheckpointPublisher(store, keep).publish(SampleState.metadata(step, SampleState.TINY), groups);
     }
 
     @Test
@@ -46,17 +46,17 @@ class CheckpointPublisherTest {
         DirectoryStore disk = new DirectoryStore(folder.resolve("checkpoints"));
         List<BucketGroup> groups = SampleState.write(disk, 20, SampleState.WIDE, TWO_MEMBERS);
         CheckpointFolder published = new CheckpointPublisher(disk, 3)
-                .publish(SampleState.facts(20, SampleState.WIDE), groups)
+                .publish(SampleState.metadata(20, SampleState.WIDE), groups)
                 .checkpoint();
 
-        CheckpointFolder found = new CheckpointCatalog(disk).open(20);
-        found.verify();
-        assertThat(found.manifest()).isEqualTo(published.manifest());
-        assertThat(found.manifest().buckets()).hasSize(7);
+        CheckpointFolder reopened = new CheckpointCatalog(disk).open(20);
+        reopened.verify();
+        assertThat(reopened.manifest()).isEqualTo(published.manifest());
+        assertThat(reopened.manifest().buckets()).hasSize(7);
         assertThat(disk.list("step-00000020"))
                 .containsExactly("buckets-node-1-w0.safetensors", "buckets-node-1-w1.safetensors", "manifest.json");
-        try (BucketGroupReader reader = found.reader()) {
-            for (BucketEntry entry : found.manifest().buckets()) {
+        try (BucketGroupReader reader = reopened.reader()) {
+            for (BucketEntry entry : reopened.manifest().buckets()) {
                 Bucket bucket = entry.bucket();
                 for (StatePart part : StatePart.values()) {
                     ByteBuffer out = ByteBuffer.allocate(4 * bucket.length());
@@ -81,22 +81,23 @@ class CheckpointPublisherTest {
     }
 
     @Test
-    void shouldHashTheSameForAnyMembers() throws IOException {
+    void shouldHashIdenticallyRegardlessOfSharding() throws IOException {
         CrashingStore other = new CrashingStore(2);
-        CheckpointFolder byThree =
+        CheckpointFolder threeMemberCheckpoint =
                 save(other, 20, 3, List.of("a/w0", "b/w0", "c/w5")).checkpoint();
-        CheckpointFolder byTwo = save(store, 20, 3, TWO_MEMBERS).checkpoint();
+        CheckpointFolder twoMemberCheckpoint = save(store, 20, 3, TWO_MEMBERS).checkpoint();
 
-        assertThat(CheckpointHash.ofState(byThree)).isEqualTo(CheckpointHash.ofState(byTwo));
+        assertThat(CheckpointHash.ofState(threeMemberCheckpoint))
+                .isEqualTo(CheckpointHash.ofState(twoMemberCheckpoint));
         assertThat(CheckpointHash.ofState(save(store, 30, 3, TWO_MEMBERS).checkpoint()))
-                .isNotEqualTo(CheckpointHash.ofState(byTwo));
+                .isNotEqualTo(CheckpointHash.ofState(twoMemberCheckpoint));
     }
 
     @Test
     void shouldReadParameterRangesAcrossBuckets() throws IOException {
         List<BucketGroup> groups = SampleState.write(store, 20, SampleState.WIDE, TWO_MEMBERS);
         CheckpointFolder checkpoint = new CheckpointPublisher(store, 1)
-                .publish(SampleState.facts(20, SampleState.WIDE), groups)
+                .publish(SampleState.metadata(20, SampleState.WIDE), groups)
                 .checkpoint();
         ByteBuffer out = ByteBuffer.allocate(40).order(ByteOrder.LITTLE_ENDIAN);
         try (StateReader reader = new StateReader(checkpoint)) {
@@ -113,23 +114,24 @@ class CheckpointPublisherTest {
     void shouldRejectMissingDuplicateAndUnknownBuckets() throws IOException {
         List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, TWO_MEMBERS);
         CheckpointPublisher publisher = new CheckpointPublisher(store, 3);
-        CheckpointMetadata facts = SampleState.facts(20, SampleState.TINY);
+        CheckpointMetadata metadata = SampleState.metadata(20, SampleState.TINY);
 
-        assertThatThrownBy(() -> publisher.publish(facts, groups.subList(0, 1)))
+        assertThatThrownBy(() -> publisher.publish(metadata, groups.subList(0, 1)))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("no member wrote the buckets [1, 3]");
-        List<BucketGroup> doubled = new ArrayList<>(groups);
-        doubled.add(groups.get(1));
-        assertThatThrownBy(() -> publisher.publish(facts, doubled)).hasMessageContaining("one primary per bucket");
-        assertThatThrownBy(() -> publisher.publish(SampleState.facts(20, SampleState.WIDE), groups))
+        List<BucketGroup> withDuplicate = new ArrayList<>(groups);
+        withDuplicate.add(groups.get(1));
+        assertThatThrownBy(() -> publisher.publish(metadata, withDuplicate))
+                .hasMessageContaining("one primary per bucket");
+        assertThatThrownBy(() -> publisher.publish(SampleState.metadata(20, SampleState.WIDE), groups))
                 .hasMessageContaining("not in this model's bucket plan");
-        assertThatThrownBy(() -> publisher.publish(SampleState.facts(21, SampleState.TINY), groups))
+        assertThatThrownBy(() -> publisher.publish(SampleState.metadata(21, SampleState.TINY), groups))
                 .hasMessageContaining("wrote step 20");
         assertThat(publisher.catalog().list()).isEmpty();
     }
 
     @Test
-    void shouldRemoveFilesOfMembersThatTookNoPart() throws IOException {
+    void shouldRemoveStaleFilesOfFormerMembers() throws IOException {
         SampleState.write(store, 20, SampleState.TINY, List.of("gone/w0"));
 
         save(store, 20, 3, TWO_MEMBERS);
@@ -140,7 +142,7 @@ class CheckpointPublisherTest {
     }
 
     @Test
-    void shouldKeepTheNewestAndDeleteOnlyWhatIsOlder() throws IOException {
+    void shouldRetainOnlyTheNewestCheckpoints() throws IOException {
         for (long step = 10; step <= 50; step += 10) {
             save(store, step, 2, TWO_MEMBERS);
         }
@@ -157,12 +159,15 @@ class CheckpointPublisherTest {
         save(store, 20, 1, TWO_MEMBERS);
 
         assertThat(store.list("")).containsExactly("step-00000020", "step-00000040");
-        assertThat(new CheckpointCatalog(store).recover(WANTED).checkpoint().name())
+        assertThat(new CheckpointCatalog(store)
+                        .recover(REQUIREMENTS)
+                        .checkpoint()
+                        .name())
                 .isEqualTo("memory:step-00000020");
     }
 
     @Test
-    void shouldCountTheSameCheckpointAsPublishedAndReplaceADamagedOne() throws IOException {
+    void shouldPublishIdempotentlyAndReplaceADamagedCheckpoint() throws IOException {
         save(store, 10, 3, TWO_MEMBERS);
         assertThat(save(store, 10, 3, TWO_MEMBERS).notes()).anyMatch(note -> note.contains("already existed"));
 
@@ -175,9 +180,9 @@ class CheckpointPublisherTest {
     void shouldNotReplaceAValidCheckpointOfAnotherRun() throws IOException {
         save(store, 10, 3, TWO_MEMBERS);
         List<BucketGroup> groups = SampleState.write(store, 10, SampleState.TINY, TWO_MEMBERS);
-        CheckpointMetadata facts = SampleState.facts(10, SampleState.TINY);
+        CheckpointMetadata metadata = SampleState.metadata(10, SampleState.TINY);
         CheckpointMetadata other = new CheckpointMetadata(
-                "recipe-b", facts.fingerprint(), 10, 9, facts.dataLedger(), 80, facts.model(), null);
+                "recipe-b", metadata.fingerprint(), 10, 9, metadata.dataLedger(), 80, metadata.model(), null);
 
         assertThatThrownBy(() -> new CheckpointPublisher(store, 3).publish(other, groups))
                 .hasMessageContaining("another valid checkpoint")
@@ -193,7 +198,7 @@ class CheckpointPublisherTest {
         store.truncate("step-00000030/manifest.json", 500);
         store.makeFolder("step-00000050.tmp");
 
-        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(WANTED);
+        CheckpointCatalog.Recovery recovery = new CheckpointCatalog(store).recover(REQUIREMENTS);
 
         assertThat(recovery.checkpoint().manifest().facts().step()).isEqualTo(20);
         assertThat(recovery.exact()).isTrue();
@@ -223,8 +228,8 @@ class CheckpointPublisherTest {
                         5,
                         "a/w0",
                         List.of(bucket),
-                        (b, use) ->
-                                use.accept(ByteBuffer.allocate(40), ByteBuffer.allocate(36), ByteBuffer.allocate(40))))
+                        (b, consumer) -> consumer.accept(
+                                ByteBuffer.allocate(40), ByteBuffer.allocate(36), ByteBuffer.allocate(40))))
                 .hasMessageContaining("m.0 needs 40 bytes");
         assertThat(store.usedBytes()).isZero();
     }

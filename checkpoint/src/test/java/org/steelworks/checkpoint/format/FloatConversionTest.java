@@ -40,7 +40,7 @@ class FloatConversionTest {
     }
 
     @Test
-    void shouldKeepNotANumber() {
+    void shouldPreserveNaN() {
         assertThat(FloatConversion.fromFloat16((short) 0x7e01)).isNaN();
         assertThat(Bfloat16.value((short) 0x7fc1)).isNaN();
     }

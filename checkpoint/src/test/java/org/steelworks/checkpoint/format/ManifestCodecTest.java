@@ -29,35 +29,35 @@ class ManifestCodecTest {
             List<BucketEntry> entries = SampleState.write(new CrashingStore(1), 20, SampleState.TINY, List.of("a/w0"))
                     .get(0)
                     .entries();
-            return Manifest.of(SampleState.facts(20, SampleState.TINY), entries);
+            return Manifest.of(SampleState.metadata(20, SampleState.TINY), entries);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     @Test
-    void shouldReadBackWhatItWrote() {
-        Manifest read = ManifestCodec.parse(ManifestCodec.write(manifest), "manifest.json");
+    void shouldRoundTrip() {
+        Manifest parsed = ManifestCodec.parse(ManifestCodec.write(manifest), "manifest.json");
 
-        assertThat(read).isEqualTo(manifest);
-        assertThat(read.facts().model()).isEqualTo(SampleState.TINY);
-        assertThat(read.facts().dataState()).isEqualTo("{\"ledger\":{\"segments\":[\"中\"]},\"next_sample\":160}");
-        assertThat(CanonicalJson.write(CanonicalJson.read(read.facts().dataState(), "test")))
-                .isEqualTo(read.facts().dataState());
+        assertThat(parsed).isEqualTo(manifest);
+        assertThat(parsed.facts().model()).isEqualTo(SampleState.TINY);
+        assertThat(parsed.facts().dataState()).isEqualTo("{\"ledger\":{\"segments\":[\"中\"]},\"next_sample\":160}");
+        assertThat(CanonicalJson.write(CanonicalJson.read(parsed.facts().dataState(), "test")))
+                .isEqualTo(parsed.facts().dataState());
     }
 
     @Test
     void shouldAcceptTheDataLedgersCanonicalJson() {
-        CheckpointMetadata f = manifest.facts();
+        CheckpointMetadata original = manifest.facts();
         ShardEntry shard = new ShardEntry("0123456789abcdef".repeat(4), 1000);
         String ledger = DataLedger.empty()
                 .with(0, new Segment(0, 0, -5, List.of(shard)))
                 .toCanonicalJson();
 
-        CheckpointMetadata facts =
-                new CheckpointMetadata(f.recipeDigest(), f.fingerprint(), 5, 5, ledger, 40, f.model(), null);
+        CheckpointMetadata metadata = new CheckpointMetadata(
+                original.recipeDigest(), original.fingerprint(), 5, 5, ledger, 40, original.model(), null);
 
-        assertThat(facts.dataLedger()).isEqualTo(ledger);
+        assertThat(metadata.dataLedger()).isEqualTo(ledger);
     }
 
     @Test
@@ -70,16 +70,17 @@ class ManifestCodecTest {
             assertThatThrownBy(() -> ManifestCodec.parse(flipped, "m")).isInstanceOf(FormatException.class);
         }
         for (int length = 0; length < bytes.length; length += 7) {
-            byte[] cut = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(() -> ManifestCodec.parse(cut, "m")).isInstanceOf(FormatException.class);
+            byte[] truncated = Arrays.copyOf(bytes, length);
+            assertThatThrownBy(() -> ManifestCodec.parse(truncated, "m")).isInstanceOf(FormatException.class);
         }
     }
 
     @Test
     void shouldRejectAChecksumWithMultiByteCharacters() {
         byte[] bytes = ManifestCodec.write(manifest);
-        byte[] others = "€".repeat(10).getBytes(StandardCharsets.UTF_8);
-        System.arraycopy(others, 0, bytes, bytes.length - "\"}\n".length() - others.length, others.length);
+        byte[] multiByteText = "€".repeat(10).getBytes(StandardCharsets.UTF_8);
+        System.arraycopy(
+                multiByteText, 0, bytes, bytes.length - "\"}\n".length() - multiByteText.length, multiByteText.length);
 
         assertThatThrownBy(() -> ManifestCodec.parse(bytes, "m"))
                 .isInstanceOf(FormatException.class)
@@ -96,14 +97,14 @@ class ManifestCodecTest {
 
     @Test
     void shouldNameAMissingKey() {
-        byte[] without = withValidChecksum(new String(ManifestCodec.write(manifest), StandardCharsets.UTF_8)
+        byte[] missingKey = withValidChecksum(new String(ManifestCodec.write(manifest), StandardCharsets.UTF_8)
                 .replace("\"applied_steps\"", "\"applied\""));
 
-        assertThatThrownBy(() -> ManifestCodec.parse(without, "m")).hasMessageContaining("applied_steps");
+        assertThatThrownBy(() -> ManifestCodec.parse(missingKey, "m")).hasMessageContaining("applied_steps");
     }
 
     @Test
-    void shouldRefuseTablesThatDoNotCoverTheVectors() {
+    void shouldRejectMisorderedOrIncompleteBucketAndParameterTables() {
         List<BucketEntry> swapped = new ArrayList<>(manifest.buckets());
         Collections.swap(swapped, 0, 1);
         assertThatThrownBy(() -> new Manifest(manifest.facts(), swapped, manifest.parameters()))
@@ -111,20 +112,34 @@ class ManifestCodecTest {
         assertThatThrownBy(
                         () -> new Manifest(manifest.facts(), manifest.buckets().subList(0, 2), manifest.parameters()))
                 .hasMessageContaining("parameters of");
-        List<Manifest.ParameterEntry> holed = new ArrayList<>(manifest.parameters());
-        holed.remove(2);
-        assertThatThrownBy(() -> new Manifest(manifest.facts(), manifest.buckets(), holed))
+        List<Manifest.ParameterEntry> withGap = new ArrayList<>(manifest.parameters());
+        withGap.remove(2);
+        assertThatThrownBy(() -> new Manifest(manifest.facts(), manifest.buckets(), withGap))
                 .hasMessageContaining("expected element");
     }
 
     @Test
     void shouldRejectInvalidMetadata() {
-        CheckpointMetadata f = manifest.facts();
+        CheckpointMetadata original = manifest.facts();
         assertThatThrownBy(() -> new CheckpointMetadata(
-                        f.recipeDigest(), f.fingerprint(), 5, 6, f.dataLedger(), 0, f.model(), null))
+                        original.recipeDigest(),
+                        original.fingerprint(),
+                        5,
+                        6,
+                        original.dataLedger(),
+                        0,
+                        original.model(),
+                        null))
                 .hasMessageContaining("applied_steps");
         assertThatThrownBy(() -> new CheckpointMetadata(
-                        f.recipeDigest(), f.fingerprint(), 5, 5, "{\"b\":1, \"a\":2}", 0, f.model(), null))
+                        original.recipeDigest(),
+                        original.fingerprint(),
+                        5,
+                        5,
+                        "{\"b\":1, \"a\":2}",
+                        0,
+                        original.model(),
+                        null))
                 .hasMessageContaining("canonical");
     }
 

@@ -19,7 +19,7 @@ class SafetensorsHeaderTest {
     }
 
     @Test
-    void shouldSortAlignPadAndCarryTheFormat() {
+    void shouldWriteASortedAlignedHeaderWithFormatMetadata() {
         SafetensorsHeader header = SafetensorsHeader.sorted(List.of(
                 tensor("b", ElementType.F32, 2), tensor("a", ElementType.BF16, 3), tensor("B", ElementType.F32, 1, 1)));
         byte[] bytes = header.toBytes();
@@ -46,23 +46,23 @@ class SafetensorsHeaderTest {
                 tensor("c", ElementType.BF16, 5)));
         byte[] bytes = header.toBytes();
 
-        SafetensorsHeader read = SafetensorsHeader.parse(
+        SafetensorsHeader parsed = SafetensorsHeader.parse(
                 Arrays.copyOfRange(bytes, 8, bytes.length), bytes.length + 6_000_000_010L, "big");
 
         assertThat(header.find("b").begin()).isEqualTo(3_000_000_000L);
-        assertThat(read.find("c").begin()).isEqualTo(6_000_000_000L);
-        assertThat(read.fileBytes()).isEqualTo(bytes.length + 6_000_000_010L);
-        assertThat(read.entries()).isEqualTo(header.entries());
+        assertThat(parsed.find("c").begin()).isEqualTo(6_000_000_000L);
+        assertThat(parsed.fileBytes()).isEqualTo(bytes.length + 6_000_000_010L);
+        assertThat(parsed.entries()).isEqualTo(header.entries());
     }
 
     @Test
-    void shouldRefuseHeaderLengthsThatDoNotFit() {
+    void shouldRejectOutOfRangeHeaderLengths() {
         for (long length : new long[] {0, 1, 93, 100_000_001, -1, Long.MIN_VALUE}) {
-            ByteBuffer first8 = ByteBuffer.allocate(8)
+            ByteBuffer lengthPrefix = ByteBuffer.allocate(8)
                     .order(ByteOrder.LITTLE_ENDIAN)
                     .putLong(length)
                     .flip();
-            assertThatThrownBy(() -> SafetensorsHeader.jsonBytes(first8, 100, "short.safetensors"))
+            assertThatThrownBy(() -> SafetensorsHeader.jsonBytes(lengthPrefix, 100, "short.safetensors"))
                     .isInstanceOf(FormatException.class)
                     .hasMessageContaining("short.safetensors");
         }

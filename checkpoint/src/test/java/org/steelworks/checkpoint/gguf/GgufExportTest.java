@@ -55,9 +55,9 @@ class GgufExportTest {
     private static final WeightSource WEIGHTS = (parameter, first, out) -> {
         CRC32 name = new CRC32();
         name.update(parameter.name().getBytes(StandardCharsets.UTF_8));
-        for (long at = first; out.hasRemaining(); at++) {
-            float whole = (float) ((name.getValue() + at * at * 7919) % 8191 - 4095);
-            out.putFloat(Math.scalb(whole, (int) (-8 - at / 32 % 10 * 3)));
+        for (long index = first; out.hasRemaining(); index++) {
+            float integerValue = (float) ((name.getValue() + index * index * 7919) % 8191 - 4095);
+            out.putFloat(Math.scalb(integerValue, (int) (-8 - index / 32 % 10 * 3)));
         }
     };
 
@@ -66,7 +66,7 @@ class GgufExportTest {
 
     @ParameterizedTest
     @EnumSource(GgufType.class)
-    void llamaWithBiasesAndScalingHasTheBytesOfTheGgufPackage(GgufType type) throws IOException {
+    void shouldMatchTheReferenceForLlamaWithBiasesAndRopeScaling(GgufType type) throws IOException {
         ModelSpec llama = tiny().family("llama")
                 .attentionBias(AttentionSpec.Bias.ALL)
                 .feedForward(new FeedForwardSpec(FeedForwardKind.RAW, MlpKind.RAW, 12, 2, 1, 1, true))
@@ -81,18 +81,18 @@ class GgufExportTest {
     }
 
     @Test
-    void tiedQwen3WithYarnHasTheBytesOfTheGgufPackage() throws IOException {
+    void shouldMatchTheReferenceForTiedQwen3WithYarn() throws IOException {
         write(qwen3().tied(true).rope(yarn(1, 32, true)).build(), GgufType.Q8_0, WEIGHTS);
 
         assertThat(folder.resolve("out")).hasBinaryContent(expected("qwen3-q8_0"));
     }
 
     @Test
-    void aMatrixOfSeveralPiecesIsWrittenInOrder() throws IOException {
+    void shouldWriteTheChunksOfALargeMatrixInOrder() throws IOException {
         int rows = 20_001;
         write(qwen3().tied(true).vocabSize(rows).build(), GgufType.F32, (parameter, first, out) -> {
-            for (long at = first; out.hasRemaining(); at++) {
-                out.putFloat((float) at);
+            for (long index = first; out.hasRemaining(); index++) {
+                out.putFloat((float) index);
             }
         });
 
@@ -104,7 +104,7 @@ class GgufExportTest {
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .asFloatBuffer()
                 .get(stored);
-        assertThat(IntStream.range(0, stored.length).filter(at -> (int) stored[at] != at))
+        assertThat(IntStream.range(0, stored.length).filter(index -> (int) stored[index] != index))
                 .isEmpty();
     }
 
@@ -124,7 +124,7 @@ class GgufExportTest {
     }
 
     @Test
-    void qwen2UsesTheLlamaArchitectureForOptionsThatItsOwnLacks() {
+    void shouldFallBackToTheLlamaArchitectureForOptionsThatQwen2Lacks() {
         assertThat(GgufArchitecture.of(tiny().headSize(16).build()).name()).isEqualTo("qwen2");
         assertThat(GgufArchitecture.of(tiny().build()).name()).isEqualTo("llama");
         assertThat(GgufArchitecture.of(tiny().headSize(16).rope(LLAMA3).build()).name())
@@ -132,7 +132,7 @@ class GgufExportTest {
     }
 
     @Test
-    void optionsThatLlamaCppLacksAreRefusedByName() {
+    void shouldRejectAndNameOptionsThatLlamaCppLacks() {
         Map.of(
                         "attention_bias", qwen3().attentionBias(AttentionSpec.Bias.ALL),
                         "rope_type llama3", qwen3().rope(LLAMA3),

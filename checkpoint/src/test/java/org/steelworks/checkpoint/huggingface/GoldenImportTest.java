@@ -33,7 +33,7 @@ class GoldenImportTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2"})
-    void shouldExportWhatItImported(String name) throws IOException {
+    void shouldRoundTripThroughImportAndExport(String name) throws IOException {
         Path golden = variant(name);
         Path out = folder.resolve(name);
         ModelCard card = new ModelCard(name, List.of(), List.of());
@@ -50,14 +50,14 @@ class GoldenImportTest {
                 }
             }
         }
-        String keep = System.getProperty("steel.export", "");
-        if (!keep.isEmpty()) {
-            Files.move(out, Path.of(keep, name));
+        String exportDir = System.getProperty("steel.export", "");
+        if (!exportDir.isEmpty()) {
+            Files.move(out, Path.of(exportDir, name));
         }
     }
 
     @Test
-    void shouldReadTheBytesThatTheFileHolds() throws IOException {
+    void shouldImportTensorsByteForByte() throws IOException {
         Path golden = variant("raw_raw");
         try (ModelImport model = ModelImport.open(golden);
                 SafetensorsReader file = SafetensorsReader.open(new DirectoryStore(golden), "model.safetensors")) {

@@ -16,7 +16,7 @@ class ModelCardTest {
      * AutoTokenizer also reads config.json and, without trust_remote_code, prompts before running custom model code.
      */
     @Test
-    void shouldTrustTheModellingFileForTheTokenizerToo() {
+    void shouldPassTrustRemoteCodeToTheTokenizer() {
         ModelSpec steel = SampleState.TINY.toBuilder()
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V1, MlpKind.RAW, 8, 2, 2, 1))
                 .build();

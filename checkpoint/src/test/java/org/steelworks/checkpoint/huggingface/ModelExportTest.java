@@ -45,10 +45,17 @@ class ModelExportTest {
 
     private static CheckpointFolder checkpoint(CrashingStore store, String tokenizerDigest) throws IOException {
         List<BucketGroup> groups = SampleState.write(store, 20, SampleState.TINY, List.of("a/w0", "b/w0"));
-        CheckpointMetadata f = SampleState.facts(20, SampleState.TINY);
-        CheckpointMetadata facts = new CheckpointMetadata(
-                f.recipeDigest(), f.fingerprint(), 20, 18, f.dataLedger(), 160, f.model(), tokenizerDigest);
-        return new CheckpointPublisher(store, 1).publish(facts, groups).checkpoint();
+        CheckpointMetadata sample = SampleState.metadata(20, SampleState.TINY);
+        CheckpointMetadata metadata = new CheckpointMetadata(
+                sample.recipeDigest(),
+                sample.fingerprint(),
+                20,
+                18,
+                sample.dataLedger(),
+                160,
+                sample.model(),
+                tokenizerDigest);
+        return new CheckpointPublisher(store, 1).publish(metadata, groups).checkpoint();
     }
 
     private Path tokenizer() throws IOException {
@@ -79,7 +86,7 @@ class ModelExportTest {
     }
 
     @Test
-    void shouldStateNoLicenceForALlama() throws IOException {
+    void shouldOmitTheLicenceForLlamaModels() throws IOException {
         try (ModelImport source = ModelImport.open(TinyModels.folder("f32"))) {
             ObjectNode config = ((ObjectNode) json(TinyModels.folder("f32").resolve("config.json")))
                     .retain(
@@ -191,7 +198,7 @@ class ModelExportTest {
     }
 
     @Test
-    void shouldRefuseADamagedCheckpointAndATakenName() throws IOException {
+    void shouldRejectADamagedCheckpointOrAnExistingDestination() throws IOException {
         CrashingStore store = new CrashingStore(1);
         CheckpointFolder checkpoint = checkpoint(store, null);
         Files.createDirectory(folder.resolve("taken"));
@@ -219,8 +226,9 @@ class ModelExportTest {
                             .export(spec, new TensorWeights(tensors), folder.resolve("out")))
                     .hasMessageContaining("is not among the tensors");
         }
-        try (var left = Files.list(folder)) {
-            assertThat(left.map(path -> path.getFileName().toString())).containsExactly("all");
+        try (var remainingFiles = Files.list(folder)) {
+            assertThat(remainingFiles.map(path -> path.getFileName().toString()))
+                    .containsExactly("all");
         }
     }
 

@@ -39,7 +39,7 @@ class ModelImportTest {
         return copy;
     }
 
-    private static void config(Path folder, String from, String to) throws IOException {
+    private static void replaceInConfig(Path folder, String from, String to) throws IOException {
         Path file = folder.resolve("config.json");
         String text = Files.readString(file);
         assertThat(text).contains(from);
@@ -51,20 +51,20 @@ class ModelImportTest {
     void shouldReadARangeAsBf16(String name) throws IOException {
         try (ModelImport model = ModelImport.open(TinyModels.folder(name))) {
             Parameter parameter = model.table().parameters().get(0);
-            ByteBuffer wide = model.tensor(parameter.name()).bytes();
-            ByteBuffer range = ByteBuffer.allocate(20 * Short.BYTES).order(wide.order());
+            ByteBuffer fp32Bytes = model.tensor(parameter.name()).bytes();
+            ByteBuffer range = ByteBuffer.allocate(20 * Short.BYTES).order(fp32Bytes.order());
 
             model.readBf16(parameter, 7, range);
 
             for (int i = 0; i < 20; i++) {
                 assertThat(range.getShort(i * Short.BYTES))
-                        .isEqualTo(Bfloat16.of(wide.getFloat((7 + i) * Float.BYTES)));
+                        .isEqualTo(Bfloat16.of(fp32Bytes.getFloat((7 + i) * Float.BYTES)));
             }
         }
     }
 
     @Test
-    void shouldReadOneFileAndShardsAlike() throws IOException {
+    void shouldReadSingleFileAndShardedModelsIdentically() throws IOException {
         try (ModelImport single = ModelImport.open(TinyModels.folder("f32"));
                 ModelImport sharded = ModelImport.open(TinyModels.folder("sharded"))) {
             assertThat(single.spec().attention().kvHeads()).isEqualTo(1);
@@ -126,23 +126,23 @@ class ModelImportTest {
     @Test
     void shouldReportMissingUnknownAndMisshapenTensors() throws IOException {
         Path model = copy("f32");
-        config(model, "\"num_hidden_layers\": 2", "\"num_hidden_layers\": 3");
+        replaceInConfig(model, "\"num_hidden_layers\": 2", "\"num_hidden_layers\": 3");
         assertThatThrownBy(() -> ModelImport.open(model))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("missing model.layers.2.self_attn.q_proj.weight of shape [8, 8]");
-        config(model, "\"num_hidden_layers\": 3", "\"num_hidden_layers\": 1");
+        replaceInConfig(model, "\"num_hidden_layers\": 3", "\"num_hidden_layers\": 1");
         assertThatThrownBy(() -> ModelImport.open(model))
                 .hasMessageContaining("unknown model.layers.1.input_layernorm.weight");
-        config(model, "\"vocab_size\": 24", "\"vocab_size\": 25");
+        replaceInConfig(model, "\"vocab_size\": 24", "\"vocab_size\": 25");
         assertThatThrownBy(() -> ModelImport.open(model))
                 .hasMessageContaining("lm_head.weight has shape [24, 8], the model needs [25, 8]");
     }
 
     @Test
-    void shouldReadIntoTheRecipesModelOfTheSameShapes() throws IOException {
+    void shouldImportIntoADifferentSpecWithMatchingShapes() throws IOException {
         Path model = copy("f32");
         ModelSpec plainSpec = ModelImport.readSpec(model);
-        config(
+        replaceInConfig(
                 model,
                 "\"intermediate_size\": 12,",
                 "\"intermediate_size\": 48, \"mlp_div_ratio\": 4, \"FFN_type\": \"raw\","
@@ -155,9 +155,9 @@ class ModelImportTest {
     }
 
     @Test
-    void shouldCompareATiedHeadWithTheEmbedding() throws IOException {
+    void shouldRequireATiedHeadToEqualTheEmbedding() throws IOException {
         Path model = copy("f32");
-        config(model, "\"tie_word_embeddings\": false", "\"tie_word_embeddings\": true");
+        replaceInConfig(model, "\"tie_word_embeddings\": false", "\"tie_word_embeddings\": true");
 
         assertThatThrownBy(() -> ModelImport.open(model)).hasMessageContaining("lm_head.weight differs");
 

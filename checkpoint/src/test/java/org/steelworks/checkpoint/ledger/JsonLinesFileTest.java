@@ -18,7 +18,7 @@ class JsonLinesFileTest {
     }
 
     @Test
-    void shouldWriteAStepOnce() throws IOException {
+    void shouldIgnoreADuplicateStep() throws IOException {
         try (JsonLinesFile metrics = JsonLinesFile.open(store, "run", "metrics.jsonl")) {
             assertThat(metrics.appendStep(line(1, "a"))).isTrue();
             assertThat(metrics.appendStep(line(2, "é\n"))).isTrue();
@@ -36,7 +36,7 @@ class JsonLinesFileTest {
     }
 
     @Test
-    void shouldTakeSeveralEventsOfOneStep() throws IOException {
+    void shouldAcceptSeveralEventsPerStep() throws IOException {
         try (JsonLinesFile events = JsonLinesFile.open(store, "", "events.jsonl")) {
             events.append(line(5, "exit"));
             events.append(line(5, "join"));
@@ -49,7 +49,7 @@ class JsonLinesFileTest {
     }
 
     @Test
-    void shouldRefuseALineWithoutAStepAndOneTooLong() throws IOException {
+    void shouldRejectAMissingStepOrAnOversizedLine() throws IOException {
         try (JsonLinesFile metrics = JsonLinesFile.open(store, "", "metrics.jsonl")) {
             assertThatThrownBy(() -> metrics.appendStep(JsonNodeFactory.instance.objectNode()))
                     .hasMessageContaining("key step");

@@ -35,13 +35,13 @@ class StepLedgerFileTest {
         return new StepRecord(step, outcome, new Digest128(step * 77, step), weights, (step - 1) * 8, step * 8, null);
     }
 
-    private static void fill(StepLedgerFile ledger, long first, long last) throws IOException {
+    private static void appendSteps(StepLedgerFile ledger, long first, long last) throws IOException {
         for (long s = first; s <= last; s++) {
             assertThat(ledger.record(step(s))).isEqualTo(new StepLedgerFile.Appended(s));
         }
     }
 
-    private static void put(Store store, String text) throws IOException {
+    private static void overwriteLedger(Store store, String text) throws IOException {
         try (Store.Output out = store.create(FILE)) {
             out.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
         }
@@ -51,7 +51,7 @@ class StepLedgerFileTest {
     void shouldWriteDeterministicFieldsInAFixedOrder() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 3);
+            appendSteps(ledger, 1, 3);
         }
 
         assertThat(new String(store.bytes(FILE), StandardCharsets.UTF_8).lines().skip(1))
@@ -63,10 +63,10 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldReadBackAnyStepOnARealDiskAcrossIndexBorders() throws IOException {
+    void shouldReadAnyStepFromDiskAcrossIndexBoundaries() throws IOException {
         DirectoryStore store = new DirectoryStore(folder);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 2500);
+            appendSteps(ledger, 1, 2500);
             assertThat(ledger.durableThrough()).isZero();
             ledger.sync();
             assertThat(ledger.durableThrough()).isEqualTo(2500);
@@ -84,10 +84,10 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldCompareTheReplayAndNeverRewrite() throws IOException {
+    void shouldVerifyReplayedStepsWithoutRewritingThem() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 10);
+            appendSteps(ledger, 1, 10);
             byte[] before = store.bytes(FILE);
 
             for (long s = 4; s <= 9; s++) {
@@ -100,41 +100,41 @@ class StepLedgerFileTest {
                             .contains("step 10")
                             .contains("gradient digest"));
             assertThat(store.bytes(FILE)).isEqualTo(before);
-            fill(ledger, 11, 12);
+            appendSteps(ledger, 11, 12);
             assertThat(ledger.lastStep()).isEqualTo(12);
             assertThatThrownBy(() -> ledger.record(step(14))).hasMessageContaining("not recorded");
         }
     }
 
     @Test
-    void shouldCutATornLastLineOnly() throws IOException {
+    void shouldTruncateOnlyATornLastLine() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 5);
+            appendSteps(ledger, 1, 5);
         }
-        byte[] whole = store.bytes(FILE);
-        int lastLine = new String(whole, StandardCharsets.UTF_8)
+        byte[] intactBytes = store.bytes(FILE);
+        int lastLineLength = new String(intactBytes, StandardCharsets.UTF_8)
                         .lines()
                         .skip(4)
                         .findFirst()
                         .orElseThrow()
                         .length()
                 + 1;
-        for (int cut = 1; cut < lastLine; cut++) {
-            store.truncate(FILE, whole.length - cut);
+        for (int cut = 1; cut < lastLineLength; cut++) {
+            store.truncate(FILE, intactBytes.length - cut);
             try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
                 assertThat(ledger.lastStep()).isEqualTo(4);
                 assertThat(ledger.truncationNote()).contains("torn last line").contains("after line 4");
-                fill(ledger, 5, 5);
+                appendSteps(ledger, 5, 5);
             }
-            assertThat(store.bytes(FILE)).isEqualTo(whole);
+            assertThat(store.bytes(FILE)).isEqualTo(intactBytes);
         }
     }
 
     @Test
     void shouldTruncateZerosLeftByAPowerCut() throws IOException {
         CrashingStore store = new CrashingStore(1);
-        put(store, RecordLine.write(step(1)) + "\n\0\0\0\0\0");
+        overwriteLedger(store, RecordLine.write(step(1)) + "\n\0\0\0\0\0");
 
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             assertThat(ledger.lastStep()).isEqualTo(1);
@@ -144,15 +144,15 @@ class StepLedgerFileTest {
     @Test
     void shouldRefuseDamageBeforeTheLastLine() throws IOException {
         CrashingStore store = new CrashingStore(1);
-        put(store, RecordLine.write(step(1)) + "\n{\"step\":2\n" + RecordLine.write(step(3)) + "\n");
+        overwriteLedger(store, RecordLine.write(step(1)) + "\n{\"step\":2\n" + RecordLine.write(step(3)) + "\n");
         assertThatThrownBy(() -> StepLedgerFile.open(store, ""))
                 .isInstanceOf(FormatException.class)
                 .hasMessageContaining("ledger.jsonl, line 2");
 
-        put(store, RecordLine.write(step(1)) + "\n" + RecordLine.write(step(3)) + "\n");
+        overwriteLedger(store, RecordLine.write(step(1)) + "\n" + RecordLine.write(step(3)) + "\n");
         assertThatThrownBy(() -> StepLedgerFile.open(store, "")).hasMessageContaining("expected step 2");
 
-        put(store, RecordLine.write(step(1)).put("outcome", "lost") + "\n");
+        overwriteLedger(store, RecordLine.write(step(1)).put("outcome", "lost") + "\n");
         assertThatThrownBy(() -> StepLedgerFile.open(store, "")).hasMessageContaining("'lost'");
     }
 
@@ -169,16 +169,16 @@ class StepLedgerFileTest {
                 null);
     }
 
-    private static Chapter secondChapter(long opening) {
+    private static Chapter secondChapter(long startStep) {
         return Chapter.first(new Fingerprint(Map.of("threads", "1")))
-                .next(opening, new Fingerprint(Map.of("threads", "2")));
+                .next(startStep, new Fingerprint(Map.of("threads", "2")));
     }
 
     @Test
     void shouldContinueAfterAChaptersStartAndKeepSupersededLines() throws IOException {
         DirectoryStore store = new DirectoryStore(folder);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 2500);
+            appendSteps(ledger, 1, 2500);
             ledger.begin(secondChapter(1500));
             assertThat(ledger.lastStep()).isEqualTo(1500);
             assertThat(ledger.durableThrough()).isEqualTo(1500);
@@ -209,13 +209,13 @@ class StepLedgerFileTest {
         CrashingStore store = new CrashingStore(1);
         Chapter third = secondChapter(4).next(2, new Fingerprint(Map.of("threads", "3")));
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 5);
+            appendSteps(ledger, 1, 5);
             assertThatThrownBy(() -> ledger.begin(secondChapter(6))).hasMessageContaining("at step 5");
             ledger.begin(secondChapter(4));
             ledger.record(divergentStep(5));
             ledger.begin(third);
             assertThat(StepLedgerReader.lastStep(store, "")).isEqualTo(2);
-            fill(ledger, 3, 3);
+            appendSteps(ledger, 3, 3);
         }
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             assertThat(ledger.chapter()).isEqualTo(third);
@@ -228,12 +228,12 @@ class StepLedgerFileTest {
     }
 
     @Test
-    void shouldBeInTheOldChapterOrInTheNewOneAfterAPowerCut() throws IOException {
+    void shouldBeginAChapterAtomicallyDespiteAPowerCut() throws IOException {
         boolean finished = false;
         for (long k = 1; !finished; k++) {
             CrashingStore store = new CrashingStore(k);
             try (StepLedgerFile ledger = StepLedgerFile.open(store, "run")) {
-                fill(ledger, 1, 6);
+                appendSteps(ledger, 1, 6);
                 ledger.sync();
             }
             store.cutPowerAt(k);
@@ -246,14 +246,14 @@ class StepLedgerFileTest {
             }
 
             try (StepLedgerFile ledger = StepLedgerFile.open(store.reopen(), "run")) {
-                boolean begun = ledger.chapter().number() == 2;
-                assertThat(ledger.lastStep()).isBetween(begun ? 3L : 6L, begun ? 4L : 6L);
-                assertThat(begun || !finished).isTrue();
-                if (begun) {
+                boolean inSecondChapter = ledger.chapter().number() == 2;
+                assertThat(ledger.lastStep()).isBetween(inSecondChapter ? 3L : 6L, inSecondChapter ? 4L : 6L);
+                assertThat(inSecondChapter || !finished).isTrue();
+                if (inSecondChapter) {
                     ledger.record(divergentStep(4));
                     assertThat(ledger.read(4)).isEqualTo(divergentStep(4));
                 } else {
-                    fill(ledger, 7, 7);
+                    appendSteps(ledger, 7, 7);
                 }
             }
         }
@@ -285,7 +285,7 @@ class StepLedgerFileTest {
                 for (long s = 1; s <= ledger.lastStep(); s++) {
                     assertThat(ledger.read(s)).isEqualTo(step(s));
                 }
-                fill(ledger, ledger.lastStep() + 1, 13);
+                appendSteps(ledger, ledger.lastStep() + 1, 13);
             }
         }
     }
@@ -294,12 +294,12 @@ class StepLedgerFileTest {
     void shouldRecoverFromAFullDisk() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
-            fill(ledger, 1, 2);
+            appendSteps(ledger, 1, 2);
             store.limitBytes(store.usedBytes() + 30);
             assertThatThrownBy(() -> ledger.record(step(3))).hasMessageContaining("No space left");
             assertThat(ledger.lastStep()).isEqualTo(2);
             store.limitBytes(Long.MAX_VALUE);
-            fill(ledger, 3, 4);
+            appendSteps(ledger, 3, 4);
         }
         try (StepLedgerFile ledger = StepLedgerFile.open(store, "")) {
             assertThat(ledger.lastStep()).isEqualTo(4);

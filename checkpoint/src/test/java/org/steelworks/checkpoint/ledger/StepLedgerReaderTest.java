@@ -24,7 +24,7 @@ class StepLedgerReaderTest {
     }
 
     @Test
-    void shouldReadWholeLinesAndLeaveTheFileAsItIs() throws IOException {
+    void shouldIgnoreAPartialLastLineWithoutModifyingTheFile() throws IOException {
         try (StepLedgerFile ledger = StepLedgerFile.open(new DirectoryStore(folder), "")) {
             for (long s = 1; s <= 1500; s++) {
                 ledger.record(step(s));

@@ -61,42 +61,49 @@ class RecoveryRuleTest {
 
     @Test
     void shouldAcceptAnyFingerprintIfNoneIsRequired() {
-        Candidate elsewhere = Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "neon")))
+        Candidate otherFingerprint = Candidate.readable(5, "r", new Fingerprint(Map.of("isa", "neon")))
                 .withVerificationResult(null);
         Candidate otherRecipe =
                 Candidate.readable(6, "other", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(
-                        List.of(elsewhere, otherRecipe), new RecoveryRule.Requirements("r", null, 0, false)))
-                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> assertThat(take.step())
+                        List.of(otherFingerprint, otherRecipe), new RecoveryRule.Requirements("r", null, 0, false)))
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, resume -> assertThat(resume.step())
                         .isEqualTo(5));
     }
 
     @Test
     void shouldAcceptAChaptersStartingCheckpointButNoEarlierOne() {
-        Fingerprint before = new Fingerprint(Map.of("isa", "avx2", "threads", "1"));
-        RecoveryRule.Requirements third = new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 20, false);
-        Candidate ofTheFirstChapter =
+        Fingerprint previousFingerprint = new Fingerprint(Map.of("isa", "avx2", "threads", "1"));
+        RecoveryRule.Requirements thirdChapterRequirements =
+                new RecoveryRule.Requirements("r", CURRENT_FINGERPRINT, 20, false);
+        Candidate inFirstChapter =
                 Candidate.readable(10, "r", CURRENT_FINGERPRINT).withVerificationResult(null);
-        Candidate opening = Candidate.readable(20, "r", before).withVerificationResult(null);
-        Candidate superseded = Candidate.readable(25, "r", before).withVerificationResult(null);
+        Candidate chapterStart =
+                Candidate.readable(20, "r", previousFingerprint).withVerificationResult(null);
+        Candidate superseded = Candidate.readable(25, "r", previousFingerprint).withVerificationResult(null);
         Candidate inCurrentChapter =
                 Candidate.readable(30, "r", CURRENT_FINGERPRINT).withVerificationResult(null);
 
-        assertThat(RecoveryRule.decide(List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter), third))
-                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> assertThat(take.step())
+        assertThat(RecoveryRule.decide(
+                        List.of(inFirstChapter, chapterStart, superseded, inCurrentChapter), thirdChapterRequirements))
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, resume -> assertThat(resume.step())
                         .isEqualTo(30));
         assertThat(RecoveryRule.decide(
-                        List.of(ofTheFirstChapter, opening, superseded, inCurrentChapter.withVerificationResult("bad")),
-                        third))
-                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> {
-                    assertThat(take.step()).isEqualTo(20);
-                    assertThat(take.exact()).isTrue();
+                        List.of(
+                                inFirstChapter,
+                                chapterStart,
+                                superseded,
+                                inCurrentChapter.withVerificationResult("bad")),
+                        thirdChapterRequirements))
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, resume -> {
+                    assertThat(resume.step()).isEqualTo(20);
+                    assertThat(resume.exact()).isTrue();
                 });
-        RecoveryRule.Decision none =
-                RecoveryRule.decide(List.of(ofTheFirstChapter, opening.withVerificationResult("bad")), third);
-        assertThat(none).isInstanceOf(RecoveryRule.Lost.class);
-        assertThat(none.reason().english())
+        RecoveryRule.Decision decision = RecoveryRule.decide(
+                List.of(inFirstChapter, chapterStart.withVerificationResult("bad")), thirdChapterRequirements);
+        assertThat(decision).isInstanceOf(RecoveryRule.Lost.class);
+        assertThat(decision.reason().english())
                 .contains("began with the checkpoint of step 20")
                 .contains("step 20: damaged: bad")
                 .contains("step 10: of an earlier chapter");
@@ -108,16 +115,16 @@ class RecoveryRuleTest {
                 Candidate.readable(5, "other", CURRENT_FINGERPRINT).withVerificationResult(null);
 
         assertThat(RecoveryRule.decide(List.of(otherRecipe), FORCED))
-                .isInstanceOfSatisfying(RecoveryRule.Resume.class, take -> {
-                    assertThat(take.exact()).isFalse();
-                    assertThat(take.reason().english())
+                .isInstanceOfSatisfying(RecoveryRule.Resume.class, resume -> {
+                    assertThat(resume.exact()).isFalse();
+                    assertThat(resume.reason().english())
                             .contains("not bit-exact")
                             .contains("recipe digest");
                 });
     }
 
     @Test
-    void shouldNeverTakeADamagedOneEvenWhenForced() {
+    void shouldNeverResumeFromADamagedCheckpointEvenWhenForced() {
         assertThat(RecoveryRule.decide(
                         List.of(Candidate.readable(5, "r", CURRENT_FINGERPRINT).withVerificationResult("bad")), FORCED))
                 .isInstanceOf(RecoveryRule.StartFresh.class);

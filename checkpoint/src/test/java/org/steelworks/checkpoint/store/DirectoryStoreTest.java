@@ -62,11 +62,11 @@ class DirectoryStoreTest {
     }
 
     @Test
-    void shouldStartANewFileWhileTheOldOneIsStillWritten() throws IOException {
+    void shouldIsolateARecreatedFileFromAStaleWriter() throws IOException {
         store.makeFolder("");
-        try (Store.Output late = store.create("f")) {
+        try (Store.Output staleWriter = store.create("f")) {
             write("f", "new");
-            late.write(ByteBuffer.wrap(new byte[100]));
+            staleWriter.write(ByteBuffer.wrap(new byte[100]));
         }
 
         assertThat(read("f")).isEqualTo("new");
@@ -112,12 +112,12 @@ class DirectoryStoreTest {
     void shouldRefusePathsThatLeaveTheRootAndNotFollowLinks() throws IOException {
         store.makeFolder("sub");
         Path outside = Files.createDirectory(folder.resolve("outside"));
-        Path precious = Files.writeString(outside.resolve("precious"), "kept");
+        Path outsideFile = Files.writeString(outside.resolve("precious"), "kept");
         Files.createSymbolicLink(folder.resolve("root/sub/link"), outside);
 
         assertThatThrownBy(() -> store.open("../outside/precious")).hasMessageContaining("leaves the store");
         store.delete("sub");
-        assertThat(precious).hasContent("kept");
+        assertThat(outsideFile).hasContent("kept");
         assertThatThrownBy(() -> store.delete("")).hasMessageContaining("root");
     }
 }

@@ -21,7 +21,7 @@ class SafetensorsFilesTest {
             SafetensorsHeader.sorted(List.of(new SafetensorsHeader.TensorSpec("a", ElementType.I32, Shape.of(2))));
 
     @Test
-    void shouldReadAFileOfThePythonPackage() throws IOException, URISyntaxException {
+    void shouldReadAFileWrittenByPythonSafetensors() throws IOException, URISyntaxException {
         Path folder = Path.of(getClass().getResource("/tiny-qwen2").toURI());
         try (SafetensorsReader file = SafetensorsReader.open(new DirectoryStore(folder), "mixed.safetensors")) {
             assertThat(file.header().metadata()).containsEntry("format", "pt").containsEntry("note", "é");
@@ -35,7 +35,7 @@ class SafetensorsFilesTest {
     }
 
     @Test
-    void shouldRefuseMoreOrLessDataThanAnnounced() throws IOException {
+    void shouldRejectMoreOrLessDataThanTheHeaderDeclares() throws IOException {
         CrashingStore store = new CrashingStore(1);
         try (SafetensorsWriter writer = SafetensorsWriter.create(store, "f", HEADER)) {
             writer.write(ByteBuffer.allocate(4));

@@ -33,7 +33,7 @@ public final class CrashingStore implements Store {
         private final List<TreeMap<String, Node>> unsynced = new ArrayList<>();
         private TreeMap<String, Node> durable = new TreeMap<>();
 
-        void changed() {
+        void recordUnsyncedChange() {
             unsynced.add(new TreeMap<>(entries));
         }
     }
@@ -41,7 +41,7 @@ public final class CrashingStore implements Store {
     private final Folder root = new Folder();
     private final Random random;
     private long operations;
-    private long cutAt = Long.MAX_VALUE;
+    private long powerCutOperation = Long.MAX_VALUE;
     private long limitBytes = Long.MAX_VALUE;
     private boolean dead;
     private boolean ignoresSync;
@@ -53,11 +53,11 @@ public final class CrashingStore implements Store {
 
     /** Cuts the power at the k-th mutating operation from now, counting from 1. */
     public synchronized void cutPowerAt(long k) {
-        cutAt = operations + k;
+        powerCutOperation = operations + k;
     }
 
     /** Makes later syncs succeed without effect, as with a volatile write cache. */
-    public synchronized void lieAboutSync() {
+    public synchronized void ignoreSyncs() {
         ignoresSync = true;
     }
 
@@ -78,7 +78,7 @@ public final class CrashingStore implements Store {
 
     /** Bytes of all files together. */
     public synchronized long usedBytes() {
-        return used(root);
+        return totalFileBytes(root);
     }
 
     /** Flips one bit of a file, including its durable copy. */
@@ -126,15 +126,15 @@ public final class CrashingStore implements Store {
 
     private FileNode survivor(FileNode file) {
         FileNode survivor = new FileNode();
-        int durable = Math.min(file.durable.length, file.content.length);
-        boolean cutShort = file.content.length < file.durable.length;
-        if (cutShort && random.nextBoolean()) {
+        int durableLength = Math.min(file.durable.length, file.content.length);
+        boolean wasTruncated = file.content.length < file.durable.length;
+        if (wasTruncated && random.nextBoolean()) {
             survivor.content = file.durable.clone();
         } else {
-            int length = durable + random.nextInt(file.content.length - durable + 1);
+            int length = durableLength + random.nextInt(file.content.length - durableLength + 1);
             survivor.content = Arrays.copyOf(file.content, length);
             if (random.nextInt(4) == 0) {
-                Arrays.fill(survivor.content, durable, length, (byte) 0);
+                Arrays.fill(survivor.content, durableLength, length, (byte) 0);
             }
         }
         survivor.durable = survivor.content;
@@ -142,17 +142,17 @@ public final class CrashingStore implements Store {
     }
 
     /** Counts a mutating operation and returns whether the power fails during it. */
-    private boolean cutNow() throws IOException {
+    private boolean countMutationAndCheckPowerCut() throws IOException {
         if (dead) {
-            throw new PowerCut(cutAt);
+            throw new PowerCut(powerCutOperation);
         }
         operations++;
-        dead = operations >= cutAt;
+        dead = operations >= powerCutOperation;
         return dead;
     }
 
     private void beginMutation() throws IOException {
-        if (cutNow()) {
+        if (countMutationAndCheckPowerCut()) {
             throw new PowerCut(operations);
         }
     }
@@ -163,7 +163,7 @@ public final class CrashingStore implements Store {
         Folder folder = folder(parent(path));
         FileNode file = new FileNode();
         folder.entries.put(name(path), file);
-        folder.changed();
+        folder.recordUnsyncedChange();
         return new FileOutput(file, path);
     }
 
@@ -210,7 +210,7 @@ public final class CrashingStore implements Store {
         beginMutation();
         Folder parent = folder(parent(folder));
         parent.entries.put(name(folder), new Folder());
-        parent.changed();
+        parent.recordUnsyncedChange();
         syncFolder(parent(folder));
     }
 
@@ -230,7 +230,7 @@ public final class CrashingStore implements Store {
         }
         folder.entries.remove(name(from));
         folder.entries.put(name(to), node);
-        folder.changed();
+        folder.recordUnsyncedChange();
     }
 
     @Override
@@ -248,7 +248,7 @@ public final class CrashingStore implements Store {
         beginMutation();
         Folder parent = folder(parent(path));
         parent.entries.remove(name(path));
-        parent.changed();
+        parent.recordUnsyncedChange();
     }
 
     @Override
@@ -268,7 +268,7 @@ public final class CrashingStore implements Store {
 
     private void requirePower() throws IOException {
         if (dead) {
-            throw new PowerCut(cutAt);
+            throw new PowerCut(powerCutOperation);
         }
     }
 
@@ -297,18 +297,18 @@ public final class CrashingStore implements Store {
     }
 
     private static String parent(String path) {
-        int cut = path.lastIndexOf('/');
-        return cut < 0 ? "" : path.substring(0, cut);
+        int lastSlash = path.lastIndexOf('/');
+        return lastSlash < 0 ? "" : path.substring(0, lastSlash);
     }
 
     private static String name(String path) {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 
-    private static long used(Folder folder) {
+    private static long totalFileBytes(Folder folder) {
         long bytes = 0;
         for (Node node : folder.entries.values()) {
-            bytes += node instanceof Folder inner ? used(inner) : ((FileNode) node).content.length;
+            bytes += node instanceof Folder inner ? totalFileBytes(inner) : ((FileNode) node).content.length;
         }
         return bytes;
     }
@@ -330,14 +330,14 @@ public final class CrashingStore implements Store {
         }
 
         private void put(ByteBuffer bytes) throws IOException {
-            boolean cut = cutNow();
+            boolean powerFails = countMutationAndCheckPowerCut();
             int writableBytes = (int) Math.max(0, Math.min(bytes.remaining(), limitBytes - usedBytes()));
-            int count = cut ? random.nextInt(bytes.remaining() + 1) : writableBytes;
-            int old = file.content.length;
-            byte[] longer = Arrays.copyOf(file.content, old + count);
-            bytes.get(longer, old, count);
-            file.content = longer;
-            if (cut) {
+            int count = powerFails ? random.nextInt(bytes.remaining() + 1) : writableBytes;
+            int oldLength = file.content.length;
+            byte[] newContent = Arrays.copyOf(file.content, oldLength + count);
+            bytes.get(newContent, oldLength, count);
+            file.content = newContent;
+            if (powerFails) {
                 throw new PowerCut(operations);
             }
             if (bytes.hasRemaining()) {

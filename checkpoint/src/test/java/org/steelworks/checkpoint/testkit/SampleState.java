@@ -51,7 +51,7 @@ public final class SampleState {
                 .build();
     }
 
-    public static CheckpointMetadata facts(long step, ModelSpec spec) {
+    public static CheckpointMetadata metadata(long step, ModelSpec spec) {
         return new CheckpointMetadata(
                 RECIPE, FINGERPRINT, step, step - step / 10, "{\"segments\":[\"中\"]}", step * 8, spec, null);
     }
@@ -63,7 +63,7 @@ public final class SampleState {
 
     /** Returns a source of the weights and Adam moments at the given step. */
     public static BucketSource source(long step) {
-        return (bucket, use) -> use.accept(
+        return (bucket, consumer) -> consumer.accept(
                 bytes(step, bucket, StatePart.WEIGHTS),
                 bytes(step, bucket, StatePart.FIRST_MOMENT),
                 bytes(step, bucket, StatePart.SECOND_MOMENT));

@@ -12,16 +12,16 @@ class AeronSettingsTest {
     private static final Path FOLDER = Path.of("/dev/shm");
 
     @Test
-    void shouldReadTheShippedSettings() {
-        AeronSettings shipped = AeronSettings.from(ConfigFactory.defaultReference());
+    void shouldReadTheDefaultSettings() {
+        AeronSettings defaults = AeronSettings.from(ConfigFactory.defaultReference());
 
-        assertThat(shipped.folder()).isEqualTo(FOLDER);
-        assertThat(shipped.threading()).isEqualTo(AeronSettings.Threading.SHARED);
-        assertThat(shipped.ipcTermBytes()).isEqualTo(4 << 20);
-        assertThat(shipped.udpMtuBytes()).isEqualTo(1408);
-        assertThat(shipped.driverTimeoutMs()).isEqualTo(Duration.ofSeconds(10).toMillis());
-        assertThat(shipped.forceUdp()).isFalse();
-        assertThat(shipped.shareMemory()).isTrue();
+        assertThat(defaults.folder()).isEqualTo(FOLDER);
+        assertThat(defaults.threading()).isEqualTo(AeronSettings.Threading.SHARED);
+        assertThat(defaults.ipcTermBytes()).isEqualTo(4 << 20);
+        assertThat(defaults.udpMtuBytes()).isEqualTo(1408);
+        assertThat(defaults.driverTimeoutMs()).isEqualTo(Duration.ofSeconds(10).toMillis());
+        assertThat(defaults.forceUdp()).isFalse();
+        assertThat(defaults.shareMemory()).isTrue();
     }
 
     @Test
@@ -35,7 +35,7 @@ class AeronSettingsTest {
     }
 
     @Test
-    void shouldRefuseWhatAeronWouldRefuse() {
+    void shouldRejectInvalidSettings() {
         assertThatThrownBy(() -> TestPeer.settings(FOLDER, "ipc-term = 5 MiB")).hasMessageContaining("ipc-term");
         assertThatThrownBy(() -> TestPeer.settings(FOLDER, "udp-mtu = 1400")).hasMessageContaining("udp-mtu");
         assertThatThrownBy(() -> TestPeer.settings(FOLDER, "ipc-term = 64 KiB")).hasMessageContaining("ipc-mtu");

@@ -42,7 +42,7 @@ final class ClaimingProcess {
         while (publication.tryClaim(FrameEncoder.HEADER_LENGTH + BYTES, claim) < 0) {
             Thread.onSpinWait();
         }
-        ByteBuffer payload = TestPeer.bytes(BYTES, index);
+        ByteBuffer payload = TestPeer.randomBytes(BYTES, index);
         claim.buffer().putBytes(claim.offset() + FrameEncoder.HEADER_LENGTH, payload, 0, BYTES);
         new FrameEncoder().encode(claim.buffer(), claim.offset(), key(index), BYTES, 0, BYTES);
         return claim;

@@ -30,21 +30,21 @@ class CommonFilesSystemTest {
         }
     }
 
-    /** Starts a {@link CommonProcess} and checks its first line of output. */
-    private Process start(String mode, String line) throws Exception {
+    /** Starts a {@link SharedBufferProcess} and checks its first line of output. */
+    private Process start(String mode, String expectedLine) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx128m",
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        CommonProcess.class.getName(),
+                        SharedBufferProcess.class.getName(),
                         folder.toString(),
                         mode)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         processes.add(process);
-        assertThat(line(process)).isEqualTo(line);
+        assertThat(line(process)).isEqualTo(expectedLine);
         return process;
     }
 
@@ -55,33 +55,33 @@ class CommonFilesSystemTest {
         return line.get();
     }
 
-    private static List<String> lines(List<Process> users) throws InterruptedException, ExecutionException {
+    private static List<String> lines(List<Process> clients) throws InterruptedException, ExecutionException {
         List<String> lines = new ArrayList<>();
-        for (Process user : users) {
+        for (Process user : clients) {
             lines.add(line(user));
         }
         return lines;
     }
 
-    private static void advance(List<Process> users) throws IOException {
-        for (Process user : users) {
+    private static void triggerNextAction(List<Process> clients) throws IOException {
+        for (Process user : clients) {
             user.getOutputStream().write(0);
             user.getOutputStream().flush();
         }
     }
 
-    private List<Process> users(int count) throws Exception {
-        List<Process> users = new ArrayList<>();
+    private List<Process> clients(int count) throws Exception {
+        List<Process> clients = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            users.add(start("rounds", "ready"));
+            clients.add(start("rounds", "ready"));
         }
-        return users;
+        return clients;
     }
 
     private SharedReadOnlyBuffer map(int[] fillCount) throws IOException {
-        return new CommonFiles(folder).map(CommonProcess.NAME, CommonProcess.BYTES, bytes -> {
+        return new CommonFiles(folder).map(SharedBufferProcess.NAME, SharedBufferProcess.BYTES, bytes -> {
             fillCount[0]++;
-            CommonProcess.fill(bytes);
+            SharedBufferProcess.fill(bytes);
         });
     }
 
@@ -94,7 +94,7 @@ class CommonFilesSystemTest {
 
         assertThat(fillCount[0]).isZero();
         assertThat(buffer.bytes().isReadOnly()).isTrue();
-        assertThat(buffer.bytes().get(CommonProcess.BYTES - 1)).isEqualTo((byte) 7);
+        assertThat(buffer.bytes().get(SharedBufferProcess.BYTES - 1)).isEqualTo((byte) 7);
         first.destroyForcibly().waitFor();
         start("use", "has 7");
         buffer.close();
@@ -118,14 +118,14 @@ class CommonFilesSystemTest {
     }
 
     @Test
-    void fiftyStartsOfFourProcessesNeverBlock() throws Exception {
-        List<Process> users = users(4);
+    void exactlyOneOfFourConcurrentProcessesFillsTheFile() throws Exception {
+        List<Process> clients = clients(4);
 
         for (int round = 0; round < 50; round++) {
-            advance(users);
-            assertThat(lines(users)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7", "has 7");
-            advance(users);
-            assertThat(lines(users)).containsOnly("released");
+            triggerNextAction(clients);
+            assertThat(lines(clients)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7", "has 7");
+            triggerNextAction(clients);
+            assertThat(lines(clients)).containsOnly("released");
             assertThat(folder).isEmptyDirectory();
         }
     }
@@ -133,14 +133,14 @@ class CommonFilesSystemTest {
     @Test
     void oneWaitingProcessReplacesAKilledFiller() throws Exception {
         Process filler = start("hang", "filling");
-        List<Process> users = users(2);
-        advance(users);
+        List<Process> clients = clients(2);
+        triggerNextAction(clients);
         // Starting a third process gives the first two time to block on the lock.
-        users.addAll(users(1));
-        advance(users.subList(2, 3));
+        clients.addAll(clients(1));
+        triggerNextAction(clients.subList(2, 3));
 
         filler.destroyForcibly().waitFor();
 
-        assertThat(lines(users)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7");
+        assertThat(lines(clients)).containsExactlyInAnyOrder("filled 7", "has 7", "has 7");
     }
 }

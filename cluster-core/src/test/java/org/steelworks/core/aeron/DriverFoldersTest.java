@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DriverFoldersTest {
-    private static final int SWEEPERS = 4;
+    private static final int THREAD_COUNT = 4;
     private static final int ROUNDS = 50;
     private static final int FILES = 100;
 
@@ -24,8 +24,8 @@ class DriverFoldersTest {
 
     /** Nodes that start at the same time all try to remove a dead node's folder. */
     @Test
-    void shouldRemoveAFolderThatOthersRemoveToo() throws Exception {
-        ExecutorService threads = Executors.newFixedThreadPool(SWEEPERS);
+    void shouldTolerateConcurrentDeletionOfAFolder() throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(THREAD_COUNT);
         try {
             for (int round = 0; round < ROUNDS; round++) {
                 Path folder = Files.createDirectories(root.resolve("left").resolve("driver"))
@@ -33,17 +33,17 @@ class DriverFoldersTest {
                 for (int i = 0; i < FILES; i++) {
                     Files.createFile(folder.resolve(i % 2 == 0 ? "file-" + i : "driver/file-" + i));
                 }
-                CyclicBarrier start = new CyclicBarrier(SWEEPERS);
-                List<Callable<Void>> sweeps = new ArrayList<>();
-                for (int i = 0; i < SWEEPERS; i++) {
-                    sweeps.add(() -> {
+                CyclicBarrier start = new CyclicBarrier(THREAD_COUNT);
+                List<Callable<Void>> deletions = new ArrayList<>();
+                for (int i = 0; i < THREAD_COUNT; i++) {
+                    deletions.add(() -> {
                         start.await();
                         DriverFolders.delete(folder);
                         return null;
                     });
                 }
-                for (Future<Void> sweep : threads.invokeAll(sweeps)) {
-                    sweep.get();
+                for (Future<Void> deletion : threads.invokeAll(deletions)) {
+                    deletion.get();
                 }
                 assertThat(folder).doesNotExist();
             }

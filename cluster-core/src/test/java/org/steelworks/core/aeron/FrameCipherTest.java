@@ -21,21 +21,21 @@ class FrameCipherTest {
     @TempDir
     Path dir;
 
-    private FrameCipher seal(String secret) throws IOException {
+    private FrameCipher cipher(String secret) throws IOException {
         return FrameCipher.of(Files.writeString(Files.createTempFile(dir, "key", ""), secret));
     }
 
-    private static byte[] encrypt(FrameCipher seal, byte[] frame) {
+    private static byte[] encrypt(FrameCipher cipher, byte[] frame) {
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[OFFSET + frame.length + FrameCipher.OVERHEAD_BYTES]);
         buffer.putBytes(OFFSET, frame);
-        seal.seal(buffer, OFFSET, frame.length);
+        cipher.seal(buffer, OFFSET, frame.length);
         byte[] out = new byte[frame.length + FrameCipher.OVERHEAD_BYTES];
         buffer.getBytes(OFFSET, out);
         return out;
     }
 
-    private static byte[] decrypt(FrameCipher seal, byte[] bytes) {
-        UnsafeBuffer frame = seal.open(new UnsafeBuffer(bytes), 0, bytes.length);
+    private static byte[] decrypt(FrameCipher cipher, byte[] bytes) {
+        UnsafeBuffer frame = cipher.open(new UnsafeBuffer(bytes), 0, bytes.length);
         if (frame == null) {
             return null;
         }
@@ -46,9 +46,9 @@ class FrameCipherTest {
 
     @Test
     void shouldDecryptOnlyUnmodifiedFramesWithTheSameSecret() throws IOException {
-        FrameCipher sender = seal("a".repeat(32));
-        FrameCipher member = seal("a".repeat(32));
-        FrameCipher outsider = seal("b".repeat(32));
+        FrameCipher sender = cipher("a".repeat(32));
+        FrameCipher receiver = cipher("a".repeat(32));
+        FrameCipher outsider = cipher("b".repeat(32));
         Random random = new Random(5);
         for (int length : new int[] {0, 1, 80, 1408, 8192}) {
             byte[] frame = new byte[length];
@@ -56,32 +56,32 @@ class FrameCipherTest {
             byte[] first = encrypt(sender, frame);
             byte[] second = encrypt(sender, frame);
 
-            assertThat(decrypt(member, first)).isEqualTo(frame);
-            assertThat(decrypt(member, second)).isEqualTo(frame);
+            assertThat(decrypt(receiver, first)).isEqualTo(frame);
+            assertThat(decrypt(receiver, second)).isEqualTo(frame);
             assertThat(first).as("equal plaintexts have different ciphertexts").isNotEqualTo(second);
             assertThat(decrypt(outsider, first)).isNull();
             for (int i = 0; i < first.length; i += 1 + first.length / 50) {
                 byte[] changed = first.clone();
                 changed[i] ^= 1;
-                assertThat(decrypt(member, changed)).as("byte " + i).isNull();
+                assertThat(decrypt(receiver, changed)).as("byte " + i).isNull();
             }
-            assertThat(decrypt(member, java.util.Arrays.copyOf(first, first.length - 1)))
+            assertThat(decrypt(receiver, java.util.Arrays.copyOf(first, first.length - 1)))
                     .isNull();
         }
-        assertThat(decrypt(member, new byte[10])).isNull();
+        assertThat(decrypt(receiver, new byte[10])).isNull();
     }
 
     @Test
     void shouldChangeTheSaltAtTheFrameLimit() throws IOException {
         Path key = Files.writeString(dir.resolve("key"), "a".repeat(32));
         FrameCipher sender = new FrameCipher(DataKeys.watch(key), 3);
-        FrameCipher member = FrameCipher.of(key);
+        FrameCipher receiver = FrameCipher.of(key);
         byte[] frame = {1, 2, 3};
         Map<String, Integer> framesBySalt = new LinkedHashMap<>();
 
         for (int i = 0; i < 7; i++) {
             byte[] bytes = encrypt(sender, frame);
-            assertThat(decrypt(member, bytes)).isEqualTo(frame);
+            assertThat(decrypt(receiver, bytes)).isEqualTo(frame);
             framesBySalt.merge(HexFormat.of().formatHex(bytes, bytes.length - 24, bytes.length - 8), 1, Integer::sum);
         }
 
@@ -90,27 +90,27 @@ class FrameCipherTest {
 
     @Test
     void shouldFollowARotationOfItsKeyFile() throws IOException {
-        String before = "a".repeat(32);
-        String after = "b".repeat(32);
-        Path key = Files.writeString(dir.resolve("key"), before);
-        FrameCipher member = FrameCipher.of(key);
-        FrameCipher old = seal(before);
-        FrameCipher rotated = seal(after);
+        String oldSecret = "a".repeat(32);
+        String newSecret = "b".repeat(32);
+        Path key = Files.writeString(dir.resolve("key"), oldSecret);
+        FrameCipher receiver = FrameCipher.of(key);
+        FrameCipher old = cipher(oldSecret);
+        FrameCipher rotated = cipher(newSecret);
         byte[] frame = {1, 2, 3};
 
-        Files.writeString(key, before + "\n" + after);
-        await().until(() -> decrypt(member, encrypt(rotated, frame)) != null);
-        assertThat(decrypt(member, encrypt(old, frame))).isEqualTo(frame);
-        assertThat(decrypt(old, encrypt(member, frame))).isEqualTo(frame);
+        Files.writeString(key, oldSecret + "\n" + newSecret);
+        await().until(() -> decrypt(receiver, encrypt(rotated, frame)) != null);
+        assertThat(decrypt(receiver, encrypt(old, frame))).isEqualTo(frame);
+        assertThat(decrypt(old, encrypt(receiver, frame))).isEqualTo(frame);
 
-        Files.writeString(key, after);
-        await().until(() -> decrypt(member, encrypt(old, frame)) == null);
-        assertThat(decrypt(old, encrypt(member, frame))).isNull();
-        assertThat(decrypt(rotated, encrypt(member, frame))).isEqualTo(frame);
+        Files.writeString(key, newSecret);
+        await().until(() -> decrypt(receiver, encrypt(old, frame)) == null);
+        assertThat(decrypt(old, encrypt(receiver, frame))).isNull();
+        assertThat(decrypt(rotated, encrypt(receiver, frame))).isEqualTo(frame);
     }
 
     @Test
     void shouldRefuseAShortSecret() {
-        assertThatThrownBy(() -> seal("short")).hasMessageContaining("it needs 32: steel cert makes one");
+        assertThatThrownBy(() -> cipher("short")).hasMessageContaining("it needs 32: steel cert makes one");
     }
 }

@@ -19,7 +19,7 @@ import org.steelworks.core.frame.LocationFrame;
 
 class FrameReceiverTest {
     private static final long RUN = 3;
-    private static final int TOTAL = 20;
+    private static final int ITEM_BYTES = 20;
 
     @TempDir
     private Path dir;
@@ -46,7 +46,7 @@ class FrameReceiverTest {
     private final class Sink implements ChunkSink {
         private boolean readsInPlace;
         private RemoteItem remote;
-        private ByteBuffer last;
+        private ByteBuffer lastCompleted;
 
         @Override
         public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
@@ -62,7 +62,7 @@ class FrameReceiverTest {
         @Override
         public void onComplete(FrameKey key, ByteBuffer memory) {
             complete.add(key);
-            last = memory;
+            lastCompleted = memory;
         }
 
         @Override
@@ -75,9 +75,9 @@ class FrameReceiverTest {
     void shouldCompleteAnItemOnceDespiteDuplicateChunks() {
         receiver.accept(RUN, 1);
         for (int round = 0; round < 3; round++) {
-            receiveChunk(key(1, 0), TOTAL, 10, 10);
-            receiveChunk(key(1, 0), TOTAL, 10, 10);
-            receiveChunk(key(1, 0), TOTAL, 0, 10);
+            receiveChunk(key(1, 0), ITEM_BYTES, 10, 10);
+            receiveChunk(key(1, 0), ITEM_BYTES, 10, 10);
+            receiveChunk(key(1, 0), ITEM_BYTES, 0, 10);
         }
 
         assertThat(complete).containsExactly(key(1, 0));
@@ -86,21 +86,21 @@ class FrameReceiverTest {
     }
 
     @Test
-    void shouldRefuseAChunkOfAnotherTotalLength() {
+    void shouldRejectAChunkWithAConflictingTotalLength() {
         receiver.accept(RUN, 1);
-        receiveChunk(key(1, 0), TOTAL, 0, 10);
-        receiveChunk(key(1, 0), TOTAL + 1, 10, 11);
+        receiveChunk(key(1, 0), ITEM_BYTES, 0, 10);
+        receiveChunk(key(1, 0), ITEM_BYTES + 1, 10, 11);
         assertThat(counters.refused(FrameRejection.CONFLICT)).isEqualTo(1);
 
-        receiveChunk(key(1, 0), TOTAL, 10, 10);
+        receiveChunk(key(1, 0), ITEM_BYTES, 10, 10);
         assertThat(complete).containsExactly(key(1, 0));
     }
 
     @Test
-    void shouldGiveUpTheOldestItemWhenTooManyAreUnfinished() {
+    void shouldEvictTheOldestPartialItemAtTheLimit() {
         receiver.accept(RUN, 1);
         for (int bucket = 0; bucket < 3; bucket++) {
-            receiveChunk(key(1, bucket), TOTAL, 0, 10);
+            receiveChunk(key(1, bucket), ITEM_BYTES, 0, 10);
         }
 
         assertThat(abandoned).containsExactly(key(1, 0));
@@ -109,18 +109,18 @@ class FrameReceiverTest {
     }
 
     @Test
-    void shouldGiveUpItemsWhenTheirGenerationEndsOrTheirRunIsLeft() {
+    void shouldAbandonPartialItemsOnANewGenerationOrOnLeavingTheRun() {
         receiver.accept(RUN, 1);
-        receiveChunk(key(1, 0), TOTAL, 0, 10);
-        receiveChunk(key(2, 0), TOTAL, 0, 10);
+        receiveChunk(key(1, 0), ITEM_BYTES, 0, 10);
+        receiveChunk(key(2, 0), ITEM_BYTES, 0, 10);
 
         receiver.accept(RUN, 2);
-        receiveChunk(key(1, 0), TOTAL, 10, 10);
+        receiveChunk(key(1, 0), ITEM_BYTES, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0));
         assertThat(counters.refused(FrameRejection.STALE)).isEqualTo(1);
 
         receiver.leave(RUN);
-        receiveChunk(key(2, 0), TOTAL, 10, 10);
+        receiveChunk(key(2, 0), ITEM_BYTES, 10, 10);
         assertThat(abandoned).containsExactly(key(1, 0), key(2, 0));
         assertThat(counters.refused(FrameRejection.OTHER_RUN)).isEqualTo(1);
         assertThat(complete).isEmpty();
@@ -129,24 +129,24 @@ class FrameReceiverTest {
     @Test
     void shouldReplacePartialChunksWithTheSharedMemoryCopy() {
         receiver.accept(RUN, 1);
-        ByteBuffer item = shared();
-        receiveChunk(key(1, 0), TOTAL, 0, 10);
+        ByteBuffer item = allocateSharedItem();
+        receiveChunk(key(1, 0), ITEM_BYTES, 0, 10);
 
-        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, ITEM_BYTES))).isTrue();
 
         assertThat(complete).containsExactly(key(1, 0));
-        assertThat(sink.last).isEqualTo(item);
+        assertThat(sink.lastCompleted).isEqualTo(item);
         assertThat(receiver.partialItems()).isZero();
-        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isFalse();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, ITEM_BYTES))).isFalse();
         assertThat(counters.refused(FrameRejection.UNWANTED)).isOne();
     }
 
     @Test
-    void shouldGiveUpAnItemThatMovedBeforeItWasCopied() {
+    void shouldAbandonAnItemInvalidatedBeforeItWasCopied() {
         receiver.accept(RUN, 1);
-        ByteBuffer buffer = shared();
-        LocationFrame location = memory.find(buffer, 0, TOTAL);
-        receiveChunk(key(1, 0), TOTAL, 0, 10);
+        ByteBuffer buffer = allocateSharedItem();
+        LocationFrame location = memory.find(buffer, 0, ITEM_BYTES);
+        receiveChunk(key(1, 0), ITEM_BYTES, 0, 10);
         memory.invalidate(buffer);
 
         assertThat(receiveLocation(key(1, 0), location)).isFalse();
@@ -160,7 +160,7 @@ class FrameReceiverTest {
     @Test
     void shouldRejectALocationBeyondTheEndOfTheFile() {
         receiver.accept(RUN, 1);
-        LocationFrame location = memory.find(shared(), 0, TOTAL);
+        LocationFrame location = memory.find(allocateSharedItem(), 0, ITEM_BYTES);
 
         for (long offset : new long[] {(location.offset() + 1) << 20, 1L << 32, Long.MAX_VALUE}) {
             LocationFrame beyond = new LocationFrame(
@@ -179,9 +179,9 @@ class FrameReceiverTest {
     void shouldLetTheSinkReadInPlace() {
         receiver.accept(RUN, 1);
         sink.readsInPlace = true;
-        ByteBuffer item = shared();
+        ByteBuffer item = allocateSharedItem();
 
-        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, TOTAL))).isTrue();
+        assertThat(receiveLocation(key(1, 0), memory.find(item, 0, ITEM_BYTES))).isTrue();
 
         try (RemoteItem.View view = sink.remote.open()) {
             assertThat(view.bytes()).isEqualTo(item);
@@ -193,20 +193,22 @@ class FrameReceiverTest {
         assertThat(counters.get(Counter.ITEMS_IN)).isOne();
     }
 
-    private ByteBuffer shared() {
-        return memory.allocate(TOTAL).put(TestPeer.bytes(TOTAL, 3)).flip();
+    private ByteBuffer allocateSharedItem() {
+        return memory.allocate(ITEM_BYTES)
+                .put(TestPeer.randomBytes(ITEM_BYTES, 3))
+                .flip();
     }
 
     private boolean receiveLocation(FrameKey key, LocationFrame location) {
         UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
         frame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), LocationFrame.LENGTH);
-        new FrameEncoder().encodeLocation(frame, 0, key, TOTAL);
+        new FrameEncoder().encodeLocation(frame, 0, key, ITEM_BYTES);
         return receiver.handleFrame(frame, 0, frame.capacity());
     }
 
-    private void receiveChunk(FrameKey key, int total, int offset, int chunk) {
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunk]);
-        new FrameEncoder().encode(frame, 0, key, total, offset, chunk);
+    private void receiveChunk(FrameKey key, int totalLength, int offset, int chunkLength) {
+        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + chunkLength]);
+        new FrameEncoder().encode(frame, 0, key, totalLength, offset, chunkLength);
         receiver.handleFrame(frame, 0, frame.capacity());
     }
 

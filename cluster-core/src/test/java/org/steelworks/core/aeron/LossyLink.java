@@ -10,7 +10,7 @@ public final class LossyLink implements LinkFaults {
     private final Random random;
     private final Map<Fault, Double> probabilities;
     private final long delayNs;
-    private final Map<Fault, Integer> drawn = new EnumMap<>(Fault.class);
+    private final Map<Fault, Integer> faultCount = new EnumMap<>(Fault.class);
 
     /**
      * @param probabilities the probability of each fault, summing to at most 1; other chunks pass unchanged
@@ -24,9 +24,9 @@ public final class LossyLink implements LinkFaults {
 
     @Override
     public Fault faultFor(PeerId peer, FrameKey key, long payloadOffset) {
-        Fault fate = draw();
-        drawn.merge(fate, 1, Integer::sum);
-        return fate;
+        Fault fault = sampleFault();
+        faultCount.merge(fault, 1, Integer::sum);
+        return fault;
     }
 
     @Override
@@ -35,16 +35,16 @@ public final class LossyLink implements LinkFaults {
     }
 
     /** Returns how many times the fault was injected. */
-    public int drawn(Fault fate) {
-        return drawn.getOrDefault(fate, 0);
+    public int faultCount(Fault fault) {
+        return faultCount.getOrDefault(fault, 0);
     }
 
-    private Fault draw() {
+    private Fault sampleFault() {
         double remaining = random.nextDouble();
-        for (Map.Entry<Fault, Double> share : probabilities.entrySet()) {
-            remaining -= share.getValue();
+        for (Map.Entry<Fault, Double> entry : probabilities.entrySet()) {
+            remaining -= entry.getValue();
             if (remaining < 0) {
-                return share.getKey();
+                return entry.getKey();
             }
         }
         return Fault.PASS;

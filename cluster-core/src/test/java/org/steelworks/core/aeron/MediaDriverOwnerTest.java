@@ -23,17 +23,19 @@ class MediaDriverOwnerTest {
     private Path folder;
 
     @Test
-    void shouldRemoveTheFolderOfAKilledProcessAndKeepThatOfALivingOne() throws Exception {
+    void shouldRemoveOnlyTheFoldersOfDeadProcesses() throws Exception {
         Process killed = new ProcessBuilder("sleep", "60").start();
-        Path stale = folderOf(killed.pid(), ProcessStart.of(killed.pid()).orElseThrow());
+        Path stale =
+                createDriverFolder(killed.pid(), ProcessStart.of(killed.pid()).orElseThrow());
         Files.createDirectories(stale.resolve("aeron/publications"));
         Files.writeString(stale.resolve("aeron/publications/1.logbuffer"), "x");
         killed.destroyForcibly();
         assertThat(killed.waitFor(10, TimeUnit.SECONDS)).isTrue();
-        Process living = new ProcessBuilder("sleep", "60").start();
+        Process running = new ProcessBuilder("sleep", "60").start();
         try {
-            Path kept = folderOf(living.pid(), ProcessStart.of(living.pid()).orElseThrow());
-            Path reusedPid = folderOf(living.pid(), 1);
+            Path kept = createDriverFolder(
+                    running.pid(), ProcessStart.of(running.pid()).orElseThrow());
+            Path reusedPid = createDriverFolder(running.pid(), 1);
             Path unrelated = Files.createDirectory(folder.resolve("steel-notes"));
 
             try (MediaDriverOwner owner = start(1)) {
@@ -44,12 +46,12 @@ class MediaDriverOwnerTest {
                 assertThat(unrelated).isDirectory();
             }
         } finally {
-            living.destroyForcibly();
+            running.destroyForcibly();
         }
     }
 
     @Test
-    void shouldKeepItsFolderPrivateAndRemoveItInTheEnd() throws Exception {
+    void shouldCreateAnOwnerOnlyFolderAndRemoveItOnClose() throws Exception {
         Path nodeFolder;
         try (MediaDriverOwner owner = start(1)) {
             nodeFolder = owner.driverFolder().getParent();
@@ -86,7 +88,7 @@ class MediaDriverOwnerTest {
     }
 
     @Test
-    void shouldTakeNoMoreSpaceThanTheCheckCounts() throws IOException {
+    void shouldStayWithinTheSharedMemoryEstimate() throws IOException {
         try (MediaDriverOwner owner = start(1);
                 Stream<Path> files = Files.walk(owner.driverFolder())) {
             long usedBytes = files.filter(Files::isRegularFile)
@@ -100,7 +102,7 @@ class MediaDriverOwnerTest {
     }
 
     @Test
-    void shouldSayWhichFolderCannotBeUsed() {
+    void shouldNameTheSettingIfTheFolderIsMissing() {
         Path absent = folder.resolve("absent");
 
         assertThatThrownBy(() -> MediaDriverOwner.start(TestPeer.settings(absent), "node-1", 1))
@@ -109,7 +111,7 @@ class MediaDriverOwnerTest {
     }
 
     @Test
-    void shouldDecideByUserProcessAndHeartbeat() {
+    void shouldDetectStaleFoldersByUidProcessAndHeartbeat() {
         DriverFolderRule.FolderName name = DriverFolderRule.FolderName.parse("steel-1000-node-7-12-345-678");
         assertThat(name).isEqualTo(new DriverFolderRule.FolderName(1000, "node-7-12", 345, 678));
         assertThat(name).hasToString("steel-1000-node-7-12-345-678");
@@ -139,7 +141,7 @@ class MediaDriverOwnerTest {
         return MediaDriverOwner.start(TestPeer.settings(folder), "node-1", neededBytes);
     }
 
-    private Path folderOf(long pid, long start) throws IOException {
+    private Path createDriverFolder(long pid, long start) throws IOException {
         Object uid = Files.getAttribute(folder, "unix:uid");
         return Files.createDirectory(folder.resolve("steel-" + uid + "-node-9-" + pid + "-" + start));
     }

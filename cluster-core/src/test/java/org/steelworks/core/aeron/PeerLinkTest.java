@@ -53,10 +53,10 @@ class PeerLinkTest {
                 await("the stream", link::connected, link, receiver);
                 assertThat(link.send(item(i, outcomes), 16, System.nanoTime())).isEqualTo(SendResult.SENT);
             }
-            await("the last item", () -> receiver.has(key(ITEMS - 1)), link, receiver);
+            await("the last item", () -> receiver.hasReceived(key(ITEMS - 1)), link, receiver);
 
             for (int i = 0; i < ITEMS; i++) {
-                assertThat(receiver.received(key(i))).isEqualTo(TestPeer.bytes(ITEM_BYTES, i));
+                assertThat(receiver.received(key(i))).isEqualTo(TestPeer.randomBytes(ITEM_BYTES, i));
             }
             link.close(true, System.nanoTime());
         }
@@ -89,14 +89,14 @@ class PeerLinkTest {
             assertThat(link.queued()).isOne();
             assertThat(outcomes).containsExactly(Outcome.DROPPED);
 
-            await("the item", () -> receiver.has(key(1)), link, receiver);
+            await("the item", () -> receiver.hasReceived(key(1)), link, receiver);
             assertThat(outcomes).containsExactly(Outcome.DROPPED, Outcome.LOGGED);
             link.close(true, System.nanoTime());
         }
     }
 
     private static PendingSend item(int number, List<Outcome> outcomes) {
-        ByteBuffer payload = TestPeer.bytes(ITEM_BYTES, number);
+        ByteBuffer payload = TestPeer.randomBytes(ITEM_BYTES, number);
         return new PendingSend(key(number), payload, 0, ITEM_BYTES, (key, outcome) -> outcomes.add(outcome));
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.aeron.TestPeer.GENERATION;
 import static org.steelworks.core.aeron.TestPeer.RUN;
 import static org.steelworks.core.aeron.TestPeer.await;
-import static org.steelworks.core.aeron.TestPeer.bytes;
+import static org.steelworks.core.aeron.TestPeer.randomBytes;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,24 +30,24 @@ import org.steelworks.core.testkit.InterruptAfter;
  */
 @InterruptAfter(90)
 class PeerRouteTest {
-    private static final int ITEM = 1_000_000;
+    private static final int ITEM_BYTES = 1_000_000;
 
     @TempDir
     private Path folder;
 
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
     private MediaDriverOwner driver;
 
     @BeforeEach
     void startDriver() {
         driver = MediaDriverOwner.start(TestPeer.settings(folder), "node-1", 0);
-        open.add(driver);
+        resources.add(driver);
     }
 
     @AfterEach
     void closeAll() throws Exception {
-        for (int i = open.size() - 1; i >= 0; i--) {
-            open.get(i).close();
+        for (int i = resources.size() - 1; i >= 0; i--) {
+            resources.get(i).close();
         }
     }
 
@@ -57,29 +57,29 @@ class PeerRouteTest {
         TestPeer b = worker("b", 2, 0, "tcp = on");
         connectOverTcp(a, b);
 
-        b.expect(key(1), ITEM);
-        a.send(b, key(1), bytes(ITEM, 1));
-        a.send(b, key(1), bytes(ITEM, 1));
-        await("the item", () -> b.has(key(1)) && a.plane().queued(b.name()) == 0, a, b);
+        b.expect(key(1), ITEM_BYTES);
+        a.send(b, key(1), randomBytes(ITEM_BYTES, 1));
+        a.send(b, key(1), randomBytes(ITEM_BYTES, 1));
+        await("the item", () -> b.hasReceived(key(1)) && a.plane().queued(b.name()) == 0, a, b);
 
-        assertThat(b.received(key(1))).isEqualTo(bytes(ITEM, 1));
-        assertThat(a.plane().counters().get(Counter.TCP_BYTES_OUT)).isEqualTo(ITEM);
+        assertThat(b.received(key(1))).isEqualTo(randomBytes(ITEM_BYTES, 1));
+        assertThat(a.plane().counters().get(Counter.TCP_BYTES_OUT)).isEqualTo(ITEM_BYTES);
         assertThat(a.plane().counters().get(Counter.BYTES_OUT)).isZero();
-        assertThat(logSizes()).isNotEmpty().containsOnly((3 * 64 + 4) * 1024L);
+        assertThat(logBufferSizes()).isNotEmpty().containsOnly((3 * 64 + 4) * 1024L);
 
         b.close();
         TestPeer restarted = worker("b", 3, port(b), "tcp = on");
         connectOverTcp(a, restarted);
         restarted.plane().accept(RUN, GENERATION + 1);
-        restarted.expect(key(2), ITEM);
-        a.send(restarted, key(2), bytes(ITEM, 2));
+        restarted.expect(key(2), ITEM_BYTES);
+        a.send(restarted, key(2), randomBytes(ITEM_BYTES, 2));
         await("the refusal", () -> restarted.plane().counters().refused(FrameRejection.STALE) == 1, a, restarted);
-        assertThat(restarted.has(key(2))).isFalse();
+        assertThat(restarted.hasReceived(key(2))).isFalse();
     }
 
     /** A listener that never answers looks like a firewall that drops packets. */
     @Test
-    void shouldUseUdpAtOnceWhileTcpIsSilentAndReturnToTcp() throws IOException {
+    void shouldFallBackToUdpWhileTcpIsUnresponsive() throws IOException {
         TestPeer a = worker("a", 1, 0, "tcp = on");
         TestPeer b;
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
@@ -93,11 +93,11 @@ class PeerRouteTest {
             transfer(a, b, 2);
 
             assertThat(a.plane().counters().get(Counter.TCP_BYTES_OUT)).isZero();
-            await("a large stream", () -> logSizes().contains((3 * 512 + 4) * 1024L), a, b);
+            await("a large stream", () -> logBufferSizes().contains((3 * 512 + 4) * 1024L), a, b);
         }
         await("TCP", () -> a.plane().usesTcp(b.name()), a, b);
         transfer(a, b, 3);
-        await("the acknowledgement", () -> a.plane().counters().get(Counter.TCP_BYTES_OUT) == ITEM, a, b);
+        await("the acknowledgement", () -> a.plane().counters().get(Counter.TCP_BYTES_OUT) == ITEM_BYTES, a, b);
     }
 
     @Test
@@ -106,20 +106,21 @@ class PeerRouteTest {
         TestPeer b = worker("b", 2, 0, "tcp = off");
         TestPeer.connect(a, b);
         a.plane().expectBulk(Set.of(b.name()));
-        await("a large stream", () -> logSizes().contains((3 * 512 + 4) * 1024L), a, b);
+        await("a large stream", () -> logBufferSizes().contains((3 * 512 + 4) * 1024L), a, b);
 
         transfer(a, b, 1);
 
-        assertThat(a.plane().counters().get(Counter.BYTES_OUT)).isGreaterThan(ITEM);
+        assertThat(a.plane().counters().get(Counter.BYTES_OUT)).isGreaterThan(ITEM_BYTES);
         assertThat(a.plane().tcpOutage(b.name())).isEmpty();
     }
 
     @Test
-    void shouldGiveUpAPartialItemWhenAnotherSenderCompletesIt() {
-        LinkFaults losesTheEnd = (peer, key, offset) -> offset > 0 ? LinkFaults.Fault.DROP : LinkFaults.Fault.PASS;
-        TestPeer lossy =
-                TestPeer.worker("c", 3, 0, TestPeer.settings(folder, "tcp = off"), driver.driverFolder(), losesTheEnd);
-        open.add(lossy);
+    void shouldAbandonAPartialItemWhenAnotherSenderCompletesIt() {
+        LinkFaults dropAllButFirstChunk =
+                (peer, key, offset) -> offset > 0 ? LinkFaults.Fault.DROP : LinkFaults.Fault.PASS;
+        TestPeer lossy = TestPeer.worker(
+                "c", 3, 0, TestPeer.settings(folder, "tcp = off"), driver.driverFolder(), dropAllButFirstChunk);
+        resources.add(lossy);
         TestPeer b = worker("b", 2, 0, "tcp = on");
         TestPeer.connect(lossy, b);
         int bucket = 0;
@@ -130,8 +131,8 @@ class PeerRouteTest {
             await("the link", () -> a.plane().usesTcp(b.name()) || setting.endsWith("off"), a, b);
             FrameKey partial = FrameKey.weights(RUN, GENERATION, 9, 5, bucket);
             long parts = b.plane().counters().get(Counter.PARTS_IN);
-            b.expect(partial, ITEM);
-            lossy.send(b, partial, bytes(ITEM, bucket));
+            b.expect(partial, ITEM_BYTES);
+            lossy.send(b, partial, randomBytes(ITEM_BYTES, bucket));
             await("the first part", () -> b.plane().counters().get(Counter.PARTS_IN) > parts, lossy, b);
 
             transfer(a, b, bucket);
@@ -147,13 +148,13 @@ class PeerRouteTest {
     }
 
     private static void transfer(TestPeer from, TestPeer to, int bucket) {
-        to.expect(key(bucket), ITEM);
-        assertThat(from.send(to, key(bucket), bytes(ITEM, bucket))).isEqualTo(SendResult.SENT);
-        await("item " + bucket, () -> to.has(key(bucket)), from, to);
-        assertThat(to.received(key(bucket))).isEqualTo(bytes(ITEM, bucket));
+        to.expect(key(bucket), ITEM_BYTES);
+        assertThat(from.send(to, key(bucket), randomBytes(ITEM_BYTES, bucket))).isEqualTo(SendResult.SENT);
+        await("item " + bucket, () -> to.hasReceived(key(bucket)), from, to);
+        assertThat(to.received(key(bucket))).isEqualTo(randomBytes(ITEM_BYTES, bucket));
     }
 
-    private List<Long> logSizes() {
+    private List<Long> logBufferSizes() {
         try (Stream<Path> logs = Files.list(driver.driverFolder().resolve("images"))) {
             return logs.map(log -> log.toFile().length()).toList();
         } catch (IOException e) {
@@ -162,15 +163,15 @@ class PeerRouteTest {
     }
 
     private TestPeer worker(String name, int stream, int port, String setting) {
-        TestPeer station = TestPeer.worker(
+        TestPeer peer = TestPeer.worker(
                 name, stream, port, TestPeer.settings(folder, setting), driver.driverFolder(), LinkFaults.NONE);
-        open.add(station);
-        return station;
+        resources.add(peer);
+        return peer;
     }
 
-    private static int port(TestPeer station) {
+    private static int port(TestPeer peer) {
         return Integer.parseInt(
-                DataPort.portSuffix(station.plane().endpoint().udp()).substring(1));
+                DataPort.portSuffix(peer.plane().endpoint().udp()).substring(1));
     }
 
     private static FrameKey key(int bucket) {

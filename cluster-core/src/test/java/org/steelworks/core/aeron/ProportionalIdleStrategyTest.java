@@ -8,7 +8,7 @@ class ProportionalIdleStrategyTest {
     private static final long MAX_SLEEP_NS = 16_000_000;
 
     @Test
-    void sleepsAreAShareOfTheIdleTimeAndBounded() {
+    void sleepIsProportionalToIdleTimeAndBounded() {
         assertThat(ProportionalIdleStrategy.sleepNs(0, MAX_SLEEP_NS)).isEqualTo(1_000);
         assertThat(ProportionalIdleStrategy.sleepNs(64_000_000, MAX_SLEEP_NS)).isEqualTo(4_000_000);
         assertThat(ProportionalIdleStrategy.sleepNs(Long.MAX_VALUE, MAX_SLEEP_NS))

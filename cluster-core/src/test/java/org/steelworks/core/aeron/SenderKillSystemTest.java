@@ -25,12 +25,12 @@ class SenderKillSystemTest {
     private Path folder;
 
     @Test
-    void shouldNeverReadTheFrameThatAKilledSenderHadBegun() throws Exception {
+    void shouldNeverReadAKilledSendersUncommittedFrame() throws Exception {
         AeronSettings settings = TestPeer.settings(folder, "client-timeout = 1500 ms");
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
                 TestPeer reader = TestPeer.open("a", 1, settings, driver.driverFolder(), LinkFaults.NONE);
                 TestPeer other = TestPeer.open("c", 3, settings, driver.driverFolder(), LinkFaults.NONE);
-                Aeron watch = Aeron.connect(new Aeron.Context()
+                Aeron monitorClient = Aeron.connect(new Aeron.Context()
                         .aeronDirectoryName(driver.driverFolder().toString())
                         .epochClock(DriverClock.of(driver.driverFolder())))) {
             for (int item = 0; item < 4; item++) {
@@ -46,20 +46,21 @@ class SenderKillSystemTest {
                 assertThat(sender.waitFor(30, TimeUnit.SECONDS)).isTrue();
             }
 
-            TestPeer.await("the whole frame", () -> reader.has(ClaimingProcess.key(0)), reader, other);
+            TestPeer.await("the whole frame", () -> reader.hasReceived(ClaimingProcess.key(0)), reader, other);
             TestPeer.connect(reader, other);
-            other.send(reader, ClaimingProcess.key(2), TestPeer.bytes(ClaimingProcess.BYTES, 2));
-            TestPeer.await("a frame beside the open claim", () -> reader.has(ClaimingProcess.key(2)), reader, other);
-            int timeouts = SystemCounterDescriptor.CLIENT_TIMEOUTS.id();
+            other.send(reader, ClaimingProcess.key(2), TestPeer.randomBytes(ClaimingProcess.BYTES, 2));
+            TestPeer.await(
+                    "a frame beside the open claim", () -> reader.hasReceived(ClaimingProcess.key(2)), reader, other);
+            int timeoutCounterId = SystemCounterDescriptor.CLIENT_TIMEOUTS.id();
             TestPeer.await(
                     "that the driver gives the sender up",
-                    () -> watch.countersReader().getCounterValue(timeouts) > 0,
+                    () -> monitorClient.countersReader().getCounterValue(timeoutCounterId) > 0,
                     reader,
                     other);
-            other.send(reader, ClaimingProcess.key(3), TestPeer.bytes(ClaimingProcess.BYTES, 3));
-            TestPeer.await("a frame after it", () -> reader.has(ClaimingProcess.key(3)), reader, other);
+            other.send(reader, ClaimingProcess.key(3), TestPeer.randomBytes(ClaimingProcess.BYTES, 3));
+            TestPeer.await("a frame after it", () -> reader.hasReceived(ClaimingProcess.key(3)), reader, other);
 
-            assertThat(reader.has(ClaimingProcess.key(1))).isFalse();
+            assertThat(reader.hasReceived(ClaimingProcess.key(1))).isFalse();
             assertThat(reader.plane().counters().refused()).isZero();
         }
     }

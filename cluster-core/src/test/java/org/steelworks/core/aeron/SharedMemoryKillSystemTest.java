@@ -54,20 +54,20 @@ class SharedMemoryKillSystemTest {
         assertThat(output.readLine()).isEqualTo("ready");
         SharedFiles files = new SharedFiles(driver);
         SharedReader reader = new SharedReader(files);
-        ByteBuffer read = ByteBuffer.allocateDirect(SharingProcess.BYTES);
-        assertThat(reader.copy(unchanged, read)).isTrue();
+        ByteBuffer destination = ByteBuffer.allocateDirect(SharingProcess.BYTES);
+        assertThat(reader.copy(unchanged, destination)).isTrue();
 
         process.destroyForcibly();
         assertThat(process.waitFor(10, TimeUnit.SECONDS)).isTrue();
 
-        read.clear().put(new byte[SharingProcess.BYTES]).clear();
-        assertThat(reader.copy(unchanged, read)).isTrue();
-        assertThat(read).isEqualTo(TestPeer.bytes(SharingProcess.BYTES, SharingProcess.SEED));
-        assertThat(reader.copy(overwritten, read)).isFalse();
+        destination.clear().put(new byte[SharingProcess.BYTES]).clear();
+        assertThat(reader.copy(unchanged, destination)).isTrue();
+        assertThat(destination).isEqualTo(TestPeer.randomBytes(SharingProcess.BYTES, SharingProcess.SEED));
+        assertThat(reader.copy(overwritten, destination)).isFalse();
 
         new SharedMemory(true, files).close();
         reader.unmapAll();
-        assertThat(reader.copy(unchanged, read)).isFalse();
+        assertThat(reader.copy(unchanged, destination)).isFalse();
         try (Stream<Path> all = Files.list(folder)) {
             assertThat(all).isEmpty();
         }

@@ -48,27 +48,27 @@ class SharedMemoryTest {
     }
 
     @Test
-    void shouldGiveZeroedAlignedBuffersWhosePartsOthersCanRead() {
+    void shouldAllocateZeroedAlignedBuffersWithShareableSlices() {
         ByteBuffer buffer = memory.allocate(BYTES);
         assertThat(buffer.order()).isEqualTo(ByteOrder.LITTLE_ENDIAN);
         assertThat(buffer.capacity()).isEqualTo(BYTES);
         assertThat(buffer.alignmentOffset(0, AlignedBuffers.ALIGNMENT)).isZero();
         assertThat(buffer.mismatch(ByteBuffer.allocate(BYTES))).isEqualTo(-1);
-        buffer.put(TestPeer.bytes(BYTES, 1)).flip();
+        buffer.put(TestPeer.randomBytes(BYTES, 1)).flip();
 
-        ByteBuffer part = buffer.slice(1000, 5000);
-        LocationFrame location = memory.find(part, 64, 4000);
-        ByteBuffer read = ByteBuffer.allocateDirect(4010).position(10);
+        ByteBuffer slice = buffer.slice(1000, 5000);
+        LocationFrame location = memory.find(slice, 64, 4000);
+        ByteBuffer destination = ByteBuffer.allocateDirect(4010).position(10);
 
-        assertThat(reader.copy(location, read)).isTrue();
-        assertThat(read.position()).isEqualTo(10);
-        assertThat(read).isEqualTo(part.slice(64, 4000));
+        assertThat(reader.copy(location, destination)).isTrue();
+        assertThat(destination.position()).isEqualTo(10);
+        assertThat(destination).isEqualTo(slice.slice(64, 4000));
         try (RemoteItem.View view = reader.open(location, 4000)) {
-            assertThat(view.bytes()).isEqualTo(part.slice(64, 4000));
+            assertThat(view.bytes()).isEqualTo(slice.slice(64, 4000));
             assertThat(view.bytes().isReadOnly()).isTrue();
             memory.invalidate(memory.allocate(BYTES));
             assertThat(view.intact()).isTrue();
-            memory.invalidate(part);
+            memory.invalidate(slice);
             assertThat(view.intact()).isFalse();
         }
     }
@@ -91,7 +91,7 @@ class SharedMemoryTest {
     }
 
     @Test
-    void shouldRefuseAStaleReader() {
+    void shouldRejectAnInvalidatedLocation() {
         ByteBuffer buffer = memory.allocate(BYTES);
         ByteBuffer other = memory.allocate(BYTES);
         LocationFrame old = memory.find(buffer, 0, BYTES);
@@ -99,12 +99,12 @@ class SharedMemoryTest {
 
         memory.invalidate(buffer);
 
-        ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
-        assertThat(reader.copy(old, read)).isFalse();
-        assertThat(reader.copy(oldOther, read)).isTrue();
-        buffer.put(0, TestPeer.bytes(BYTES, 2), 0, BYTES);
-        assertThat(reader.copy(memory.find(buffer, 0, BYTES), read)).isTrue();
-        assertThat(read).isEqualTo(buffer);
+        ByteBuffer destination = ByteBuffer.allocateDirect(BYTES);
+        assertThat(reader.copy(old, destination)).isFalse();
+        assertThat(reader.copy(oldOther, destination)).isTrue();
+        buffer.put(0, TestPeer.randomBytes(BYTES, 2), 0, BYTES);
+        assertThat(reader.copy(memory.find(buffer, 0, BYTES), destination)).isTrue();
+        assertThat(destination).isEqualTo(buffer);
     }
 
     /** The writer never waits. Every copy that the reader accepts must come from a single version. */
@@ -123,13 +123,13 @@ class SharedMemoryTest {
             }
         });
         writer.start();
-        ByteBuffer read = ByteBuffer.allocateDirect(BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        List<Long> mixed = new ArrayList<>();
+        ByteBuffer destination = ByteBuffer.allocateDirect(BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        List<Long> tornValues = new ArrayList<>();
         for (int i = 0; i < 3000; i++) {
-            if (reader.copy(sent.get(), read)) {
+            if (reader.copy(sent.get(), destination)) {
                 for (int offset = 0; offset < BYTES; offset += Long.BYTES) {
-                    if (read.getLong(offset) != read.getLong(0)) {
-                        mixed.add(read.getLong(offset));
+                    if (destination.getLong(offset) != destination.getLong(0)) {
+                        tornValues.add(destination.getLong(offset));
                     }
                 }
             }
@@ -137,21 +137,21 @@ class SharedMemoryTest {
         running.set(false);
         writer.join();
 
-        assertThat(mixed).isEmpty();
-        assertThat(reader.copy(sent.get(), read)).isTrue();
+        assertThat(tornValues).isEmpty();
+        assertThat(reader.copy(sent.get(), destination)).isTrue();
     }
 
     @Test
-    void shouldReadNothingFromAFileThatIsTooShortOrNotThere() throws IOException {
+    void shouldFailToReadAShortOrMissingFile() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
         LocationFrame location = memory.find(buffer, 0, BYTES);
-        ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
+        ByteBuffer destination = ByteBuffer.allocateDirect(BYTES);
 
-        assertThat(reader.copy(location, read)).isTrue();
+        assertThat(reader.copy(location, destination)).isTrue();
         assertThat(reader.open(location, BYTES + 1)).isNull();
         memory.close();
         reader.unmapAll();
-        assertThat(reader.copy(location, read)).isFalse();
+        assertThat(reader.copy(location, destination)).isFalse();
         assertThat(memory.find(buffer, 0, BYTES)).isNull();
         buffer.putLong(0, 1);
         assertThat(memoryFiles()).isEmpty();
@@ -161,7 +161,7 @@ class SharedMemoryTest {
     @Test
     void shouldDeferUnmappingUntilTheLastViewCloses() throws IOException {
         ByteBuffer buffer = memory.allocate(BYTES);
-        buffer.put(0, TestPeer.bytes(BYTES, 3), 0, BYTES);
+        buffer.put(0, TestPeer.randomBytes(BYTES, 3), 0, BYTES);
         LocationFrame location = memory.find(buffer, 0, BYTES);
         RemoteItem.View view = reader.open(location, BYTES);
         memory.close();
@@ -171,14 +171,14 @@ class SharedMemoryTest {
 
         assertThat(view.bytes()).isEqualTo(buffer);
         assertThat(view.intact()).isTrue();
-        assertThat(mappings()).isEqualTo(2);
+        assertThat(countMappings()).isEqualTo(2);
         view.close();
         view.close();
-        assertThat(mappings()).isEqualTo(1);
+        assertThat(countMappings()).isEqualTo(1);
         assertThat(reader.open(location, BYTES)).isNull();
     }
 
-    private long mappings() throws IOException {
+    private long countMappings() throws IOException {
         try (Stream<String> maps = Files.lines(Path.of("/proc/self/maps"))) {
             return maps.filter(line -> line.contains(folder.toString())).count();
         }
@@ -213,17 +213,17 @@ class SharedMemoryTest {
     }
 
     @Test
-    void shouldKeepTheFileForAsLongAsAPartIsUsed() throws IOException {
-        ByteBuffer part = memory.allocate(BYTES).slice(64, 128).slice(0, 64);
+    void shouldKeepTheFileWhileASliceIsReachable() throws IOException {
+        ByteBuffer slice = memory.allocate(BYTES).slice(64, 128).slice(0, 64);
 
         memory.reclaim();
 
         assertThat(memoryFiles()).hasSize(1);
-        assertThat(memory.find(part, 0, 64)).isNotNull();
+        assertThat(memory.find(slice, 0, 64)).isNotNull();
     }
 
     @Test
-    void shouldRemoveWhatKilledProcessesLeft() throws IOException {
+    void shouldRemoveTheFilesOfDeadProcesses() throws IOException {
         memory.allocate(BYTES);
         long pid = ProcessHandle.current().pid();
         // The first pid cannot exist. The second is ours, but with a different start time.

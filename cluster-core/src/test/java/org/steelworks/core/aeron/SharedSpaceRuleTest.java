@@ -8,7 +8,7 @@ class SharedSpaceRuleTest {
     private static final long MIB = 1L << 20;
 
     @Test
-    void shouldLeaveRoomForLogsAndOthers() {
+    void shouldShareOnlyWithEnoughFreeSpace() {
         assertThat(SharedSpaceRule.decide(true, MIB, 4 * MIB).share()).isTrue();
         assertThat(SharedSpaceRule.decide(true, MIB, 4 * MIB - 1).share()).isFalse();
         assertThat(SharedSpaceRule.decide(true, 100 * MIB, 64 * MIB).reason())

@@ -30,7 +30,7 @@ final class SharingProcess {
     }
 
     private static ByteBuffer filled(SharedMemory memory) {
-        return memory.allocate(BYTES).put(TestPeer.bytes(BYTES, SEED)).flip();
+        return memory.allocate(BYTES).put(TestPeer.randomBytes(BYTES, SEED)).flip();
     }
 
     private static void printLocation(SharedMemory memory, ByteBuffer item) {

@@ -11,16 +11,16 @@ import org.junit.jupiter.api.Test;
 class StreamPlanTest {
     private static final Path FOLDER = Path.of("/dev/shm");
     private static final AeronSettings SETTINGS = TestPeer.settings(FOLDER, "ipc-term = 4 MiB", "udp-term = 8 MiB");
-    private static final Endpoint HERE = new Endpoint("m1", 1, "10.0.0.1:40100");
-    private static final Endpoint NEIGHBOUR = new Endpoint("m1", 2, "10.0.0.1:40100");
-    private static final Endpoint ELSEWHERE = new Endpoint("m2", 3, "10.0.0.2:40100");
+    private static final Endpoint LOCAL = new Endpoint("m1", 1, "10.0.0.1:40100");
+    private static final Endpoint SAME_MACHINE = new Endpoint("m1", 2, "10.0.0.1:40100");
+    private static final Endpoint REMOTE = new Endpoint("m2", 3, "10.0.0.2:40100");
 
     @Test
     void shouldUseSharedMemoryOnOneMachineAndUdpBetweenMachines() {
-        assertThat(StreamPlan.route(HERE, NEIGHBOUR, SETTINGS))
+        assertThat(StreamPlan.route(LOCAL, SAME_MACHINE, SETTINGS))
                 .isEqualTo(new StreamPlan.Route(
                         "aeron:ipc?term-length=4194304|mtu=65504", 2, true, "both are on machine m1"));
-        assertThat(StreamPlan.route(HERE, ELSEWHERE, SETTINGS))
+        assertThat(StreamPlan.route(LOCAL, REMOTE, SETTINGS))
                 .isEqualTo(new StreamPlan.Route(
                         "aeron:udp?endpoint=10.0.0.2:40100|term-length=8388608|mtu=8192",
                         3,
@@ -32,17 +32,18 @@ class StreamPlanTest {
     void shouldUseUdpEverywhereWhenForced() {
         AeronSettings forced = TestPeer.settings(FOLDER, "force-udp = on");
 
-        assertThat(StreamPlan.route(HERE, NEIGHBOUR, forced).channel()).startsWith("aeron:udp?endpoint=10.0.0.1:40100");
+        assertThat(StreamPlan.route(LOCAL, SAME_MACHINE, forced).channel())
+                .startsWith("aeron:udp?endpoint=10.0.0.1:40100");
     }
 
     @Test
     void shouldRefuseARemotePeerWithoutAddress() {
-        assertThatThrownBy(() -> StreamPlan.route(HERE, new Endpoint("m2", 3, ""), SETTINGS))
+        assertThatThrownBy(() -> StreamPlan.route(LOCAL, new Endpoint("m2", 3, ""), SETTINGS))
                 .hasMessageContaining("machine m2 cannot be reached from machine m1");
     }
 
     @Test
-    void shouldCountThreeTermsPerPairAndDirection() {
+    void shouldBudgetThreeTermBuffersPerPeerPairAndDirection() {
         long mib = 1 << 20;
         assertThat(StreamPlan.sharedMemoryBytes(4, 0, SETTINGS)).isEqualTo(48 * mib + 12 * 3 * 4 * mib);
         long smallStreams = 2 * (2 * 3) * (3 * 64 + 4) * 1024;
@@ -55,7 +56,7 @@ class StreamPlanTest {
     }
 
     @Test
-    void shouldGiveEveryIncarnationOfEverySlotAnInboxOfItsOwn() {
+    void shouldAssignAUniqueStreamIdPerSlotAndIncarnation() {
         Set<Integer> streams = new HashSet<>();
         for (int slot = 0; slot < 20; slot++) {
             for (int incarnation = 0; incarnation < 50; incarnation++) {

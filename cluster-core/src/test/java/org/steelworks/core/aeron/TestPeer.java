@@ -31,38 +31,39 @@ final class TestPeer implements ChunkSink, AutoCloseable {
     private final Map<FrameKey, Integer> expected = new LinkedHashMap<>();
     private final Map<FrameKey, ByteBuffer> received = new HashMap<>();
     private final Map<FrameKey, ByteBuffer> sent = new HashMap<>();
-    private final Set<FrameKey> requests = new LinkedHashSet<>();
+    private final Set<FrameKey> resendRequests = new LinkedHashSet<>();
     private final List<SendListener.Outcome> outcomes = new ArrayList<>();
     private final List<FrameKey> abandoned = new ArrayList<>();
-    private int nextRequest;
-    private RuntimeException poison;
+    private int nextRequestId;
+    private RuntimeException failWith;
 
     private TestPeer(
-            PeerId name, AeronSettings settings, Path driver, Endpoint inbox, LinkFaults faults, boolean worker) {
+            PeerId name, AeronSettings settings, Path driverDir, Endpoint inbox, LinkFaults faults, boolean worker) {
         this.name = name;
         DataPlaneContext context = new DataPlaneContext(
-                settings, driver, inbox, this, faults, SystemNanoClock.INSTANCE, settings.idleStrategy());
+                settings, driverDir, inbox, this, faults, SystemNanoClock.INSTANCE, settings.idleStrategy());
         this.plane = worker ? DataPlane.openForWorker(context) : DataPlane.open(context);
         plane.accept(RUN, GENERATION);
     }
 
-    static AeronSettings settings(Path folder, String... keys) {
+    static AeronSettings settings(Path folder, String... overrideEntries) {
         String common = "ipc-term = 512 KiB, udp-term = 512 KiB, udp-mtu = 8192, driver-timeout = 3 s, folder = \""
                 + folder + "\"";
-        String overrides = String.join(", ", keys);
+        String overrides = String.join(", ", overrideEntries);
         return AeronSettings.from(ConfigFactory.parseString("steel.aeron { " + common + ", " + overrides + " }")
                 .withFallback(ConfigFactory.load()));
     }
 
-    static TestPeer open(String name, int stream, AeronSettings settings, Path driver, LinkFaults faults) {
+    static TestPeer open(String name, int stream, AeronSettings settings, Path driverDir, LinkFaults faults) {
         Endpoint inbox = new Endpoint("machine-1", stream, "127.0.0.1:0");
-        return new TestPeer(new PeerId(name), settings, driver, inbox, faults, false);
+        return new TestPeer(new PeerId(name), settings, driverDir, inbox, faults, false);
     }
 
     /** Opens a worker peer whose endpoint has its own machine name. */
-    static TestPeer worker(String name, int stream, int port, AeronSettings settings, Path driver, LinkFaults faults) {
+    static TestPeer worker(
+            String name, int stream, int port, AeronSettings settings, Path driverDir, LinkFaults faults) {
         return new TestPeer(
-                new PeerId(name), settings, driver, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
+                new PeerId(name), settings, driverDir, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
     }
 
     /** Connects two peers in both directions, and waits until both streams are open. */
@@ -77,18 +78,18 @@ final class TestPeer implements ChunkSink, AutoCloseable {
     }
 
     /** Polls each peer's data plane on this thread until the condition holds. */
-    static void await(String description, BooleanSupplier condition, TestPeer... stations) {
+    static void await(String description, BooleanSupplier condition, TestPeer... peers) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        IdleStrategy idle = stations[0].idle();
+        IdleStrategy idle = peers[0].idle();
         while (!condition.getAsBoolean()) {
-            int done = 0;
-            for (TestPeer station : stations) {
-                done += station.plane.doWork();
+            int workCount = 0;
+            for (TestPeer peer : peers) {
+                workCount += peer.plane.doWork();
             }
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new AssertionError("not within 30 s: " + description);
             }
-            idle.idle(done);
+            idle.idle(workCount);
         }
     }
 
@@ -112,28 +113,29 @@ final class TestPeer implements ChunkSink, AutoCloseable {
         return abandoned;
     }
 
-    Set<FrameKey> requests() {
-        return requests;
+    Set<FrameKey> resendRequests() {
+        return resendRequests;
     }
 
     void expect(FrameKey key, int length) {
         expected.put(key, length);
     }
 
-    /** Makes {@link #destination} throw {@code failure} for all incoming items from now on. */
-    void poison(RuntimeException failure) {
-        poison = failure;
+    /** Makes {@link #destination} throw {@code exception} for all incoming items from now on. */
+    void failWith(RuntimeException exception) {
+        failWith = exception;
     }
 
     SendResult send(TestPeer to, FrameKey key, ByteBuffer payload) {
-        SendResult result = plane.send(to.name, key, payload, 0, payload.capacity(), (k, end) -> outcomes.add(end));
+        SendResult result =
+                plane.send(to.name, key, payload, 0, payload.capacity(), (k, outcome) -> outcomes.add(outcome));
         if (result == SendResult.SENT) {
             sent.put(key, payload);
         }
         return result;
     }
 
-    boolean has(FrameKey key) {
+    boolean hasReceived(FrameKey key) {
         return received.containsKey(key) && !expected.containsKey(key);
     }
 
@@ -146,15 +148,15 @@ final class TestPeer implements ChunkSink, AutoCloseable {
         if (expected.isEmpty()) {
             return;
         }
-        FrameKey key = FrameKey.missing(RUN, GENERATION, 1, 1, nextRequest++);
+        FrameKey key = FrameKey.missing(RUN, GENERATION, 1, 1, nextRequestId++);
         ByteBuffer request = new MissingFrame(List.copyOf(expected.keySet())).encode();
         plane.send(from.name, key, request, 0, request.capacity(), SendListener.NONE);
     }
 
     /** Resends the requested items. */
     void resendRequested(TestPeer requester) {
-        for (FrameKey request : List.copyOf(requests)) {
-            requests.remove(request);
+        for (FrameKey request : List.copyOf(resendRequests)) {
+            resendRequests.remove(request);
             MissingFrame missing = MissingFrame.decode(received.remove(request)).orElseThrow();
             for (FrameKey key : missing.items()) {
                 ByteBuffer payload = sent.get(key);
@@ -165,16 +167,16 @@ final class TestPeer implements ChunkSink, AutoCloseable {
         }
     }
 
-    static ByteBuffer bytes(int length, long seed) {
-        byte[] bytes = new byte[length];
-        new Random(seed).nextBytes(bytes);
-        return ByteBuffer.allocateDirect(length).put(bytes).flip();
+    static ByteBuffer randomBytes(int length, long seed) {
+        byte[] randomBytes = new byte[length];
+        new Random(seed).nextBytes(randomBytes);
+        return ByteBuffer.allocateDirect(length).put(randomBytes).flip();
     }
 
     @Override
     public ByteBuffer destination(FrameKey key, int totalLength) {
-        if (poison != null) {
-            throw poison;
+        if (failWith != null) {
+            throw failWith;
         }
         if (key.kind() == FrameKind.MISSING && totalLength < 1 << 20) {
             return ByteBuffer.allocate(totalLength);
@@ -187,7 +189,7 @@ final class TestPeer implements ChunkSink, AutoCloseable {
     public void onComplete(FrameKey key, ByteBuffer memory) {
         received.put(key, memory);
         if (key.kind() == FrameKind.MISSING) {
-            requests.add(key);
+            resendRequests.add(key);
         } else {
             expected.remove(key);
         }

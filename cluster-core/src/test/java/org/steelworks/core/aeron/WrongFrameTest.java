@@ -36,7 +36,7 @@ import org.steelworks.core.testkit.SeedExtension;
 @Faults(47)
 class WrongFrameTest implements Fuzzed {
     private static final long RUN = 3;
-    private static final int BUCKET = 40;
+    private static final int BUCKET_BYTES = 40;
     /** The largest {@code Prepared} message is 5 MB. */
     private static final long MAX_MEMORY = 16L << 20;
 
@@ -50,16 +50,16 @@ class WrongFrameTest implements Fuzzed {
 
     /** Like a worker, accepts control messages of any length, and buckets only of the expected length. */
     private static final class Sink implements ChunkSink {
-        private int complete;
+        private int completedCount;
 
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
-            return key.kind().urgent() || totalLength == BUCKET ? ByteBuffer.allocate(totalLength) : null;
+            return key.kind().urgent() || totalLength == BUCKET_BYTES ? ByteBuffer.allocate(totalLength) : null;
         }
 
         @Override
         public void onComplete(FrameKey key, ByteBuffer memory) {
-            complete++;
+            completedCount++;
             if (key.kind() == FrameKind.PREPARED) {
                 PreparedFrame.decode(memory);
             } else if (key.kind() == FrameKind.MISSING) {
@@ -77,8 +77,8 @@ class WrongFrameTest implements Fuzzed {
             inputs(files, memory).run(100_000, random);
         }
 
-        assertThat(sink.complete).isGreaterThan(100);
-        assertThat(counters.get(Counter.FRAMES_IN)).isGreaterThan(sink.complete);
+        assertThat(sink.completedCount).isGreaterThan(100);
+        assertThat(counters.get(Counter.FRAMES_IN)).isGreaterThan(sink.completedCount);
     }
 
     @Override
@@ -90,8 +90,8 @@ class WrongFrameTest implements Fuzzed {
     private MalformedInputs inputs(SharedFiles files, SharedMemory memory) {
         FrameReceiver receiver = new FrameReceiver(List.of(), sink, counters, 8, new SharedReader(files), null);
         receiver.accept(RUN, 1);
-        shared = memory.allocate(BUCKET);
-        return new MalformedInputs(samples(memory.find(shared, 0, BUCKET)), null, MAX_MEMORY, input -> {
+        shared = memory.allocate(BUCKET_BYTES);
+        return new MalformedInputs(samples(memory.find(shared, 0, BUCKET_BYTES)), null, MAX_MEMORY, input -> {
             UnsafeBuffer frame = new UnsafeBuffer(withValidChecksum(input));
             receiver.handleFrame(frame, 0, frame.capacity());
         });
@@ -115,10 +115,10 @@ class WrongFrameTest implements Fuzzed {
         samples.add(frame(FrameKey.prepared(RUN, 1, 7, 0), prepared.encode()));
         samples.add(frame(FrameKey.missing(RUN, 1, 7, 0, 1), new MissingFrame(List.of(gradient)).encode()));
         samples.add(frame(FrameKey.credit(RUN, 1, 7, 0, 1), new CreditFrame(new LeafRange(0, 4), 7, 9).encode()));
-        samples.add(frame(gradient, ByteBuffer.allocate(BUCKET)));
+        samples.add(frame(gradient, ByteBuffer.allocate(BUCKET_BYTES)));
         UnsafeBuffer locationFrame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
         locationFrame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), LocationFrame.LENGTH);
-        new FrameEncoder().encodeLocation(locationFrame, 0, gradient, BUCKET);
+        new FrameEncoder().encodeLocation(locationFrame, 0, gradient, BUCKET_BYTES);
         samples.add(locationFrame.byteArray());
         return samples;
     }

@@ -23,7 +23,7 @@ import org.steelworks.core.testkit.SeedExtension;
 class FrameCodecTest {
     private static final FrameKey KEY =
             FrameKey.gradient(0xF123456789ABCDEFL, 7, 123_456_789_012L, 2, 41, new LeafTree.Node(4, 3));
-    private static final int TOTAL = 1000;
+    private static final int TOTAL_LENGTH = 1000;
     private static final long OFFSET = 640;
     private static final byte[] CHUNK = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13};
 
@@ -45,7 +45,7 @@ class FrameCodecTest {
         UnsafeBuffer buffer = new UnsafeBuffer(bytes, 8, 180);
         buffer.putBytes(offset + FrameEncoder.HEADER_LENGTH, CHUNK);
 
-        new FrameEncoder().encode(buffer, offset, KEY, TOTAL, OFFSET, CHUNK.length);
+        new FrameEncoder().encode(buffer, offset, KEY, TOTAL_LENGTH, OFFSET, CHUNK.length);
 
         byte[] written = new byte[FrameEncoder.HEADER_LENGTH + CHUNK.length];
         buffer.getBytes(offset, written);
@@ -62,14 +62,14 @@ class FrameCodecTest {
 
         assertThat(decoder.decode(buffer, 8, golden.length)).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.key()).isEqualTo(KEY);
-        assertThat(decoder.totalLength()).isEqualTo(TOTAL);
+        assertThat(decoder.totalLength()).isEqualTo(TOTAL_LENGTH);
         assertThat(decoder.payloadOffset()).isEqualTo(OFFSET);
         assertThat(decoder.chunkLength()).isEqualTo(CHUNK.length);
     }
 
     @ParameterizedTest
     @EnumSource
-    void shouldCarryEveryKind(FrameKind kind) {
+    void shouldRoundTripEveryFrameKind(FrameKind kind) {
         FrameKey key = new FrameKey(kind, -1, 0, Long.MAX_VALUE, FrameKey.NONE, 1, 2, 3, 4);
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + 1]);
         new FrameEncoder().encode(buffer, 0, key, 1, 0, 1);
@@ -79,30 +79,30 @@ class FrameCodecTest {
     }
 
     @Test
-    void shouldSayWhyAFrameIsRefused() {
+    void shouldReportTheRejectionReason() {
         assertThat(decode(new byte[79])).isEqualTo(FrameRejection.SHORT);
         assertThat(decode(new byte[80])).isEqualTo(FrameRejection.FOREIGN);
-        assertThat(decode(changed(2, 2))).isEqualTo(FrameRejection.FOREIGN);
-        assertThat(decode(changed(6, 1))).isEqualTo(FrameRejection.VERSION);
-        assertThat(decode(changed(0, 80))).isEqualTo(FrameRejection.VERSION);
-        assertThat(decode(changed(8, 0))).isEqualTo(FrameRejection.CHECKSUM);
-        assertThat(decode(changed(24, 8))).isEqualTo(FrameRejection.CHECKSUM);
-        assertThat(decode(changed(90, 0))).isEqualTo(FrameRejection.CHECKSUM);
+        assertThat(decode(goldenWithByte(2, 2))).isEqualTo(FrameRejection.FOREIGN);
+        assertThat(decode(goldenWithByte(6, 1))).isEqualTo(FrameRejection.VERSION);
+        assertThat(decode(goldenWithByte(0, 80))).isEqualTo(FrameRejection.VERSION);
+        assertThat(decode(goldenWithByte(8, 0))).isEqualTo(FrameRejection.CHECKSUM);
+        assertThat(decode(goldenWithByte(24, 8))).isEqualTo(FrameRejection.CHECKSUM);
+        assertThat(decode(goldenWithByte(90, 0))).isEqualTo(FrameRejection.CHECKSUM);
     }
 
     @Test
-    void shouldRefuseContradictingLengthsAndKindsThoughTheChecksumHolds() {
+    void shouldRejectInvalidLengthsAndKindsDespiteAValidChecksum() {
         assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(12, (byte) 9)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRejection.KIND);
-        assertThat(decodeWithLengths(TOTAL, 988, 13)).isEqualTo(FrameRejection.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, -1, 13)).isEqualTo(FrameRejection.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 0, 12)).isEqualTo(FrameRejection.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 0, -13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL_LENGTH, 988, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL_LENGTH, -1, 13)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL_LENGTH, 0, 12)).isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeWithLengths(TOTAL_LENGTH, 0, -13)).isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeWithLengths(-1, 0, 13)).isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeWithLengths(Long.MIN_VALUE, 0, 13)).isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeWithLengths(Long.MAX_VALUE, Long.MAX_VALUE - 13, 13)).isEqualTo(FrameRejection.BOUNDS);
-        assertThat(decodeWithLengths(TOTAL, 987, 13)).isEqualTo(FrameRejection.NONE);
+        assertThat(decodeWithLengths(TOTAL_LENGTH, 987, 13)).isEqualTo(FrameRejection.NONE);
     }
 
     /** A receiver allocates a control message's full length at its first chunk, so that length must be bounded. */
@@ -131,17 +131,19 @@ class FrameCodecTest {
         ByteBuffer location = new LocationFrame(4242, 987654321, 7, 4160, 3).encode();
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
         buffer.putBytes(FrameEncoder.HEADER_LENGTH, location, 0, LocationFrame.LENGTH);
-        new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL);
+        new FrameEncoder().encodeLocation(buffer, 0, KEY, TOTAL_LENGTH);
 
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.isLocation()).isTrue();
         assertThat(decoder.key()).isEqualTo(KEY);
-        assertThat(decoder.totalLength()).isEqualTo(TOTAL);
+        assertThat(decoder.totalLength()).isEqualTo(TOTAL_LENGTH);
 
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         assertThat(decode(golden)).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.isLocation()).isFalse();
-        assertThat(decodeForged(13, (byte) 1)).as("a location payload of 13 bytes").isEqualTo(FrameRejection.BOUNDS);
+        assertThat(decodeForged(13, (byte) 1))
+                .as("a location payload of 13 bytes")
+                .isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeForged(13, (byte) 2)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(13, (byte) 255)).isEqualTo(FrameRejection.KIND);
     }
@@ -167,13 +169,13 @@ class FrameCodecTest {
     }
 
     @Test
-    void shouldRefuseAnyBytesWithoutFailing(Random random) {
+    void shouldRejectRandomBytesWithoutThrowing(Random random) {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         for (int i = 0; i < 50_000; i++) {
             byte[] bytes = new byte[random.nextInt(200)];
             random.nextBytes(bytes);
-            int kept = random.nextInt(golden.length);
-            System.arraycopy(golden, 0, bytes, 0, Math.min(kept, bytes.length));
+            int validPrefixLength = random.nextInt(golden.length);
+            System.arraycopy(golden, 0, bytes, 0, Math.min(validPrefixLength, bytes.length));
             assertThat(decode(bytes)).isNotEqualTo(FrameRejection.NONE);
         }
     }
@@ -182,7 +184,7 @@ class FrameCodecTest {
         return decoder.decode(new UnsafeBuffer(bytes), 0, bytes.length);
     }
 
-    private static byte[] changed(int offset, int value) {
+    private static byte[] goldenWithByte(int offset, int value) {
         byte[] golden = HexFormat.of().parseHex(GOLDEN);
         golden[offset] = (byte) value;
         return golden;
@@ -193,7 +195,7 @@ class FrameCodecTest {
      * frame.
      */
     private FrameRejection decodeForged(int offset, byte value) {
-        byte[] frame = changed(offset, value);
+        byte[] frame = goldenWithByte(offset, value);
         return decode(withValidChecksum(frame));
     }
 

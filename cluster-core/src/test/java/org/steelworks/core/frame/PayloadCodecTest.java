@@ -56,13 +56,13 @@ class PayloadCodecTest {
             + "0100000000000000" + "0800000000000000" + "7c00000000000000" + "ffffffff" + "ffffffff"
             + "ffffffffffffffff3f000000" + "01";
 
-    private static final LocationFrame PLACE = new LocationFrame(4242, 987654321, 7, 4160, 3);
-    private static final String PLACE_BYTES = "2400050049530200" + "9210000000000000" + "b168de3a00000000"
+    private static final LocationFrame LOCATION = new LocationFrame(4242, 987654321, 7, 4160, 3);
+    private static final String LOCATION_BYTES = "2400050049530200" + "9210000000000000" + "b168de3a00000000"
             + "4010000000000000" + "0300000000000000" + "07000000";
 
     @Test
-    void shouldWriteTheBytesOfTheSchema() {
-        assertThat(hex(PLACE.encode())).isEqualTo(PLACE_BYTES);
+    void shouldEncodeTheGoldenBytes() {
+        assertThat(hex(LOCATION.encode())).isEqualTo(LOCATION_BYTES);
         assertThat(hex(CREDIT.encode())).isEqualTo(CREDIT_BYTES);
         assertThat(hex(PREPARED.encode())).isEqualTo(PREPARED_BYTES);
         assertThat(hex(MISSING.encode())).isEqualTo(MISSING_BYTES);
@@ -70,14 +70,14 @@ class PayloadCodecTest {
 
     @Test
     void shouldDecodeAtANonZeroOffset() {
-        assertThat(LocationFrame.decode(atNonZeroOffset(PLACE_BYTES))).contains(PLACE);
+        assertThat(LocationFrame.decode(atNonZeroOffset(LOCATION_BYTES))).contains(LOCATION);
         assertThat(CreditFrame.decode(atNonZeroOffset(CREDIT_BYTES))).contains(CREDIT);
         assertThat(PreparedFrame.decode(atNonZeroOffset(PREPARED_BYTES))).contains(PREPARED);
         assertThat(MissingFrame.decode(atNonZeroOffset(MISSING_BYTES))).contains(MISSING);
     }
 
     @Test
-    void shouldCarryAWorkerWithoutLeavesAndBuckets() {
+    void shouldRoundTripEmptyPayloads() {
         PreparedFrame empty = new PreparedFrame(
                 new int[0],
                 new double[0],
@@ -123,7 +123,7 @@ class PayloadCodecTest {
     }
 
     @Test
-    void shouldReadAnyBytesWithoutFailing(Random random) {
+    void shouldNotThrowOnMutatedPayloads(Random random) {
         String[] validPayloads = {CREDIT_BYTES, PREPARED_BYTES, MISSING_BYTES};
         for (int i = 0; i < 30_000; i++) {
             byte[] bytes = HexFormat.of().parseHex(validPayloads[i % validPayloads.length]);
@@ -138,7 +138,7 @@ class PayloadCodecTest {
     }
 
     @Test
-    void shouldNotWriteMoreThanAGroupHolds() {
+    void shouldEnforceTheMaximumItemCount() {
         FrameKey key = FrameKey.reduced(1, 1, 1, 1, 1);
         List<FrameKey> maxItems = Collections.nCopies(MissingFrame.MAX_ITEMS, key);
 

@@ -25,8 +25,8 @@ class ReassemblyTableTest {
             while (bits.cardinality() < size) {
                 int from = random.nextInt(size);
                 int to = from + random.nextInt(Math.min(40, size - from) + 1);
-                boolean known = bits.get(from, to).cardinality() == to - from;
-                assertThat(ranges.contains(from, to)).isEqualTo(known);
+                boolean alreadyReceived = bits.get(from, to).cardinality() == to - from;
+                assertThat(ranges.contains(from, to)).isEqualTo(alreadyReceived);
                 assertThat(ranges.add(from, to)).isTrue();
                 bits.set(from, to);
                 assertThat(ranges.bytes()).isEqualTo(bits.cardinality());
@@ -75,33 +75,33 @@ class ReassemblyTableTest {
 
     @Test
     void shouldEvictTheLeastRecentlyUsedItem() {
-        ReassemblyTable assembly = new ReassemblyTable(2);
-        assembly.begin(key(1), 8, ByteBuffer.allocate(8));
-        assembly.begin(key(2), 8, ByteBuffer.allocate(8));
-        assertThat(assembly.find(key(1))).isNotNull();
-        assertThat(assembly.evict()).isNull();
+        ReassemblyTable table = new ReassemblyTable(2);
+        table.begin(key(1), 8, ByteBuffer.allocate(8));
+        table.begin(key(2), 8, ByteBuffer.allocate(8));
+        assertThat(table.find(key(1))).isNotNull();
+        assertThat(table.evict()).isNull();
 
-        assembly.begin(key(3), 8, ByteBuffer.allocate(8));
+        table.begin(key(3), 8, ByteBuffer.allocate(8));
 
-        assertThat(assembly.evict().key()).isEqualTo(key(2));
-        assertThat(assembly.find(key(2))).isNull();
-        assertThat(assembly.find(key(1))).isNotNull();
-        assertThat(assembly.size()).isEqualTo(2);
+        assertThat(table.evict().key()).isEqualTo(key(2));
+        assertThat(table.find(key(2))).isNull();
+        assertThat(table.find(key(1))).isNotNull();
+        assertThat(table.size()).isEqualTo(2);
     }
 
     @Test
-    void shouldForgetItemsOfAnOldGeneration() {
-        ReassemblyTable assembly = new ReassemblyTable(4);
-        assembly.begin(FrameKey.reduced(1, 4, 9, 0, 0), 8, ByteBuffer.allocate(8));
-        assembly.begin(FrameKey.reduced(1, 5, 9, 0, 0), 8, ByteBuffer.allocate(8));
+    void shouldRemoveItemsOfAnOldGeneration() {
+        ReassemblyTable table = new ReassemblyTable(4);
+        table.begin(FrameKey.reduced(1, 4, 9, 0, 0), 8, ByteBuffer.allocate(8));
+        table.begin(FrameKey.reduced(1, 5, 9, 0, 0), 8, ByteBuffer.allocate(8));
 
-        assertThat(assembly.removeAll(key -> key.generation() < 5)).hasSize(1);
-        assertThat(assembly.find(FrameKey.reduced(1, 4, 9, 0, 0))).isNull();
-        assertThat(assembly.find(FrameKey.reduced(1, 5, 9, 0, 0))).isNotNull();
+        assertThat(table.removeAll(key -> key.generation() < 5)).hasSize(1);
+        assertThat(table.find(FrameKey.reduced(1, 4, 9, 0, 0))).isNull();
+        assertThat(table.find(FrameKey.reduced(1, 5, 9, 0, 0))).isNotNull();
     }
 
     @Test
-    void shouldRefuseMemoryThatIsTooSmall() {
+    void shouldRejectABufferThatIsTooSmall() {
         assertThatThrownBy(() -> new ReassemblyTable(4).begin(key(1), 9, ByteBuffer.allocate(8)))
                 .hasMessageContaining("8 bytes given for 9 bytes");
     }

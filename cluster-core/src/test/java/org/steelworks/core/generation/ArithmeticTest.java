@@ -29,21 +29,23 @@ class ArithmeticTest {
         "qwen2, DPO, V2, V2",
         "qwen2, GRPO, V2, V2"
     })
-    void shouldChangeOnlyTheFingerprintsOfNewRunsThatItAffects(
-            String family, RunKind kind, Arithmetic stored, Arithmetic fresh) {
+    void shouldUpgradeTheVersionOnlyForAffectedNewRuns(
+            String family, RunKind kind, Arithmetic expectedForExistingRun, Arithmetic expectedForNewRun) {
         ModelSpec model = dense(family);
         ObjectiveSpec objective =
                 kind == null ? null : RecipeReader.objective(kind, List.of()).withSampleLength(8);
 
-        assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(stored);
-        assertThat(Arithmetic.NEWEST.forRun(model, objective)).isEqualTo(fresh);
-        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective)).isEqualTo(stored);
-        assertThat(fresh.inRequestedChapter().forRun(model, objective)).isEqualTo(fresh);
-        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(fresh))).isEqualTo(fresh);
+        assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(expectedForExistingRun);
+        assertThat(Arithmetic.NEWEST.forRun(model, objective)).isEqualTo(expectedForNewRun);
+        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective)).isEqualTo(expectedForExistingRun);
+        assertThat(expectedForNewRun.inRequestedChapter().forRun(model, objective))
+                .isEqualTo(expectedForNewRun);
+        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(expectedForNewRun)))
+                .isEqualTo(expectedForNewRun);
     }
 
     @Test
-    void shouldSkipMaskedLogitsInEveryNewRunAndKeepTheHeadOfStoredRuns() {
+    void shouldSkipMaskedLogitsInNewRunsAndLeaveExistingRunsUnchanged() {
         ModelSpec qwen2 = dense("qwen2");
         ModelSpec steel = TestModels.small()
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.SENET, 24, 1, 6, 1))

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class BaseTest {
     @Test
-    void shouldNameACheckpointAndNotItsPathOnAnotherMachine() {
+    void shouldIgnoreTheParentDirectoryOfACheckpoint() {
         assertThat(Base.checkpoint(20, 19, "/var/lib/steel/jobs/pretrain-0001/checkpoints/step-00000020"))
                 .isEqualTo(Base.checkpoint(20, 19, "step-00000020"));
     }

@@ -18,10 +18,10 @@ class BlameRuleTest {
 
     @Test
     void shouldRetryABrokenLinkBeforeExcludingOneEnd() {
-        List<TimeoutReport> complaints = List.of(new TimeoutReport(0, List.of(1)));
+        List<TimeoutReport> reports = List.of(new TimeoutReport(0, List.of(1)));
 
-        assertThat(BlameRule.decide(2, complaints, 1).excluded()).isEmpty();
-        assertThat(BlameRule.decide(2, complaints, BlameRule.REPAIR_ROUNDS).excluded())
+        assertThat(BlameRule.decide(2, reports, 1).excluded()).isEmpty();
+        assertThat(BlameRule.decide(2, reports, BlameRule.REPAIR_ROUNDS).excluded())
                 .contains(1);
     }
 

@@ -33,7 +33,7 @@ class ExchangePlanTest {
             new LeafTree(8));
 
     @Test
-    void rootsAreAddedUpBeforeTheyLeaveTheirMachine() {
+    void shouldReduceGradientsWithinAMachineBeforeSending() {
         assertThat(plan.receiver(1, 0, new Node(1, 1))).isZero();
         assertThat(plan.receiver(2, 0, new Node(1, 2))).isEqualTo(2);
         assertThat(plan.receiver(3, 0, new Node(1, 3))).isEqualTo(2);
@@ -48,14 +48,14 @@ class ExchangePlanTest {
     }
 
     @Test
-    void aHolderIsTheRelayOfItsMachine() {
+    void shouldUseABucketHolderAsItsMachinesRelay() {
         assertThat(plan.receiver(2, 1, new Node(1, 2))).isEqualTo(3);
         assertThat(plan.weightsReceivers(0, 1)).containsExactly(1);
         assertThat(plan.weightsReceivers(3, 1)).containsExactly(2);
     }
 
     @Test
-    void weightsComeToAMachineOnce() {
+    void shouldSendWeightsOncePerMachine() {
         assertThat(plan.weightsReceivers(0, 0)).containsExactly(1, 2);
         assertThat(plan.weightsReceivers(2, 0)).containsExactly(3);
         assertThat(plan.sender(2, 0)).isZero();
@@ -64,24 +64,24 @@ class ExchangePlanTest {
 
     /** All four members hold the bucket, but only one copy crosses between the machines. */
     @Test
-    void aReducedBucketComesToAMachineOnce() {
-        ExchangePlan all = new ExchangePlan(
+    void shouldSendAReducedBucketOncePerMachine() {
+        ExchangePlan fullyReplicated = new ExchangePlan(
                 generation(
                         List.of("a", "a", "b", "b"),
                         List.of(new LeafRange(0, 1), new LeafRange(1, 2), new LeafRange(2, 3), new LeafRange(3, 4)),
                         List.of(new int[] {1, 3, 0, 2})),
                 new LeafTree(4));
 
-        assertThat(all.reducedGradientReceivers(1, 0)).containsExactly(0, 3);
-        assertThat(all.reducedGradientReceivers(3, 0)).containsExactly(2);
-        assertThat(all.reducedGradientReceivers(0, 0)).isEmpty();
-        assertThat(all.reducedGradientReceivers(2, 0)).isEmpty();
-        assertThat(all.weightsReceivers(1, 0)).isEmpty();
+        assertThat(fullyReplicated.reducedGradientReceivers(1, 0)).containsExactly(0, 3);
+        assertThat(fullyReplicated.reducedGradientReceivers(3, 0)).containsExactly(2);
+        assertThat(fullyReplicated.reducedGradientReceivers(0, 0)).isEmpty();
+        assertThat(fullyReplicated.reducedGradientReceivers(2, 0)).isEmpty();
+        assertThat(fullyReplicated.weightsReceivers(1, 0)).isEmpty();
     }
 
     /** Uses random leaf ranges and holders, including machines whose members are not adjacent. */
     @Test
-    void everyLeafIsGatheredOnceAndEveryMemberReceivesOnce() {
+    void shouldReduceEachLeafOnceAndSendToEachMemberOnce() {
         SplittableRandom random = new SplittableRandom(20);
         for (int round = 0; round < 500; round++) {
             int members = 1 + random.nextInt(9);

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class HolderPlanTest {
-    private static int[] numbers(String text) {
+    private static int[] parseInts(String text) {
         return text.isEmpty()
                 ? new int[0]
                 : Arrays.stream(text.split(" ")).mapToInt(Integer::parseInt).toArray();
@@ -40,10 +40,11 @@ class HolderPlanTest {
         // the second copy goes to the least loaded member, 2, which cannot be primary until it has received the bucket
         "20 10, 2, '0 1|0|', 1+0 0+2"
     })
-    void shouldKeepExistingCopiesAndBalanceTheRest(String elements, int replicas, String heldBuckets, String holders) {
+    void shouldKeepExistingCopiesAndBalanceTheRest(
+            String bucketSizes, int replicas, String heldBuckets, String holders) {
         int members = heldBuckets.split("\\|", -1).length;
 
-        assertThat(plan(elements, Machines.even(1, members), replicas, heldBuckets))
+        assertThat(plan(bucketSizes, Machines.even(1, members), replicas, heldBuckets))
                 .isEqualTo(holders);
     }
 
@@ -61,18 +62,19 @@ class HolderPlanTest {
         "10, 3, '|0||0', 1+3+0"
     })
     void shouldSpreadTheHoldersOfABucketOverMachines(
-            String elements, int replicas, String heldBuckets, String holders) {
-        assertThat(plan(elements, Machines.even(2, 4), replicas, heldBuckets)).isEqualTo(holders);
+            String bucketSizes, int replicas, String heldBuckets, String holders) {
+        assertThat(plan(bucketSizes, Machines.even(2, 4), replicas, heldBuckets))
+                .isEqualTo(holders);
     }
 
-    private static String plan(String elements, Machines machines, int replicas, String heldBuckets) {
+    private static String plan(String bucketSizes, Machines machines, int replicas, String heldBuckets) {
         List<BitSet> sets = new ArrayList<>();
         for (String member : heldBuckets.split("\\|", -1)) {
             BitSet buckets = new BitSet();
-            Arrays.stream(numbers(member)).forEach(buckets::set);
+            Arrays.stream(parseInts(member)).forEach(buckets::set);
             sets.add(buckets);
         }
-        return HolderPlan.of(numbers(elements), machines, replicas, sets).holders().stream()
+        return HolderPlan.of(parseInts(bucketSizes), machines, replicas, sets).holders().stream()
                 .map(bucket -> Arrays.stream(bucket).mapToObj(String::valueOf).collect(Collectors.joining("+")))
                 .collect(Collectors.joining(" "));
     }

@@ -46,16 +46,17 @@ class RankPlanTest {
      * and would cost 27.5.
      */
     @Test
-    void shouldNotCutMoreEvenlyThanIsWorthwhile() {
+    void shouldPreferAnUnevenSplitIfItCostsLess() {
         RankPlan plan = RankPlan.of(64, 3);
         LeafTree tree = new LeafTree(64);
 
-        int longest = plan.ranges().stream().mapToInt(LeafRange::size).max().orElseThrow();
+        int maxRangeSize =
+                plan.ranges().stream().mapToInt(LeafRange::size).max().orElseThrow();
         int roots = plan.ranges().stream()
                 .mapToInt(range -> tree.roots(range).size())
                 .sum();
 
-        assertThat(longest + roots / 2.0).isEqualTo(26.5);
+        assertThat(maxRangeSize + roots / 2.0).isEqualTo(26.5);
     }
 
     /**
@@ -64,11 +65,12 @@ class RankPlanTest {
      * 40 give five roots and at most 12 leaves per member, and cost 14.5.
      */
     @Test
-    void shouldCutForMachinesFirst() {
+    void shouldPartitionByMachineFirst() {
         RankPlan plan = RankPlan.of(64, Machines.even(3, 6));
         LeafTree tree = new LeafTree(64);
 
-        int longest = plan.ranges().stream().mapToInt(LeafRange::size).max().orElseThrow();
+        int maxRangeSize =
+                plan.ranges().stream().mapToInt(LeafRange::size).max().orElseThrow();
         int crossMachineRoots = 0;
         for (int machine = 0; machine < 3; machine++) {
             LeafRange first = plan.ranges().get(2 * machine);
@@ -78,12 +80,12 @@ class RankPlanTest {
                     tree.roots(new LeafRange(first.from(), second.to())).size();
         }
 
-        assertThat(longest + crossMachineRoots / 2.0).isEqualTo(12 + 5 / 2.0);
+        assertThat(maxRangeSize + crossMachineRoots / 2.0).isEqualTo(12 + 5 / 2.0);
         assertThat(plan.reason().english()).contains("3 machines exchange 5 subtree roots");
     }
 
     @Test
-    void oneMachineIsCutLikeItsMembers() {
+    void shouldMatchTheFlatPlanForOneMachineOrOneMemberPerMachine() {
         assertThat(RankPlan.of(64, Machines.even(1, 3)).ranges())
                 .isEqualTo(RankPlan.of(64, 3).ranges());
         assertThat(RankPlan.of(64, Machines.even(3, 3)).ranges())
@@ -103,7 +105,7 @@ class RankPlanTest {
     }
 
     @Test
-    void shouldRefuseMembersWithoutWork() {
+    void shouldRejectZeroMembersOrMoreMembersThanLeaves() {
         assertThatThrownBy(() -> RankPlan.of(4, 5)).hasMessageContaining("work for 1 to 4 members, not 5");
         assertThatThrownBy(() -> RankPlan.of(4, 0)).hasMessageContaining("not 0");
     }

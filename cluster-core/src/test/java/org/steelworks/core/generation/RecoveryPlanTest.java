@@ -10,7 +10,7 @@ import org.steelworks.core.digest.Digest128;
 class RecoveryPlanTest {
     private static final int BUCKETS = 2;
 
-    private static BitSet held(int... buckets) {
+    private static BitSet bucketSet(int... buckets) {
         BitSet set = new BitSet();
         for (int bucket : buckets) {
             set.set(bucket);
@@ -24,18 +24,18 @@ class RecoveryPlanTest {
     }
 
     /**
-     * Returns the report of a member that decided {@code step} in generation 3 and prepared step {@code prepared} in
-     * generation {@code preparedIn}.
+     * Returns the report of a member that decided {@code step} in generation 3 and prepared step {@code preparedStep} in
+     * generation {@code preparedGeneration}.
      */
-    private static StopReport report(long step, long prepared, long preparedIn, int... buckets) {
+    private static StopReport report(long step, long preparedStep, long preparedGeneration, int... buckets) {
         return new StopReport(
                 step,
                 Math.max(step, 0),
                 3,
-                prepared,
-                preparedIn,
-                held(buckets),
-                held(buckets),
+                preparedStep,
+                preparedGeneration,
+                bucketSet(buckets),
+                bucketSet(buckets),
                 3,
                 step > 0 ? decision(step) : null,
                 List.of());
@@ -47,7 +47,7 @@ class RecoveryPlanTest {
 
         assertThat(plan.step()).isEqualTo(7);
         assertThat(plan.appliedSteps()).isEqualTo(7);
-        assertThat(plan.bucketsByMember()).containsExactly(held(0), held(1));
+        assertThat(plan.bucketsByMember()).containsExactly(bucketSet(0), bucketSet(1));
     }
 
     @Test
@@ -55,7 +55,7 @@ class RecoveryPlanTest {
         RecoveryPlan plan = RecoveryPlan.of(List.of(report(7, 8, 3, 0, 1), report(6, 7, 2, 1)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isEqualTo(7);
-        assertThat(plan.bucketsByMember()).containsExactly(held(0, 1), held());
+        assertThat(plan.bucketsByMember()).containsExactly(bucketSet(0, 1), bucketSet());
     }
 
     @Test
@@ -64,7 +64,7 @@ class RecoveryPlanTest {
                 RecoveryPlan.of(List.of(report(4, 4, 2, 0), report(3, 3, 3, 0), report(3, 3, 3, 1)), null, 0, BUCKETS);
 
         assertThat(plan.step()).isEqualTo(3);
-        assertThat(plan.bucketsByMember()).containsExactly(held(), held(0), held(1));
+        assertThat(plan.bucketsByMember()).containsExactly(bucketSet(), bucketSet(0), bucketSet(1));
     }
 
     @Test
@@ -80,7 +80,7 @@ class RecoveryPlanTest {
     @Test
     void shouldUseTheJournalledDecisionIfNoMemberHasIt() {
         RecoveryPlan plan = RecoveryPlan.of(
-                List.of(new StopReport(7, 7, 3, 7, 3, held(0, 1), held(0, 1), 3, null, List.of())),
+                List.of(new StopReport(7, 7, 3, 7, 3, bucketSet(0, 1), bucketSet(0, 1), 3, null, List.of())),
                 decision(7),
                 3,
                 BUCKETS);

@@ -95,7 +95,7 @@ class ChangeRuleTest {
     }
 
     @Test
-    void shouldScaleTrainingsToAtLeastOneWorker() {
+    void shouldScaleOnlyTrainingJobsAndRequireAtLeastOneWorker() {
         assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 3, null), 8)))
                 .isEqualTo("Scaled and Scale[workers=3]");
         assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class DatabaseErrorTextTest {
     @Test
-    void shouldFitIntoASentence() {
+    void shouldKeepTheFirstLineWithoutATrailingPeriod() {
         assertThat(DatabaseErrorText.of(new SQLException("Connection refused. Is the server there?\n  Position: 4")))
                 .isEqualTo("Connection refused. Is the server there?");
         assertThat(DatabaseErrorText.of(new SQLException("This connection has been closed.")))

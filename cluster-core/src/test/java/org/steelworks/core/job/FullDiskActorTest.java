@@ -19,37 +19,39 @@ class FullDiskActorTest {
 
     @BeforeEach
     void mount() {
-        ShortDisk.mount();
+        FullDiskFileSystem.mount();
     }
 
     @AfterEach
-    void free() {
-        ShortDisk.FULL.set(false);
+    void clearDiskFull() {
+        FullDiskFileSystem.FULL.set(false);
     }
 
     @Test
     void shouldKeepExistingJobsAndAcceptNewOnesOnceThereIsSpace() throws Exception {
         Config root = ConfigFactory.parseMap(Map.of(
                         "steel.jobs.database.url",
-                        "jdbc:h2:" + ShortDisk.SCHEME + ":" + folder.resolve("journal")
+                        "jdbc:h2:" + FullDiskFileSystem.SCHEME + ":" + folder.resolve("journal")
                                 + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"))
                 .withFallback(ConfigFactory.load());
-        try (TrialScheduler jobs = new TrialScheduler(root, folder)) {
+        try (SchedulerFixture jobs = new SchedulerFixture(root, folder)) {
             jobs.submit("one");
-            RunRequest run = jobs.launched();
+            RunRequest run = jobs.awaitLaunch();
 
-            ShortDisk.FULL.set(true);
+            FullDiskFileSystem.FULL.set(true);
             JobAnswer refused = jobs.submit("two");
             run.replyTo().tell(new RunUpdate.Finished(4));
-            ShortDisk.FULL.set(false);
+            FullDiskFileSystem.FULL.set(false);
 
             assertThat(((JobAnswer.Refused) refused).cause()).isEqualTo(JobAnswer.Cause.UNAVAILABLE);
             assertThat(((JobAnswer.Refused) refused).reason()).contains("No space left");
-            Awaitility.await().atMost(TrialScheduler.DEADLINE).until(() -> jobs.state(run.job()) == JobState.SUCCEEDED);
+            Awaitility.await()
+                    .atMost(SchedulerFixture.DEADLINE)
+                    .until(() -> jobs.state(run.job()) == JobState.SUCCEEDED);
             assertThat(((JobAnswer.Accepted) jobs.submit("two")).created()).isTrue();
-            assertThat(jobs.launched().job()).isNotEqualTo(run.job());
+            assertThat(jobs.awaitLaunch().job()).isNotEqualTo(run.job());
         }
-        try (TrialScheduler restarted = new TrialScheduler(root, folder)) {
+        try (SchedulerFixture restarted = new SchedulerFixture(root, folder)) {
             assertThat(((JobAnswer.Accepted) restarted.submit("one")).created()).isFalse();
             assertThat(((JobAnswer.Accepted) restarted.submit("two")).created()).isFalse();
         }

@@ -38,8 +38,8 @@ import org.steelworks.core.testkit.TestModels;
 
 class JobSchedulerActorTest {
     private static final ModelSpec MODEL = TestModels.small().build();
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
-    private static final JobId FIRST = new JobId("pretrain-0001");
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final JobId FIRST_JOB = new JobId("pretrain-0001");
 
     private static final String RECIPE =
             """
@@ -59,7 +59,7 @@ class JobSchedulerActorTest {
     private TestProbe<JobAnswer> answers;
     private TestProbe<JobView> views;
     private boolean holdInterruptedJobs;
-    private volatile Supplier<ModelSpec> model = () -> MODEL;
+    private volatile Supplier<ModelSpec> modelLoader = () -> MODEL;
 
     @BeforeEach
     void start() throws IOException {
@@ -81,7 +81,7 @@ class JobSchedulerActorTest {
         Clock clock = Clock.fixed(Instant.ofEpochMilli(1_000_000), ZoneOffset.UTC);
         scheduler = kit.spawn(JobScheduler.create(
                 settings,
-                new RecipeReader(path -> model.get()),
+                new RecipeReader(path -> modelLoader.get()),
                 request -> Behaviors.setup(context -> {
                     launches.getRef().tell(request);
                     return Behaviors.receiveMessage(command -> {
@@ -102,23 +102,23 @@ class JobSchedulerActorTest {
         kit.shutdownTestKit();
     }
 
-    private JobAnswer submit(String key, String recipe, String dir) {
+    private JobAnswer submit(String idempotencyKey, String recipe, String dir) {
         scheduler.tell(new JobScheduler.Submit(
-                key, recipe, "recipe.yaml", folder.toString(), dir, "my run", 0, null, answers.getRef()));
-        return answers.receiveMessage(DEADLINE);
+                idempotencyKey, recipe, "recipe.yaml", folder.toString(), dir, "my run", 0, null, answers.getRef()));
+        return answers.receiveMessage(TIMEOUT);
     }
 
-    private JobView submitted() {
+    private JobView submitDefaultJob() {
         return ((Accepted) submit("key-1", RECIPE, null)).job();
     }
 
-    private RunRequest launched() {
-        return launches.receiveMessage(DEADLINE);
+    private RunRequest awaitLaunch() {
+        return launches.receiveMessage(TIMEOUT);
     }
 
-    private JobView await(JobState state) {
+    private JobView awaitState(JobState state) {
         return views.fishForMessage(
-                        DEADLINE,
+                        TIMEOUT,
                         view -> view.state() == state
                                 ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
                                 : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore())
@@ -152,53 +152,53 @@ class JobSchedulerActorTest {
     void shouldAnswerOtherRequestsWhileAModelIsRead() throws InterruptedException {
         Semaphore entered = new Semaphore(0);
         Semaphore released = new Semaphore(0);
-        model = () -> {
+        modelLoader = () -> {
             entered.release();
             released.acquireUninterruptibly();
             return MODEL;
         };
         scheduler.tell(new JobScheduler.Submit(
                 null, RECIPE, "recipe.yaml", folder.toString(), null, null, 0, null, answers.getRef()));
-        assertThat(entered.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(entered.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         scheduler.tell(new JobScheduler.ListJobs(null, 1, answers.getRef()));
-        answers.expectMessageClass(JobAnswer.Listed.class, DEADLINE);
+        answers.expectMessageClass(JobAnswer.Listed.class, TIMEOUT);
         released.release();
-        answers.expectMessageClass(Accepted.class, DEADLINE);
+        answers.expectMessageClass(Accepted.class, TIMEOUT);
 
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        assertThat(entered.tryAcquire(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
-        scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
-        answers.expectMessageClass(Accepted.class, DEADLINE);
+        assertThat(entered.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
+        answers.expectMessageClass(Accepted.class, TIMEOUT);
         released.release();
-        commands.expectMessage(DEADLINE, new RunCommand.Stop());
+        commands.expectMessage(TIMEOUT, new RunCommand.Stop());
     }
 
     @Test
-    void shouldRefuseOnlyTheSubmitWhoseReadingFails() {
-        model = () -> {
+    void shouldKeepAcceptingJobsAfterAModelReadFails() {
+        modelLoader = () -> {
             throw new StackOverflowError();
         };
         assertThat(((JobAnswer.Refused) submit(null, RECIPE, null)).cause()).isEqualTo(JobAnswer.Cause.INVALID_RECIPE);
-        model = () -> MODEL;
-        assertThat(submitted().id()).isEqualTo(FIRST);
+        modelLoader = () -> MODEL;
+        assertThat(submitDefaultJob().id()).isEqualTo(FIRST_JOB);
     }
 
     @Test
     void shouldQueueWithAReasonThenRunAndSucceed() {
-        JobView job = submitted();
-        assertThat(job.id()).isEqualTo(FIRST);
+        JobView job = submitDefaultJob();
+        assertThat(job.id()).isEqualTo(FIRST_JOB);
         assertThat(job.state()).isEqualTo(JobState.QUEUED);
         assertThat(job.steps()).isEqualTo(20);
         assertThat(job.dir()).isEqualTo(folder.resolve("jobs/pretrain-0001").toString());
         assertThat(views.fishForMessage(
-                        DEADLINE,
+                        TIMEOUT,
                         view -> view.reason().contains("the cluster has 0")
                                 ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
                                 : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore()))
                 .isNotEmpty();
 
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(2);
         assertThat(run.resume()).isFalse();
         assertThat(run.fence()).isEqualTo(1);
@@ -207,22 +207,22 @@ class JobSchedulerActorTest {
                 .isEqualTo(folder.resolve("shards").toString());
 
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
-        JobView running = await(JobState.RUNNING);
+        JobView running = awaitState(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(3);
         assertThat(running.loss()).isEqualTo(5.5);
 
         run.replyTo().tell(new RunUpdate.Finished(20));
-        assertThat(await(JobState.SUCCEEDED).step()).isEqualTo(20);
+        assertThat(awaitState(JobState.SUCCEEDED).step()).isEqualTo(20);
     }
 
     @Test
     @Faults(62)
-    void shouldAnswerARepeatedSubmitWithTheSameJobAndRefuseAnotherRequestUnderTheSameKey() {
+    void shouldDeduplicateSubmitsAndRejectIdempotencyKeyReuse() {
         assertThat(((Accepted) submit("k", RECIPE, null)).created()).isTrue();
 
         Accepted again = (Accepted) submit("k", RECIPE, null);
         assertThat(again.created()).isFalse();
-        assertThat(again.job().id()).isEqualTo(FIRST);
+        assertThat(again.job().id()).isEqualTo(FIRST_JOB);
 
         Refused refused = (Refused) submit("k", RECIPE.replace("20", "30"), null);
         assertThat(refused.cause()).isEqualTo(Cause.KEY_REUSED);
@@ -235,15 +235,16 @@ class JobSchedulerActorTest {
                 RECIPE.replace("config: ", "config: " + folder + "/").replace("path: ", "path: " + folder + "/");
         submit("k", absolute, null);
 
-        assertThat(((Accepted) submitElsewhere(absolute, "my run")).job().id()).isEqualTo(FIRST);
-        assertThat(((Refused) submitElsewhere(absolute, "another name")).cause())
+        assertThat(((Accepted) submitFromOtherNode(absolute, "my run")).job().id())
+                .isEqualTo(FIRST_JOB);
+        assertThat(((Refused) submitFromOtherNode(absolute, "another name")).cause())
                 .isEqualTo(Cause.KEY_REUSED);
-        assertThat(((Refused) submitElsewhere(RECIPE, "my run")).cause())
+        assertThat(((Refused) submitFromOtherNode(RECIPE, "my run")).cause())
                 .as("relative paths resolve differently on the other node")
                 .isEqualTo(Cause.KEY_REUSED);
     }
 
-    private JobAnswer submitElsewhere(String recipe, String name) {
+    private JobAnswer submitFromOtherNode(String recipe, String name) {
         scheduler.tell(new JobScheduler.Submit(
                 "k",
                 recipe,
@@ -254,7 +255,7 @@ class JobSchedulerActorTest {
                 0,
                 null,
                 answers.getRef()));
-        return answers.receiveMessage(DEADLINE);
+        return answers.receiveMessage(TIMEOUT);
     }
 
     @Test
@@ -276,161 +277,162 @@ class JobSchedulerActorTest {
 
     @Test
     void shouldStopWithACheckpointAndResume() {
-        submitted();
+        submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
-        await(JobState.RUNNING);
+        awaitState(JobState.RUNNING);
 
-        scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
-        assertThat(((Accepted) answers.receiveMessage(DEADLINE)).job().state()).isEqualTo(JobState.STOPPING);
-        assertThat(commands.receiveMessage(DEADLINE)).isEqualTo(new RunCommand.Stop());
+        scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
+        assertThat(((Accepted) answers.receiveMessage(TIMEOUT)).job().state()).isEqualTo(JobState.STOPPING);
+        assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Stop());
         run.replyTo().tell(new RunUpdate.Stopped(5));
-        assertThat(await(JobState.STOPPED).step()).isEqualTo(5);
+        assertThat(awaitState(JobState.STOPPED).step()).isEqualTo(5);
 
-        scheduler.tell(new JobScheduler.Resume(FIRST, answers.getRef()));
-        assertThat(answers.receiveMessage(DEADLINE)).isInstanceOf(Accepted.class);
-        assertThat(launched().resume()).isTrue();
+        scheduler.tell(new JobScheduler.Resume(FIRST_JOB, answers.getRef()));
+        assertThat(answers.receiveMessage(TIMEOUT)).isInstanceOf(Accepted.class);
+        assertThat(awaitLaunch().resume()).isTrue();
     }
 
     @Test
     void shouldRestartAStartingRunScaledBelowItsMinimum() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 2, max: 2}}\n", null);
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        assertThat(launched().recipe().spec().cluster().minWorkers()).isEqualTo(2);
+        assertThat(awaitLaunch().recipe().spec().cluster().minWorkers()).isEqualTo(2);
 
-        scheduler.tell(new JobScheduler.Scale(FIRST, 1, answers.getRef()));
+        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, answers.getRef()));
 
-        RunRequest again = launched();
+        RunRequest again = awaitLaunch();
         assertThat(again.recipe().spec().cluster().minWorkers()).isEqualTo(1);
         assertThat(again.workers()).isEqualTo(1);
         submit("key-2", RECIPE, null);
-        assertThat(launched().job().value()).as("the other worker is free").isEqualTo("pretrain-0002");
+        assertThat(awaitLaunch().job().value()).as("the other worker is free").isEqualTo("pretrain-0002");
     }
 
     @Test
-    void shouldGiveARunTheWorkersThatComeWhileItStartsAndWhileItRuns() {
+    void shouldScaleUpStartingAndRunningJobsAsWorkersJoin() {
         submit("key-1", RECIPE, null);
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(1);
 
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        assertThat(commands.receiveMessage(DEADLINE)).isEqualTo(new RunCommand.Scale(2));
+        assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(2));
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
-        await(JobState.RUNNING);
+        awaitState(JobState.RUNNING);
         scheduler.tell(new JobScheduler.WorkersCounted(3));
-        assertThat(commands.receiveMessage(DEADLINE)).isEqualTo(new RunCommand.Scale(3));
+        assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(3));
 
-        scheduler.tell(new JobScheduler.Scale(FIRST, 1, answers.getRef()));
-        assertThat(commands.receiveMessage(DEADLINE)).isEqualTo(new RunCommand.Scale(1));
+        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, answers.getRef()));
+        assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(1));
         scheduler.tell(new JobScheduler.WorkersCounted(4));
         commands.expectNoMessage(Duration.ofMillis(200));
     }
 
     @Test
     void shouldDeleteAnEndedJobWithoutReusingItsId() {
-        submitted();
-        scheduler.tell(new JobScheduler.Delete(FIRST, answers.getRef()));
-        Refused early = (Refused) answers.receiveMessage(DEADLINE);
+        submitDefaultJob();
+        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, answers.getRef()));
+        Refused early = (Refused) answers.receiveMessage(TIMEOUT);
         assertThat(early.cause()).isEqualTo(Cause.WRONG_STATE);
-        scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
-        answers.receiveMessage(DEADLINE);
+        scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
+        answers.receiveMessage(TIMEOUT);
 
-        scheduler.tell(new JobScheduler.Delete(FIRST, answers.getRef()));
+        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, answers.getRef()));
 
-        assertThat(((Accepted) answers.receiveMessage(DEADLINE)).job().deleted())
-                .isTrue();
-        scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
-        assertThat(((Refused) answers.receiveMessage(DEADLINE)).cause()).isEqualTo(Cause.NOT_FOUND);
+        assertThat(((Accepted) answers.receiveMessage(TIMEOUT)).job().deleted()).isTrue();
+        scheduler.tell(new JobScheduler.Get(FIRST_JOB, answers.getRef()));
+        assertThat(((Refused) answers.receiveMessage(TIMEOUT)).cause()).isEqualTo(Cause.NOT_FOUND);
         kit.shutdownTestKit();
         startScheduler();
         Accepted next = (Accepted) submit("key-1", RECIPE, null);
-        assertThat(next.created()).as("the idempotency key is deleted with the job").isTrue();
+        assertThat(next.created())
+                .as("the idempotency key is deleted with the job")
+                .isTrue();
         assertThat(next.job().id().value()).isEqualTo("pretrain-0002");
     }
 
     @Test
     void shouldRequestANewChapterAtEachLaunchUntilAStepIsRecorded() {
-        submitted();
-        scheduler.tell(new JobScheduler.Stop(FIRST, answers.getRef()));
-        answers.receiveMessage(DEADLINE);
-        scheduler.tell(new JobScheduler.Resume(FIRST, true, answers.getRef()));
-        answers.receiveMessage(DEADLINE);
+        submitDefaultJob();
+        scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
+        answers.receiveMessage(TIMEOUT);
+        scheduler.tell(new JobScheduler.Resume(FIRST_JOB, true, answers.getRef()));
+        answers.receiveMessage(TIMEOUT);
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        assertThat(launched().newChapter()).isTrue();
+        assertThat(awaitLaunch().newChapter()).isTrue();
         kit.shutdownTestKit();
         startScheduler();
-        RunRequest second = launched();
+        RunRequest second = awaitLaunch();
         assertThat(second.newChapter()).as("no step has been recorded yet").isTrue();
         second.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
-        await(JobState.RUNNING);
+        awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         startScheduler();
-        assertThat(launched().newChapter()).isFalse();
+        assertThat(awaitLaunch().newChapter()).isFalse();
     }
 
     @Test
-    void shouldShowTheNewestGenerationAndAllLostStepsAlsoAfterARestartAndTheEnd() {
+    void shouldKeepGenerationAndLostStepsAcrossRestartAndCompletion() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 1, max: 3}}\n", null);
         scheduler.tell(new JobScheduler.WorkersCounted(3));
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3));
-        await(JobState.RUNNING);
+        awaitState(JobState.RUNNING);
 
         run.replyTo().tell(new RunUpdate.Regrouped(5, List.of("a/w0", "b/w0"), "cpu"));
         run.replyTo().tell(new RunUpdate.ResumedFrom(10, 3));
-        views.awaitAssert(DEADLINE, () -> assertThat(figures()).containsExactly(10L, 5L, 2L, 3L));
+        views.awaitAssert(TIMEOUT, () -> assertThat(jobCounters()).containsExactly(10L, 5L, 2L, 3L));
 
         kit.shutdownTestKit();
         startScheduler();
-        RunRequest again = launched();
-        assertThat(figures()).endsWith(5L, 2L, 3L);
+        RunRequest again = awaitLaunch();
+        assertThat(jobCounters()).endsWith(5L, 2L, 3L);
         again.replyTo().tell(new RunUpdate.Regrouped(6, List.of("a/w0"), "cpu"));
         again.replyTo().tell(new RunUpdate.ResumedFrom(10, 4));
         again.replyTo().tell(new RunUpdate.Finished(20));
-        await(JobState.SUCCEEDED);
-        assertThat(figures()).containsExactly(20L, 6L, 1L, 7L);
+        awaitState(JobState.SUCCEEDED);
+        assertThat(jobCounters()).containsExactly(20L, 6L, 1L, 7L);
     }
 
     /** Returns the first job's step, generation, worker count and lost steps. */
-    private List<Long> figures() {
-        scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
-        JobView job = ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job();
+    private List<Long> jobCounters() {
+        scheduler.tell(new JobScheduler.Get(FIRST_JOB, answers.getRef()));
+        JobView job = ((JobAnswer.Found) answers.receiveMessage(TIMEOUT)).job();
         return List.of(job.step(), job.generation(), (long) job.workers(), job.lostSteps());
     }
 
     @Test
     void shouldSuspendRunsSoThatTheNextSchedulerResumesThem() {
-        submitted();
+        submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
-        await(JobState.RUNNING);
+        awaitState(JobState.RUNNING);
 
         scheduler.tell(new JobScheduler.Suspend(answers.getRef()));
-        assertThat(commands.receiveMessage(DEADLINE)).isEqualTo(new RunCommand.Suspend());
+        assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Suspend());
         answers.expectNoMessage(Duration.ofMillis(100));
         run.replyTo().tell(new RunUpdate.Stopped(5));
 
-        assertThat(answers.receiveMessage(DEADLINE)).isEqualTo(new JobAnswer.Suspended(List.of()));
+        assertThat(answers.receiveMessage(TIMEOUT)).isEqualTo(new JobAnswer.Suspended(List.of()));
         submit("key-2", RECIPE, null);
         launches.expectNoMessage(Duration.ofMillis(100));
         kit.shutdownTestKit();
         startScheduler();
-        assertThat(launched().resume()).isTrue();
-        scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
-        JobView next = ((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job();
+        assertThat(awaitLaunch().resume()).isTrue();
+        scheduler.tell(new JobScheduler.Get(FIRST_JOB, answers.getRef()));
+        JobView next = ((JobAnswer.Found) answers.receiveMessage(TIMEOUT)).job();
         assertThat(next.state()).isEqualTo(JobState.RUNNING);
         assertThat(next.step()).isEqualTo(5);
     }
 
     @Test
     void shouldRouteDataChangesToTheRunOrToTheLauncher() {
-        submitted();
-        JobScheduler.AddData add = new JobScheduler.AddData(FIRST, List.of("/more"), "1", answers.getRef());
+        submitDefaultJob();
+        JobScheduler.AddData add = new JobScheduler.AddData(FIRST_JOB, List.of("/more"), "1", answers.getRef());
         scheduler.tell(add);
-        assertThat(answers.receiveMessage(DEADLINE))
+        assertThat(answers.receiveMessage(TIMEOUT))
                 .as("the test launcher does not support data changes for queued jobs")
                 .isEqualTo(new JobAnswer.Refused(
                         JobAnswer.Cause.INVALID_ARGUMENT,
@@ -438,12 +440,12 @@ class JobSchedulerActorTest {
                         "Change the data of a training job"));
 
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        launched();
+        awaitLaunch();
         scheduler.tell(add);
-        assertThat(commands.receiveMessage(DEADLINE))
+        assertThat(commands.receiveMessage(TIMEOUT))
                 .isEqualTo(new RunCommand.AddData(List.of("/more"), "1", answers.getRef()));
-        scheduler.tell(new JobScheduler.MixData(FIRST, Map.of("0", 2.5, "/b", 0.0), answers.getRef()));
-        assertThat(commands.receiveMessage(DEADLINE))
+        scheduler.tell(new JobScheduler.MixData(FIRST_JOB, Map.of("0", 2.5, "/b", 0.0), answers.getRef()));
+        assertThat(commands.receiveMessage(TIMEOUT))
                 .isEqualTo(new RunCommand.MixData(Map.of("0", 2.5, "/b", 0.0), answers.getRef()));
 
         scheduler.tell(new JobScheduler.AddData(new JobId("pretrain-0009"), List.of("/more"), null, answers.getRef()));
@@ -453,17 +455,17 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldLaunchRunningJobsAgainAfterARestartWithAHigherFencingNumber() {
-        submitted();
+    void shouldRelaunchJobsWithAHigherFencingTokenAfterARestart() {
+        submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        launched().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
-        await(JobState.RUNNING);
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        awaitState(JobState.RUNNING);
 
         kit.shutdownTestKit();
         startScheduler();
 
-        RunRequest again = launched();
-        assertThat(again.job()).isEqualTo(FIRST);
+        RunRequest again = awaitLaunch();
+        assertThat(again.job()).isEqualTo(FIRST_JOB);
         assertThat(again.resume()).isTrue();
         assertThat(again.workers()).isEqualTo(2);
         assertThat(again.fence()).isEqualTo(2);
@@ -473,12 +475,12 @@ class JobSchedulerActorTest {
     @Test
     void shouldRunAPreprocessingJobWithoutWorkersAndReportProgress() {
         submit("key-1", "kind: prepare\nprepare:\n  in: [raw]\n", null);
-        RunRequest run = launched();
+        RunRequest run = awaitLaunch();
         assertThat(run.workers()).isZero();
         JobView.Cleaning progress = new JobView.Cleaning(10, 40, 7, 5, 3, 60.0);
 
         run.replyTo().tell(new RunUpdate.UnitProgress(1, 4, progress, Reason.plain("10 of 40 bytes")));
-        JobView running = await(JobState.RUNNING);
+        JobView running = awaitState(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(1);
         assertThat(running.steps()).isEqualTo(4);
         assertThat(running.reason()).isEqualTo("10 of 40 bytes");
@@ -486,7 +488,7 @@ class JobSchedulerActorTest {
 
         run.replyTo().tell(new RunUpdate.Waiting("no data node"));
         run.replyTo().tell(new RunUpdate.Finished(4));
-        JobView end = await(JobState.SUCCEEDED);
+        JobView end = awaitState(JobState.SUCCEEDED);
         assertThat(end.step()).isEqualTo(4);
         assertThat(end.steps()).isEqualTo(4);
         assertThat(end.reason()).isEmpty();
@@ -494,20 +496,20 @@ class JobSchedulerActorTest {
     }
 
     @Test
-    void shouldGiveUpARunThatKeepsEndingWithoutProgress() {
-        submitted();
+    void shouldFailAJobThatKeepsCrashingWithoutProgress() {
+        submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        launched().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1));
-        await(JobState.RUNNING);
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1));
+        awaitState(JobState.RUNNING);
         for (int i = 0; i < 4; i++) {
             if (i > 0) {
-                launched();
+                awaitLaunch();
             }
-            scheduler.tell(new JobScheduler.Scale(FIRST, 99, answers.getRef()));
-            answers.receiveMessage(DEADLINE);
+            scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 99, answers.getRef()));
+            answers.receiveMessage(TIMEOUT);
         }
 
-        JobView failed = await(JobState.FAILED);
+        JobView failed = awaitState(JobState.FAILED);
 
         assertThat(failed.reason()).contains("ended 4 times at step 7").contains("the device caught fire");
         launches.expectNoMessage(Duration.ofMillis(100));
@@ -520,46 +522,46 @@ class JobSchedulerActorTest {
         submit(null, RECIPE, null);
 
         scheduler.tell(new JobScheduler.ListJobs(null, 2, answers.getRef()));
-        JobAnswer.Listed page = (JobAnswer.Listed) answers.receiveMessage(DEADLINE);
+        JobAnswer.Listed page = (JobAnswer.Listed) answers.receiveMessage(TIMEOUT);
         assertThat(page.jobs()).extracting(job -> job.id().value()).containsExactly("pretrain-0001", "pretrain-0002");
         assertThat(page.next()).isEqualTo("pretrain-0002");
 
         scheduler.tell(new JobScheduler.ListJobs(new JobId(page.next()), 2, answers.getRef()));
-        JobAnswer.Listed last = (JobAnswer.Listed) answers.receiveMessage(DEADLINE);
+        JobAnswer.Listed last = (JobAnswer.Listed) answers.receiveMessage(TIMEOUT);
         assertThat(last.jobs()).extracting(job -> job.id().value()).containsExactly("pretrain-0003");
         assertThat(last.next()).isNull();
 
         scheduler.tell(new JobScheduler.Get(new JobId("none"), answers.getRef()));
-        assertThat(((Refused) answers.receiveMessage(DEADLINE)).cause()).isEqualTo(Cause.NOT_FOUND);
+        assertThat(((Refused) answers.receiveMessage(TIMEOUT)).cause()).isEqualTo(Cause.NOT_FOUND);
     }
 
     private JobAnswer revise(String recipe, Path dir) {
         scheduler.tell(new JobScheduler.Revise(
                 "key-1", recipe, "recipe.yaml", folder.toString(), dir.toString(), answers.getRef()));
-        return answers.receiveMessage(DEADLINE);
+        return answers.receiveMessage(TIMEOUT);
     }
 
     @Test
     void shouldHoldAnInterruptedJobAndResumeItWithRevisedWorkersAndFolder() {
-        submitted();
+        submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        launched().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
-        await(JobState.RUNNING);
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         holdInterruptedJobs = true;
         startScheduler();
         scheduler.tell(new JobScheduler.WorkersCounted(3));
-        assertThat(await(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
+        assertThat(awaitState(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
 
         Path moved = folder.resolve("moved");
         JobView revised = ((Accepted) revise(RECIPE + "cluster: {workers: {min: 2, max: 3}}\n", moved)).job();
-        assertThat(revised.id()).isEqualTo(FIRST);
+        assertThat(revised.id()).isEqualTo(FIRST_JOB);
         assertThat(revised.state()).isEqualTo(JobState.STOPPED);
         launches.expectNoMessage(Duration.ofMillis(100));
-        scheduler.tell(new JobScheduler.Resume(FIRST, answers.getRef()));
-        answers.receiveMessage(DEADLINE);
+        scheduler.tell(new JobScheduler.Resume(FIRST_JOB, answers.getRef()));
+        answers.receiveMessage(TIMEOUT);
 
-        RunRequest again = launched();
+        RunRequest again = awaitLaunch();
         assertThat(again.resume()).isTrue();
         assertThat(again.workers()).isEqualTo(3);
         assertThat(again.dir()).isEqualTo(moved);
@@ -570,12 +572,12 @@ class JobSchedulerActorTest {
         kit.shutdownTestKit();
         holdInterruptedJobs = false;
         startScheduler();
-        assertThat(launched().dir()).as("the revision survives").isEqualTo(moved);
+        assertThat(awaitLaunch().dir()).as("the revision survives").isEqualTo(moved);
     }
 
     @Test
     void shouldRejectChangedHyperparametersAndNameTheKeys() {
-        JobView job = submitted();
+        JobView job = submitDefaultJob();
         Path dir = Path.of(job.dir());
 
         Refused refused = (Refused) revise(
@@ -603,7 +605,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldNotReviseAnActiveOrUnknownJob() {
         assertThat(((Refused) revise(RECIPE, folder)).cause()).isEqualTo(Cause.NOT_FOUND);
-        JobView job = submitted();
+        JobView job = submitDefaultJob();
 
         assertThat(revise(RECIPE, Path.of(job.dir()))).as("an unchanged recipe").isInstanceOf(Accepted.class);
         assertThat(((Refused) revise(RECIPE, folder.resolve("moved"))).cause()).isEqualTo(Cause.WRONG_STATE);

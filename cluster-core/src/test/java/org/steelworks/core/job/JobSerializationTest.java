@@ -86,7 +86,7 @@ class JobSerializationTest {
     }
 
     @Test
-    void shouldKeepTheStoredFormOfEvents() {
+    void shouldKeepTheSerializedEventFormatStable() {
         Serialization serialization = SerializationExtension.get(kit.system());
 
         byte[] bytes = serialization

@@ -38,7 +38,7 @@ class JobStartsActorTest {
     private ActorTestKit kit;
     private TestProbe<RunRequest> launches;
     private TestProbe<JobAnswer> answers;
-    private TestProbe<JobScheduler.Command> received;
+    private TestProbe<JobScheduler.Command> schedulerMessages;
     private ActorRef<JobScheduler.Command> scheduler;
     private Function<Path, ModelSpec> models = path -> MODEL;
     private JobId job;
@@ -61,7 +61,7 @@ class JobStartsActorTest {
     }
 
     private void startScheduler() {
-        received = kit.createTestProbe();
+        schedulerMessages = kit.createTestProbe();
         scheduler = kit.spawn(JobScheduler.create(
                 settings,
                 new RecipeReader(models),
@@ -76,7 +76,7 @@ class JobStartsActorTest {
                 },
                 Clock.systemUTC(),
                 () -> false,
-                behavior -> Behaviors.monitor(JobScheduler.Command.class, received.getRef(), behavior)));
+                behavior -> Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior)));
         scheduler.tell(new JobScheduler.WorkersCounted(8));
     }
 
@@ -98,23 +98,23 @@ class JobStartsActorTest {
         return ((JobAnswer.Accepted) answer).job().id();
     }
 
-    private RunRequest launched() {
+    private RunRequest awaitLaunch() {
         return launches.receiveMessage(DEADLINE);
     }
 
     private void interruptStarts(int times) {
         for (int i = 0; i < times; i++) {
-            launched();
+            awaitLaunch();
             restartScheduler();
         }
     }
 
     /** Waits until the scheduler has received a message of this type and journalled its effects. */
-    private void awaitRecorded(Class<?> message) {
+    private void awaitRecorded(Class<?> messageType) {
         Object next;
         do {
-            next = received.receiveMessage(DEADLINE);
-        } while (!message.isInstance(next));
+            next = schedulerMessages.receiveMessage(DEADLINE);
+        } while (!messageType.isInstance(next));
         // Acts as a barrier: a requested change is journalled after all pending events.
         ask(replyTo -> new JobScheduler.SetPriority(job, 1, replyTo));
     }
@@ -124,7 +124,7 @@ class JobStartsActorTest {
         awaitRecorded(ActiveRuns.Updated.class);
     }
 
-    private String failure() {
+    private String awaitFailureReason() {
         return answers.awaitAssert(DEADLINE, () -> {
             JobView view = ((JobAnswer.Found) ask(replyTo -> new JobScheduler.Get(job, replyTo))).job();
             assertThat(view.state()).isEqualTo(JobState.FAILED);
@@ -135,75 +135,75 @@ class JobStartsActorTest {
     @Test
     void shouldFailAfterThreeInterruptedStartsAndAllowThreeMoreAfterAResume() {
         interruptStarts(3);
-        assertThat(failure()).contains("interrupted 3 times in a row", "steel resume pretrain-0001");
+        assertThat(awaitFailureReason()).contains("interrupted 3 times in a row", "steel resume pretrain-0001");
         launches.expectNoMessage(Duration.ZERO);
 
         ask(replyTo -> new JobScheduler.Resume(job, replyTo));
 
         interruptStarts(3);
-        assertThat(failure()).contains("interrupted 3 times in a row");
+        assertThat(awaitFailureReason()).contains("interrupted 3 times in a row");
     }
 
     @Test
-    void shouldCountFromZeroAfterAStep() {
+    void shouldResetTheInterruptionCountAfterATrainingStep() {
         interruptStarts(2);
-        report(launched(), new RunUpdate.Progress(1, 20, 2.5, 100, 1, 2));
+        report(awaitLaunch(), new RunUpdate.Progress(1, 20, 2.5, 100, 1, 2));
         restartScheduler();
 
         interruptStarts(3);
 
-        assertThat(failure()).contains("interrupted 3 times in a row");
+        assertThat(awaitFailureReason()).contains("interrupted 3 times in a row");
     }
 
     @Test
     void shouldNotCountOrderlyShutdownsOrWaitingForWorkers() {
         interruptStarts(2);
 
-        launched();
+        awaitLaunch();
         assertThat(ask(JobScheduler.Suspend::new)).isEqualTo(new JobAnswer.Suspended(List.of()));
         restartScheduler();
 
-        launched();
+        awaitLaunch();
         JobScheduler.announceShutdown(kit.system());
         awaitRecorded(JobScheduler.ShuttingDown.class);
         restartScheduler();
 
-        report(launched(), new RunUpdate.Regrouped(0, List.of(), "cpu"));
+        report(awaitLaunch(), new RunUpdate.Regrouped(0, List.of(), "cpu"));
         restartScheduler();
 
-        report(launched(), new RunUpdate.Waiting(ReasonCode.FEED_AWAITS_NODES.of()));
+        report(awaitLaunch(), new RunUpdate.Waiting(ReasonCode.FEED_AWAITS_NODES.of()));
         restartScheduler();
 
-        RunRequest third = launched();
+        RunRequest third = awaitLaunch();
         report(third, new RunUpdate.Regrouped(0, List.of(), "cpu"));
         report(third, new RunUpdate.Regrouped(1, List.of("n/w0", "n/w1"), "cpu"));
         restartScheduler();
-        assertThat(failure()).contains("interrupted 3 times in a row");
+        assertThat(awaitFailureReason()).contains("interrupted 3 times in a row");
     }
 
     @Test
     void shouldFailOnlyTheStoredJobWhoseModelIsTooLarge() throws IOException {
-        launched();
+        awaitLaunch();
         JobId other = submit("other.json");
-        launched();
+        awaitLaunch();
         String huge = "{\"model_type\": \"llama\", \"num_hidden_layers\": 20000000}";
         models = path -> path.endsWith("tiny.json") ? ModelConfigReader.read(huge, "tiny.json") : MODEL;
 
         restartScheduler();
 
-        assertThat(launched().job()).isEqualTo(other);
-        assertThat(failure()).contains("tiny.json", "num_hidden_layers is 20000000, must be at most 1024");
+        assertThat(awaitLaunch().job()).isEqualTo(other);
+        assertThat(awaitFailureReason()).contains("tiny.json", "num_hidden_layers is 20000000, must be at most 1024");
     }
 
     @Test
     void shouldFailAStoredJobWhoseModelCannotBeRead() {
-        launched();
+        awaitLaunch();
         models = path -> {
             throw new IllegalStateException("manifest.json is damaged");
         };
 
         restartScheduler();
 
-        assertThat(failure()).contains("manifest.json is damaged");
+        assertThat(awaitFailureReason()).contains("manifest.json is damaged");
     }
 }

@@ -8,7 +8,7 @@ import org.steelworks.core.id.JobId;
 class JobTableTest {
     private static final JobId JOB = new JobId("pretrain-0001");
 
-    private static JobTable submitted() {
+    private static JobTable tableWithOneJob() {
         JobTable table = new JobTable();
         table.apply(new JobEvent.SchedulerStarted(1, 0, "n"));
         table.apply(new JobEvent.Submitted(
@@ -18,7 +18,7 @@ class JobTableTest {
 
     @Test
     void shouldIgnoreAndCountEventsOfAFencedScheduler() {
-        JobTable table = submitted();
+        JobTable table = tableWithOneJob();
         table.apply(new JobEvent.SchedulerStarted(2, 6, "m"));
 
         table.apply(new JobEvent.Launched(1, 7, "pretrain-0001", 1, 2));
@@ -29,8 +29,8 @@ class JobTableTest {
     }
 
     @Test
-    void shouldKeepStoppingThroughARestartOfTheRun() {
-        JobTable table = submitted();
+    void shouldStayInStoppingStateWhenTheRunRestarts() {
+        JobTable table = tableWithOneJob();
         table.apply(new JobEvent.Launched(1, 6, "pretrain-0001", 1, 2));
         table.apply(new JobEvent.Running(1, 7, "pretrain-0001", 1, 1, 0));
         table.apply(new JobEvent.StopAsked(1, 8, "pretrain-0001"));
@@ -43,14 +43,16 @@ class JobTableTest {
 
     @Test
     void shouldDeleteAJobAndItsKeyWithoutReusingItsNumber() {
-        JobTable table = submitted();
+        JobTable table = tableWithOneJob();
 
         table.apply(new JobEvent.Deleted(1, 6, "pretrain-0001"));
 
         assertThat(table.all()).isEmpty();
         assertThat(table.submission("key")).isNull();
         assertThat(table.nextId("pretrain").value()).isEqualTo("pretrain-0002");
-        assertThat(table.order(JOB)).as("a deleted job still works as a pagination cursor").isEqualTo(1);
+        assertThat(table.order(JOB))
+                .as("a deleted job still works as a pagination cursor")
+                .isEqualTo(1);
         assertThat(table.order(new JobId("none"))).isZero();
         table.apply(new JobEvent.Submitted(
                 1, 7, "pretrain-0002", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
@@ -59,7 +61,7 @@ class JobTableTest {
 
     @Test
     void shouldLowerTheMinimumWhenScaledBelowIt() {
-        JobTable table = submitted();
+        JobTable table = tableWithOneJob();
 
         table.apply(new JobEvent.Scaled(1, 6, "pretrain-0001", 1));
 

@@ -35,7 +35,7 @@ class JobWatchTest {
     }
 
     @Test
-    void shouldSendEarlierJobsInPagesWithoutDelayingChanges() {
+    void shouldSendExistingJobsInPagesWithoutDelayingUpdates() {
         List<JobId> all =
                 IntStream.range(0, 500).mapToObj(i -> new JobId("job-" + i)).toList();
         JobId submitted = new JobId("job-500");

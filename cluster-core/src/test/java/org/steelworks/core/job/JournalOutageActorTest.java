@@ -44,12 +44,12 @@ import org.steelworks.core.testkit.Faults;
 @Faults(55)
 class JournalOutageActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(20);
-    private static final String JOURNAL = "job-scheduler";
-    private static final JobId FIRST = new JobId("prepare-0001");
+    private static final String PERSISTENCE_ID = "job-scheduler";
+    private static final JobId FIRST_JOB = new JobId("prepare-0001");
     private static final String RECIPE = "kind: prepare\nprepare:\n  in: [raw]\n";
 
     /** How the database handles the next operations: it works, fails, or stores one write and then fails. */
-    private enum Database {
+    private enum DatabaseMode {
         SERVES,
         IS_AWAY,
         KEEPS_AND_IS_AWAY
@@ -58,9 +58,9 @@ class JournalOutageActorTest {
     @TempDir
     Path folder;
 
-    private volatile Database database = Database.SERVES;
+    private volatile DatabaseMode databaseMode = DatabaseMode.SERVES;
     private volatile ActorRef<RunCommand> run;
-    private final Queue<JournalOperation> failed = new ConcurrentLinkedQueue<>();
+    private final Queue<JournalOperation> failedOperations = new ConcurrentLinkedQueue<>();
     private ActorTestKit kit;
     private PersistenceTestKit storage;
     private ActorRef<JobScheduler.Command> scheduler;
@@ -106,29 +106,29 @@ class JournalOutageActorTest {
     }
 
     private ProcessingResult process(String id, JournalOperation operation) {
-        Database mode = database;
-        if (mode == Database.SERVES) {
+        DatabaseMode mode = databaseMode;
+        if (mode == DatabaseMode.SERVES) {
             return ProcessingSuccess.getInstance();
         }
-        if (mode == Database.KEEPS_AND_IS_AWAY && operation instanceof WriteEvents write) {
-            database = Database.IS_AWAY;
+        if (mode == DatabaseMode.KEEPS_AND_IS_AWAY && operation instanceof WriteEvents write) {
+            databaseMode = DatabaseMode.IS_AWAY;
             storage.persistForRecovery(id, List.copyOf(write.getBatch()));
         }
-        failed.add(operation);
+        failedOperations.add(operation);
         return StorageFailure.create(new IOException("No space left on device"));
     }
 
-    private void ask(String key) {
+    private void sendSubmit(String key) {
         scheduler.tell(new JobScheduler.Submit(
                 key, RECIPE, "recipe.yaml", folder.toString(), null, "my run", 0, null, answers.getRef()));
     }
 
     private JobAnswer submit(String key) {
-        ask(key);
+        sendSubmit(key);
         return answers.receiveMessage(DEADLINE);
     }
 
-    private JobView await(JobState state) {
+    private JobView awaitState(JobState state) {
         return views.fishForMessage(
                         DEADLINE,
                         view -> view.state() == state
@@ -137,10 +137,10 @@ class JournalOutageActorTest {
                 .get(0);
     }
 
-    private SchedulerNotice notice(boolean accepting) {
+    private SchedulerNotice awaitNotice(boolean accepting) {
         return notices.fishForMessage(
                         DEADLINE,
-                        notice -> notice.accepting() == accepting
+                        awaitNotice -> awaitNotice.accepting() == accepting
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore())
                 .get(0);
@@ -150,16 +150,16 @@ class JournalOutageActorTest {
     void shouldReportTheOutageKeepRunsAliveAndRecordTheirResultsLater() {
         submit("first");
         RunRequest run = launches.receiveMessage(DEADLINE);
-        database = Database.IS_AWAY;
+        databaseMode = DatabaseMode.IS_AWAY;
 
         Refused refused = (Refused) submit("second");
 
         assertThat(refused.cause()).isEqualTo(Cause.UNAVAILABLE);
         assertThat(refused.reason()).contains("journal").contains("No space left on device");
         assertThat(refused.hint()).contains("Free space");
-        SchedulerNotice notice = notice(false);
-        assertThat(notice.reason().english()).contains("No space left on device");
-        scheduler.tell(new JobScheduler.Get(FIRST, answers.getRef()));
+        SchedulerNotice awaitNotice = awaitNotice(false);
+        assertThat(awaitNotice.reason().english()).contains("No space left on device");
+        scheduler.tell(new JobScheduler.Get(FIRST_JOB, answers.getRef()));
         assertThat(((JobAnswer.Found) answers.receiveMessage(DEADLINE)).job().state())
                 .as("reads return the state from before the outage")
                 .isEqualTo(JobState.STARTING);
@@ -168,10 +168,10 @@ class JournalOutageActorTest {
                         1, 4, new JobView.Cleaning(1, 4, 1, 1, 1, null), Reason.plain("a quarter")));
         run.replyTo().tell(new RunUpdate.Finished(4));
 
-        database = Database.SERVES;
+        databaseMode = DatabaseMode.SERVES;
 
-        assertThat(await(JobState.SUCCEEDED).step()).isEqualTo(4);
-        assertThat(notice(true).reason().english()).isEmpty();
+        assertThat(awaitState(JobState.SUCCEEDED).step()).isEqualTo(4);
+        assertThat(awaitNotice(true).reason().english()).isEmpty();
         Accepted accepted = (Accepted) submit("second");
         assertThat(accepted.created()).isTrue();
         assertThat(accepted.job().id().value()).isEqualTo("prepare-0002");
@@ -184,11 +184,11 @@ class JournalOutageActorTest {
     void shouldCreateOneJobIfAWriteFailsAfterBeingStored() {
         submit("warm");
         launches.receiveMessage(DEADLINE);
-        database = Database.KEEPS_AND_IS_AWAY;
-        ask("doubt");
+        databaseMode = DatabaseMode.KEEPS_AND_IS_AWAY;
+        sendSubmit("doubt");
         answers.expectNoMessage(Duration.ofMillis(300));
 
-        database = Database.SERVES;
+        databaseMode = DatabaseMode.SERVES;
 
         assertThat(((Accepted) answers.receiveMessage(DEADLINE)).created()).isTrue();
         assertThat(launches.receiveMessage(DEADLINE).job().value()).isEqualTo("prepare-0002");
@@ -197,17 +197,17 @@ class JournalOutageActorTest {
     }
 
     @Test
-    void shouldForgetAJobThatWasStoredAfterItsSubmitHadBeenRefused() {
+    void shouldDiscardAStoredJobWhoseSubmissionWasRejected() {
         submit("warm");
         launches.receiveMessage(DEADLINE);
-        database = Database.KEEPS_AND_IS_AWAY;
+        databaseMode = DatabaseMode.KEEPS_AND_IS_AWAY;
 
         Refused refused = (Refused) submit("doubt");
         assertThat(refused.cause()).isEqualTo(Cause.UNAVAILABLE);
         assertThat(refused.reason()).contains("it is not known yet");
-        database = Database.SERVES;
-        notice(false);
-        notice(true);
+        databaseMode = DatabaseMode.SERVES;
+        awaitNotice(false);
+        awaitNotice(true);
 
         Accepted again = (Accepted) submit("doubt");
         assertThat(again.created()).isTrue();
@@ -220,12 +220,12 @@ class JournalOutageActorTest {
         submit("first");
         launches.receiveMessage(DEADLINE);
         for (int outage = 0; outage < 3; outage++) {
-            failed.clear();
-            database = Database.IS_AWAY;
+            failedOperations.clear();
+            databaseMode = DatabaseMode.IS_AWAY;
             run.tell(new RunCommand.Stop());
-            Awaitility.await().atMost(DEADLINE).until(() -> !failed.isEmpty());
+            Awaitility.await().atMost(DEADLINE).until(() -> !failedOperations.isEmpty());
 
-            database = Database.SERVES;
+            databaseMode = DatabaseMode.SERVES;
 
             assertThat(launches.receiveMessage(DEADLINE).resume())
                     .as("launched again after outage " + outage)
@@ -234,17 +234,18 @@ class JournalOutageActorTest {
     }
 
     @Test
-    void shouldGiveWayToTheSchedulerOfAnotherNode() {
+    void shouldStepDownWhenAnotherNodesSchedulerTakesOver() {
         submit("first");
         launches.receiveMessage(DEADLINE);
-        database = Database.IS_AWAY;
-        ask("second");
-        Awaitility.await().atMost(DEADLINE).until(() -> !failed.isEmpty());
-        storage.persistForRecovery(JOURNAL, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1")));
+        databaseMode = DatabaseMode.IS_AWAY;
+        sendSubmit("second");
+        Awaitility.await().atMost(DEADLINE).until(() -> !failedOperations.isEmpty());
+        storage.persistForRecovery(
+                PERSISTENCE_ID, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1")));
 
-        database = Database.SERVES;
+        databaseMode = DatabaseMode.SERVES;
 
-        assertThat(notice(false).reason().english()).contains("pekko://steel@127.0.0.1:1");
+        assertThat(awaitNotice(false).reason().english()).contains("pekko://steel@127.0.0.1:1");
         assertThat(((Refused) answers.receiveMessage(DEADLINE)).cause()).isEqualTo(Cause.UNAVAILABLE);
     }
 }

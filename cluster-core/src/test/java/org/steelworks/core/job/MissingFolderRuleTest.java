@@ -13,7 +13,7 @@ class MissingFolderRuleTest {
     }
 
     @Test
-    void shouldLetRunsBeginThatHaveNothingToLose() {
+    void shouldAllowAFreshStartAtStepZeroOrIfNoOtherNodeHadTheFolder() {
         assertThat(MissingFolderRule.refusal("/runs/a", 0, true)).isEmpty();
         assertThat(MissingFolderRule.refusal("/runs/a", 7, false))
                 .as("no other node had the folder")

@@ -59,8 +59,8 @@ public final class PostgresServer implements AutoCloseable {
                     folder.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("postgres"));
         }
         int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = socket.getLocalPort();
         }
         PostgresServer server = new PostgresServer(binDir, folder, port, address, commandPrefix);
         server.run("initdb", "--username=steel", "--auth=trust", "--no-sync", "--encoding=UTF8", "--locale=C");
@@ -70,7 +70,7 @@ public final class PostgresServer implements AutoCloseable {
                     "host all all " + address + "/24 trust\n",
                     StandardOpenOption.APPEND);
         }
-        server.serve();
+        server.startAndWait();
         return server;
     }
 
@@ -110,7 +110,7 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     /** Starts the server and waits until it accepts connections. */
-    public void serve() throws IOException, InterruptedException {
+    public void startAndWait() throws IOException, InterruptedException {
         run("pg_ctl", "--wait", "--log=" + folder.resolve("server.log"), "--options=" + options(), "start");
     }
 

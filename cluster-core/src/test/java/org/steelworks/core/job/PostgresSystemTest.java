@@ -42,10 +42,10 @@ class PostgresSystemTest {
         }
     }
 
-    private void sql(String statement) throws SQLException {
+    private void executeSql(String sql) throws SQLException {
         try (Connection connection = server.connect();
-                Statement run = connection.createStatement()) {
-            run.execute(statement);
+                Statement jdbcStatement = connection.createStatement()) {
+            jdbcStatement.execute(sql);
         }
     }
 
@@ -57,7 +57,7 @@ class PostgresSystemTest {
         return JobSettings.from(config(url), folder).database();
     }
 
-    private int tables(String schema) throws SQLException {
+    private int countTables(String schema) throws SQLException {
         try (Connection connection = server.connect();
                 Statement statement = connection.createStatement();
                 ResultSet count = statement.executeQuery(
@@ -69,7 +69,7 @@ class PostgresSystemTest {
 
     @Test
     void shouldCreateTheTablesOnceForNodesThatStartTogether() throws Exception {
-        sql("CREATE DATABASE together");
+        executeSql("CREATE DATABASE together");
         JobSettings.Database database = database(server.url().replace("/postgres", "/together"));
         int nodes = 6;
         CyclicBarrier barrier = new CyclicBarrier(nodes);
@@ -91,70 +91,72 @@ class PostgresSystemTest {
     }
 
     @Test
-    void shouldFindAndCompleteTheTablesInTheSchemaThatTheUrlNames() throws Exception {
+    void shouldCreateMissingTablesInTheSchemaFromTheUrl() throws Exception {
         String url = server.url() + "?currentSchema=mill";
         assertThatThrownBy(() -> JournalSchema.ensure(database(url)))
                 .hasMessageContaining("currentSchema")
                 .hasMessageContaining("CREATE SCHEMA");
-        sql("CREATE SCHEMA mill");
-        sql("CREATE TABLE mill.snapshot (persistence_id VARCHAR(255) NOT NULL)");
+        executeSql("CREATE SCHEMA mill");
+        executeSql("CREATE TABLE mill.snapshot (persistence_id VARCHAR(255) NOT NULL)");
 
         JournalSchema.ensure(database(url));
         JournalSchema.ensure(database(url));
 
-        assertThat(tables("mill")).isEqualTo(5);
+        assertThat(countTables("mill")).isEqualTo(5);
     }
 
     @Test
     void shouldReportAnOutageWhileIdle() throws Exception {
-        sql("CREATE DATABASE quiet");
+        executeSql("CREATE DATABASE quiet");
         String url = server.url().replace("/postgres", "/quiet");
-        try (TrialScheduler jobs = new TrialScheduler(config(url), folder)) {
-            jobs.awaitNotice(SchedulerNotice::accepting);
+        try (SchedulerFixture scheduler = new SchedulerFixture(config(url), folder)) {
+            scheduler.awaitNotice(SchedulerNotice::accepting);
 
             server.stop();
-            SchedulerNotice outage = jobs.awaitNotice(notice -> !notice.accepting());
-            server.serve();
+            SchedulerNotice outage = scheduler.awaitNotice(notice -> !notice.accepting());
+            server.startAndWait();
 
             assertThat(outage.reason().english()).contains("127.0.0.1");
-            jobs.awaitNotice(SchedulerNotice::accepting);
+            scheduler.awaitNotice(SchedulerNotice::accepting);
         }
     }
 
     @Test
     @Faults(55)
     void shouldKeepRunsAndAcceptedJobsDuringAnOutage() throws Exception {
-        try (TrialScheduler jobs = new TrialScheduler(config(server.url()), folder)) {
-            assertThat(jobs.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
-            RunRequest run = jobs.launched();
+        try (SchedulerFixture scheduler = new SchedulerFixture(config(server.url()), folder)) {
+            assertThat(scheduler.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
+            RunRequest run = scheduler.awaitLaunch();
 
             server.stop();
-            JobAnswer refused = jobs.submit("two");
+            JobAnswer refused = scheduler.submit("two");
             run.replyTo().tell(new RunUpdate.Finished(4));
-            server.serve();
+            server.startAndWait();
 
             assertThat(((JobAnswer.Refused) refused).cause()).isEqualTo(JobAnswer.Cause.UNAVAILABLE);
-            Awaitility.await().atMost(TrialScheduler.DEADLINE).until(() -> jobs.state(run.job()) == JobState.SUCCEEDED);
-            assertThat(((JobAnswer.Accepted) jobs.submit("two")).created()).isTrue();
-            assertThat(jobs.launched().job()).isNotEqualTo(run.job());
+            Awaitility.await()
+                    .atMost(SchedulerFixture.DEADLINE)
+                    .until(() -> scheduler.state(run.job()) == JobState.SUCCEEDED);
+            assertThat(((JobAnswer.Accepted) scheduler.submit("two")).created()).isTrue();
+            assertThat(scheduler.awaitLaunch().job()).isNotEqualTo(run.job());
         }
     }
 
     @Test
     @Faults(30)
     void shouldFenceAndNotifyOneOfTwoClustersSharingAJournal() throws Exception {
-        sql("CREATE DATABASE islands");
+        executeSql("CREATE DATABASE islands");
         Config config = config(server.url().replace("/postgres", "/islands"));
-        try (TrialScheduler first = new TrialScheduler(config, folder, "first")) {
+        try (SchedulerFixture first = new SchedulerFixture(config, folder, "first")) {
             first.awaitNotice(SchedulerNotice::accepting);
-            try (TrialScheduler second = new TrialScheduler(config, folder, "second")) {
+            try (SchedulerFixture second = new SchedulerFixture(config, folder, "second")) {
                 second.awaitNotice(SchedulerNotice::accepting);
 
                 // No job is changed here, so the first scheduler must detect the takeover from the database.
-                SchedulerNotice ceded =
+                SchedulerNotice takeoverNotice =
                         first.awaitNotice(notice -> notice.reason().english().contains("second"));
 
-                assertThat(ceded.reason().english()).contains("steel.cluster.seed-nodes");
+                assertThat(takeoverNotice.reason().english()).contains("steel.cluster.seed-nodes");
                 assertThat(((JobAnswer.Refused) first.submit("one")).reason()).contains("second");
                 assertThat(second.submit("one")).isInstanceOf(JobAnswer.Accepted.class);
             }

@@ -21,7 +21,7 @@ class QueueRuleTest {
     private static final JobId C = new JobId("c");
 
     @Test
-    void shouldStartHigherPriorityFirstAndThenByOrder() {
+    void shouldStartJobsByPriorityThenSubmissionOrder() {
         Decision decision = QueueRule.decide(
                 List.of(
                         new Waiting(A, 0, 1, 1, 1, null),
@@ -35,7 +35,7 @@ class QueueRuleTest {
     }
 
     @Test
-    void shouldGiveNoMoreThanTheMaximumAndNoMoreThanIsFree() {
+    void shouldCapGrantsAtTheJobMaximumAndTheFreeWorkers() {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 0, 1, 1, 3, null), new Waiting(B, 0, 2, 1, 8, null)),
                 new Capacity(6, 5, 1, 10),
@@ -45,7 +45,7 @@ class QueueRuleTest {
     }
 
     @Test
-    void shouldLetNobodyOvertakeAJobThatWaitsForWorkers() {
+    void shouldNotBackfillPastAJobWaitingForWorkers() {
         Decision decision = QueueRule.decide(
                 List.of(new Waiting(A, 3, 1, 4, 4, null), new Waiting(B, 0, 2, 1, 1, null)),
                 new Capacity(4, 2, 1, 10),
@@ -121,15 +121,15 @@ class QueueRuleTest {
                 new QueueRule.Running(new JobId("r"), 9, 0, 1, 8, ada),
                 new QueueRule.Running(new JobId("s"), 0, 0, 1, 8, bob));
         Capacity capacity = new Capacity(10, 8, 2, 10);
-        WorkerQuotaUsage shares = new WorkerQuotaUsage().add(ada, 1).add(bob, 1);
+        WorkerQuotaUsage quotaUsage = new WorkerQuotaUsage().add(ada, 1).add(bob, 1);
 
-        Decision decision = QueueRule.decide(queue, capacity, shares);
+        Decision decision = QueueRule.decide(queue, capacity, quotaUsage);
 
         assertThat(decision.grants()).containsExactly(new Grant(A, 2), new Grant(C, 2));
         assertThat(reasonTexts(decision))
                 .containsOnly(Map.entry(
                         B, "the job waits for another run of the token 'ada', which may have 3 workers at once"));
-        assertThat(QueueRule.scaleUp(runs, decision, queue, capacity, shares))
+        assertThat(QueueRule.scaleUp(runs, decision, queue, capacity, quotaUsage))
                 .as("free workers go to owners with quota left")
                 .containsExactly(new Grant(new JobId("s"), 5));
     }
@@ -153,7 +153,7 @@ class QueueRuleTest {
         "0:0-0 0:0-0 0:0-0, 0, 0, 1, 0 0 -",
         "0:1-1 0:0-0, 4, 4, 3, - -",
     })
-    void shouldGrant(String jobs, int free, int workers, int running, String grants) {
+    void shouldGrantTheExpectedWorkerCounts(String jobs, int free, int workers, int running, String grants) {
         List<Waiting> queue = new ArrayList<>();
         for (String job : jobs.isEmpty() ? new String[0] : jobs.split(" ")) {
             String[] parts = job.split("[:]|(?<=\\d)-");

@@ -26,8 +26,8 @@ class ReleasedJournalActorTest {
 
     @Test
     void shouldRestoreEveryJob() throws Exception {
-        try (InputStream packed = getClass().getResourceAsStream("/released/journal.mv.db.gz");
-                InputStream file = new GZIPInputStream(packed)) {
+        try (InputStream compressed = getClass().getResourceAsStream("/released/journal.mv.db.gz");
+                InputStream file = new GZIPInputStream(compressed)) {
             Files.copy(file, folder.resolve("journal.mv.db"));
         }
         Config root = ConfigFactory.load();

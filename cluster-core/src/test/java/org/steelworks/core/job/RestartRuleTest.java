@@ -16,13 +16,15 @@ class RestartRuleTest {
         "0, true, 0, false",
         "3, true, 3, false",
     })
-    void shouldCountOnlyFailuresNotCausedByTheJournal(int before, boolean journalFailed, int restarts, boolean giveUp) {
-        assertThat(RestartRule.decide(before, journalFailed, 3)).isEqualTo(new RestartRule.Decision(restarts, giveUp));
+    void shouldCountOnlyFailuresNotCausedByTheJournal(
+            int previousRestarts, boolean journalFailed, int restarts, boolean giveUp) {
+        assertThat(RestartRule.decide(previousRestarts, journalFailed, 3))
+                .isEqualTo(new RestartRule.Decision(restarts, giveUp));
     }
 
     @ParameterizedTest
     @CsvSource({"0, 1", "1, 1", "2, 2", "3, 4", "11, 1024", "40, 1024"})
-    void shouldDoubleThePauseUpToABound(int restart, long seconds) {
+    void shouldDoubleTheBackoffUpToACap(int restart, long seconds) {
         assertThat(RestartRule.backoff(restart, Duration.ofSeconds(1))).isEqualTo(Duration.ofSeconds(seconds));
     }
 

@@ -15,32 +15,38 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 
 class ReviseRuleTest {
-    private static Recipe same;
-    private static Recipe otherWorkers;
+    private static Recipe originalRecipe;
+    private static Recipe recipeWithFewerWorkers;
 
     @BeforeAll
-    static void read(@TempDir Path work) throws IOException {
-        same = Recipes.read(Recipes.TRAINING, work);
-        otherWorkers = Recipes.read(Recipes.TRAINING.replace("max: 4", "max: 3"), work);
+    static void readRecipes(@TempDir Path work) throws IOException {
+        originalRecipe = Recipes.read(Recipes.TRAINING, work);
+        recipeWithFewerWorkers = Recipes.read(Recipes.TRAINING.replace("max: 4", "max: 3"), work);
     }
 
     private static JobEvent.Submitted submitted(String id, String dir) {
         return new JobEvent.Submitted(
-                1, 5, id, id, "digest", id, "pretrain", same.resolvedYaml(), dir, 0, 20, 2, 4, null, null);
+                1, 5, id, id, "digest", id, "pretrain", originalRecipe.resolvedYaml(), dir, 0, 20, 2, 4, null, null);
     }
 
     static Stream<Arguments> decisions() {
         return Stream.of(
-                Arguments.of("same text, same folder", true, same, "/a", List.of(), "Unchanged"),
-                Arguments.of("the same of a job that waits", false, same, "/a", List.of(), "Unchanged"),
-                Arguments.of("other workers", true, otherWorkers, "/a", List.of(), "Change"),
-                Arguments.of("another folder", true, same, "/c", List.of(), "Change"),
-                Arguments.of("other workers of a job that waits", false, otherWorkers, "/a", List.of(), "WRONG_STATE"),
-                Arguments.of("the folder of another job", true, same, "/b", List.of(), "FOLDER_IN_USE"),
+                Arguments.of("same text, same folder", true, originalRecipe, "/a", List.of(), "Unchanged"),
+                Arguments.of("the same of a job that waits", false, originalRecipe, "/a", List.of(), "Unchanged"),
+                Arguments.of("other workers", true, recipeWithFewerWorkers, "/a", List.of(), "Change"),
+                Arguments.of("another folder", true, originalRecipe, "/c", List.of(), "Change"),
+                Arguments.of(
+                        "other workers of a job that waits",
+                        false,
+                        recipeWithFewerWorkers,
+                        "/a",
+                        List.of(),
+                        "WRONG_STATE"),
+                Arguments.of("the folder of another job", true, originalRecipe, "/b", List.of(), "FOLDER_IN_USE"),
                 Arguments.of(
                         "other hyperparameters",
                         true,
-                        otherWorkers,
+                        recipeWithFewerWorkers,
                         "/a",
                         List.of("train.steps is 30"),
                         "OTHER_SCIENCE"));
@@ -49,7 +55,7 @@ class ReviseRuleTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("decisions")
     @SuppressWarnings("ReferenceEquality")
-    void shouldLetWorkersAndFoldersDifferOnceTheJobHasEnded(
+    void shouldAllowWorkerAndFolderChangesOnlyAfterTheJobEnds(
             String description, boolean ended, Recipe recipe, String dir, List<String> differences, String expected) {
         JobTable table = new JobTable();
         table.apply(submitted("pretrain-0001", "/a"));
@@ -62,14 +68,20 @@ class ReviseRuleTest {
         ChangeRule.Outcome outcome =
                 ReviseRule.decide(table, table.find(new JobId("pretrain-0001")), revise, recipe, differences, 7);
 
-        String decided = outcome instanceof ChangeRule.Refuse refused
+        String outcomeName = outcome instanceof ChangeRule.Refuse refused
                 ? refused.answer().cause().name()
                 : outcome.getClass().getSimpleName();
-        assertThat(decided).as(description).isEqualTo(expected);
+        assertThat(outcomeName).as(description).isEqualTo(expected);
         if (outcome instanceof ChangeRule.Change changed) {
             assertThat(changed.event())
                     .isEqualTo(new JobEvent.Revised(
-                            1, 7, "pretrain-0001", recipe.resolvedYaml(), dir, 2, recipe == otherWorkers ? 3 : 4));
+                            1,
+                            7,
+                            "pretrain-0001",
+                            recipe.resolvedYaml(),
+                            dir,
+                            2,
+                            recipe == recipeWithFewerWorkers ? 3 : 4));
         }
     }
 }

@@ -20,14 +20,14 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 
 class SubmitRuleTest {
-    private static final Path NODE = Path.of("/node");
+    private static final Path NODE_DIR = Path.of("/node");
     private static final JobSettings SETTINGS = JobSettings.from(
-            ConfigFactory.parseMap(Map.of("steel.jobs.max-queued", 2)).withFallback(ConfigFactory.load()), NODE);
+            ConfigFactory.parseMap(Map.of("steel.jobs.max-queued", 2)).withFallback(ConfigFactory.load()), NODE_DIR);
 
     private static Recipe recipe;
 
     @BeforeAll
-    static void read(@TempDir Path work) throws IOException {
+    static void readRecipe(@TempDir Path work) throws IOException {
         recipe = Recipes.read(Recipes.TRAINING, work);
     }
 
@@ -143,7 +143,7 @@ class SubmitRuleTest {
     }
 
     @Test
-    void shouldRefuseWhatTheOwnersTokenDoesNotAllow() {
+    void shouldEnforceTheOwnersJobAndWorkerQuotas() {
         JobTable table = table();
         JobOwner ada = new JobOwner("ada", 2, 0);
         assertThat(asked(table, ada)).isInstanceOf(SubmitRule.New.class);

@@ -37,8 +37,8 @@ import org.steelworks.core.testkit.SeedExtension;
 @ExtendWith(SeedExtension.class)
 @Faults({65, 66})
 class KryoSerializerTest {
-    private static final int LIMIT = 64 << 10;
-    private static final int DEPTH = 24;
+    private static final int MAX_MESSAGE_BYTES = 64 << 10;
+    private static final int MAX_DEPTH = 24;
     private static final int FIRST_ID = 500;
 
     private static ActorTestKit pekko;
@@ -70,7 +70,7 @@ class KryoSerializerTest {
     record Numbers(int[] ints, long[] longs, double[] doubles, byte[] bytes, boolean[] flags, long count)
             implements WireMessage {}
 
-    record Ask(ActorRef<String> replyTo, Duration patience, Instant since) implements WireMessage {}
+    record Ask(ActorRef<String> replyTo, Duration timeout, Instant since) implements WireMessage {}
 
     record Small(int count, LeafRange range, String text) implements WireMessage {}
 
@@ -95,7 +95,7 @@ class KryoSerializerTest {
         KryoRegistry registry = KryoRegistry.of(List.of(new CoreVocabulary(), VOCABULARY));
         serializer = new KryoSerializer(
                 registry,
-                new KryoSettings(LIMIT, LIMIT, DEPTH),
+                new KryoSettings(MAX_MESSAGE_BYTES, MAX_MESSAGE_BYTES, MAX_DEPTH),
                 () -> new ActorRefSerializer(ActorRefResolver.get(pekko.system())));
     }
 
@@ -106,15 +106,15 @@ class KryoSerializerTest {
 
     @Test
     void shouldBindEveryWireMessageToThisSerializer() throws Exception {
-        var found =
+        var boundSerializer =
                 SerializationExtension.get(Adapter.toClassic(pekko.system())).serializerFor(Unregistered.class);
 
-        assertThat(found).isInstanceOf(KryoSerializer.class);
-        assertThat(found.identifier()).isEqualTo(KryoSerializer.IDENTIFIER);
+        assertThat(boundSerializer).isInstanceOf(KryoSerializer.class);
+        assertThat(boundSerializer.identifier()).isEqualTo(KryoSerializer.IDENTIFIER);
     }
 
     @Test
-    void shouldCarryCollectionsOfAnyClassByContentAndOrder() throws Exception {
+    void shouldRoundTripAnyCollectionTypePreservingContentAndOrder() throws Exception {
         List<Object> mixed = new ArrayList<>(Arrays.asList("a", null, 3L, 2.5, Weather.STORM));
         Parcel parcel = new Parcel(
                 "größer 鋼",
@@ -124,16 +124,16 @@ class KryoSerializerTest {
                 new Leaf(new WorkerId("node-1", 3), new LeafRange(16, 40)),
                 Weather.FINE);
 
-        Parcel read = (Parcel) roundTrip(parcel);
+        Parcel decoded = (Parcel) roundTrip(parcel);
 
-        assertThat(read).isEqualTo(parcel);
-        assertThat(List.copyOf(read.map().keySet())).isEqualTo(List.of("b", "m", "z"));
-        assertThat(List.copyOf(read.set())).isEqualTo(List.of(9, 4, 7));
-        assertThatThrownBy(() -> read.list().remove(0)).isInstanceOf(UnsupportedOperationException.class);
+        assertThat(decoded).isEqualTo(parcel);
+        assertThat(List.copyOf(decoded.map().keySet())).isEqualTo(List.of("b", "m", "z"));
+        assertThat(List.copyOf(decoded.set())).isEqualTo(List.of(9, 4, 7));
+        assertThatThrownBy(() -> decoded.list().remove(0)).isInstanceOf(UnsupportedOperationException.class);
     }
 
     @Test
-    void shouldCarryArraysAndRecordsWithoutComponents() throws Exception {
+    void shouldRoundTripArraysAndEmptyRecords() throws Exception {
         Numbers numbers = new Numbers(
                 new int[] {1, -2, Integer.MIN_VALUE},
                 new long[] {Long.MAX_VALUE, 0},
@@ -142,13 +142,13 @@ class KryoSerializerTest {
                 new boolean[] {true, false},
                 -5);
 
-        Numbers read = (Numbers) roundTrip(numbers);
-        assertThat(read.ints()).isEqualTo(numbers.ints());
-        assertThat(read.longs()).isEqualTo(numbers.longs());
-        assertThat(read.doubles()).isEqualTo(numbers.doubles());
-        assertThat(read.bytes()).isEqualTo(numbers.bytes());
-        assertThat(read.flags()).isEqualTo(numbers.flags());
-        assertThat(read.count()).isEqualTo(-5);
+        Numbers decoded = (Numbers) roundTrip(numbers);
+        assertThat(decoded.ints()).isEqualTo(numbers.ints());
+        assertThat(decoded.longs()).isEqualTo(numbers.longs());
+        assertThat(decoded.doubles()).isEqualTo(numbers.doubles());
+        assertThat(decoded.bytes()).isEqualTo(numbers.bytes());
+        assertThat(decoded.flags()).isEqualTo(numbers.flags());
+        assertThat(decoded.count()).isEqualTo(-5);
         assertThat(roundTrip(new Parcel(null, null, null, null, new Nothing(), null)))
                 .isEqualTo(new Parcel(null, null, null, null, new Nothing(), null));
     }
@@ -157,9 +157,9 @@ class KryoSerializerTest {
     void shouldResolveActorReferences() throws Exception {
         ActorRef<String> probe = pekko.<String>createTestProbe().getRef();
 
-        Ask read = (Ask) roundTrip(new Ask(probe, Duration.ofMillis(7), Instant.ofEpochSecond(5, 6)));
+        Ask decoded = (Ask) roundTrip(new Ask(probe, Duration.ofMillis(7), Instant.ofEpochSecond(5, 6)));
 
-        assertThat(read).isEqualTo(new Ask(probe, Duration.ofMillis(7), Instant.ofEpochSecond(5, 6)));
+        assertThat(decoded).isEqualTo(new Ask(probe, Duration.ofMillis(7), Instant.ofEpochSecond(5, 6)));
     }
 
     @Test
@@ -184,24 +184,25 @@ class KryoSerializerTest {
     }
 
     @Test
-    void shouldRefuseWhatIsTooLargeOrTooDeepWhenWriting() {
+    void shouldRejectOversizedOrDeeplyNestedMessagesWhenWriting() {
         List<Object> nested = List.of();
-        for (int i = 0; i < DEPTH + 5; i++) {
+        for (int i = 0; i < MAX_DEPTH + 5; i++) {
             nested = List.of(nested);
         }
         Parcel deep = new Parcel("", nested, null, null, null, null);
-        Parcel large = new Parcel("x".repeat(LIMIT), null, null, null, null, null);
+        Parcel large = new Parcel("x".repeat(MAX_MESSAGE_BYTES), null, null, null, null, null);
 
-        assertThat(refusedWriting(deep)).isEqualTo(Reason.TOO_DEEP);
-        assertThat(refusedWriting(large)).isEqualTo(Reason.TOO_LARGE);
+        assertThat(writeRejectionReason(deep)).isEqualTo(Reason.TOO_DEEP);
+        assertThat(writeRejectionReason(large)).isEqualTo(Reason.TOO_LARGE);
     }
 
     @Test
-    void shouldRefuseAnotherManifestAndTooManyBytes() {
+    void shouldRejectAnUnknownManifestAndOversizedInput() {
         byte[] valid = serializer.toBinary(new Numbers(null, null, null, null, null, 0));
 
-        assertThat(refused(valid, "k1")).isEqualTo(Reason.UNKNOWN_MANIFEST);
-        assertThat(refused(new byte[LIMIT + 1], KryoSerializer.MANIFEST)).isEqualTo(Reason.TOO_LARGE);
+        assertThat(readRejectionReason(valid, "k1")).isEqualTo(Reason.UNKNOWN_MANIFEST);
+        assertThat(readRejectionReason(new byte[MAX_MESSAGE_BYTES + 1], KryoSerializer.MANIFEST))
+                .isEqualTo(Reason.TOO_LARGE);
     }
 
     @Test
@@ -213,15 +214,15 @@ class KryoSerializerTest {
         named.writeVarInt(0, true);
         named.writeString("javax.swing.JFrame");
 
-        assertThat(refused(unknown.toBytes())).isEqualTo(Reason.UNKNOWN_CLASS);
-        assertThat(refused(named.toBytes())).isEqualTo(Reason.UNKNOWN_CLASS);
+        assertThat(readRejectionReason(unknown.toBytes())).isEqualTo(Reason.UNKNOWN_CLASS);
+        assertThat(readRejectionReason(named.toBytes())).isEqualTo(Reason.UNKNOWN_CLASS);
     }
 
     @Test
     void shouldRejectAValueThatIsNotAMessage() {
-        assertThat(refused(serializer.toBinary("just text"))).isEqualTo(Reason.NOT_A_MESSAGE);
-        assertThat(refused(serializer.toBinary(List.of(1)))).isEqualTo(Reason.NOT_A_MESSAGE);
-        assertThat(refused(new byte[] {0})).isEqualTo(Reason.NOT_A_MESSAGE);
+        assertThat(readRejectionReason(serializer.toBinary("just text"))).isEqualTo(Reason.NOT_A_MESSAGE);
+        assertThat(readRejectionReason(serializer.toBinary(List.of(1)))).isEqualTo(Reason.NOT_A_MESSAGE);
+        assertThat(readRejectionReason(new byte[] {0})).isEqualTo(Reason.NOT_A_MESSAGE);
     }
 
     @Test
@@ -230,38 +231,38 @@ class KryoSerializerTest {
                 new Parcel("text 鋼", List.of(1, "b"), Map.of("k", 2.5), Set.of(3L), new Nothing(), Weather.STORM));
 
         for (int length = 0; length < valid.length; length++) {
-            assertThat(refused(Arrays.copyOf(valid, length))).isNotNull();
+            assertThat(readRejectionReason(Arrays.copyOf(valid, length))).isNotNull();
         }
-        assertThat(refused(Arrays.copyOf(valid, valid.length + 1))).isEqualTo(Reason.MALFORMED);
+        assertThat(readRejectionReason(Arrays.copyOf(valid, valid.length + 1))).isEqualTo(Reason.MALFORMED);
     }
 
     @Test
     void shouldRejectInvalidLengthsBeforeAllocating() {
-        int claimed = 400_000_000;
+        int declaredLength = 400_000_000;
         for (int id : new int[] {16, 17, 18, 20, 21, 22, 23, 24, 25}) {
             Output forged = new Output(64);
             forged.writeVarInt(id + 2, true);
-            forged.writeVarInt(claimed, true);
-            assertThat(allocatedBy(() -> refused(forged.toBytes()))).isLessThan(1L << 20);
-            assertThat(refused(forged.toBytes())).isEqualTo(Reason.MALFORMED);
+            forged.writeVarInt(declaredLength, true);
+            assertThat(allocatedBy(() -> readRejectionReason(forged.toBytes()))).isLessThan(1L << 20);
+            assertThat(readRejectionReason(forged.toBytes())).isEqualTo(Reason.MALFORMED);
         }
         Output text = new Output(64);
         text.writeVarInt(1 + 2, true);
-        text.writeVarIntFlag(true, claimed, true);
-        assertThat(allocatedBy(() -> refused(text.toBytes()))).isLessThan(1L << 20);
-        assertThat(refused(text.toBytes())).isEqualTo(Reason.MALFORMED);
+        text.writeVarIntFlag(true, declaredLength, true);
+        assertThat(allocatedBy(() -> readRejectionReason(text.toBytes()))).isLessThan(1L << 20);
+        assertThat(readRejectionReason(text.toBytes())).isEqualTo(Reason.MALFORMED);
     }
 
     @Test
     void shouldRefuseDeepInputWithoutExhaustingTheStack() {
-        Output nested = new Output(LIMIT, LIMIT);
+        Output nested = new Output(MAX_MESSAGE_BYTES, MAX_MESSAGE_BYTES);
         for (int i = 0; i < 20_000; i++) {
             nested.writeVarInt(16 + 2, true);
             nested.writeVarInt(1, true);
         }
         nested.writeVarInt(0, true);
 
-        assertThat(refused(nested.toBytes())).isEqualTo(Reason.TOO_DEEP);
+        assertThat(readRejectionReason(nested.toBytes())).isEqualTo(Reason.TOO_DEEP);
     }
 
     @Test
@@ -278,29 +279,29 @@ class KryoSerializerTest {
                     new Numbers(new int[9], new long[] {1, 2}, new double[4], new byte[] {7}, new boolean[] {true}, 1)),
             serializer.toBinary(new Ask(pekko.<String>createTestProbe().getRef(), Duration.ZERO, Instant.EPOCH)),
         };
-        int refused = 0;
+        int rejectedCount = 0;
         int rounds = 30_000;
-        long allocated = allocated();
+        long allocatedBefore = threadAllocatedBytes();
         for (int i = 0; i < rounds; i++) {
             byte[] mutated = mutate(valid[i % valid.length], random);
             try {
                 serializer.fromBinary(mutated, KryoSerializer.MANIFEST);
             } catch (WireRefusedException e) {
-                refused++;
+                rejectedCount++;
             }
         }
 
-        assertThat(refused).isGreaterThan(rounds / 2);
+        assertThat(rejectedCount).isGreaterThan(rounds / 2);
         // An exception and its stack trace take a few KiB. Trusting one corrupt length would allocate hundreds of MiB.
-        assertThat((allocated() - allocated) / rounds).isLessThan(256L << 10);
+        assertThat((threadAllocatedBytes() - allocatedBefore) / rounds).isLessThan(256L << 10);
     }
 
     private static byte[] mutate(byte[] valid, Random random) {
         byte[] mutated = Arrays.copyOf(valid, random.nextInt(4) == 0 ? random.nextInt(valid.length) : valid.length);
         for (int i = random.nextInt(6); i >= 0 && mutated.length > 0; i--) {
-            int at = random.nextInt(mutated.length);
-            mutated[at] =
-                    random.nextBoolean() ? (byte) random.nextInt() : (byte) (mutated[at] ^ 1 << random.nextInt(8));
+            int index = random.nextInt(mutated.length);
+            mutated[index] =
+                    random.nextBoolean() ? (byte) random.nextInt() : (byte) (mutated[index] ^ 1 << random.nextInt(8));
         }
         return mutated;
     }
@@ -309,28 +310,28 @@ class KryoSerializerTest {
         return serializer.fromBinary(serializer.toBinary(message), serializer.manifest(message));
     }
 
-    private static Reason refusedWriting(Object message) {
+    private static Reason writeRejectionReason(Object message) {
         Throwable thrown = catchThrowableOfType(WireRefusedException.class, () -> serializer.toBinary(message));
         return ((WireRefusedException) thrown).reason();
     }
 
-    private static Reason refused(byte[] bytes) {
-        return refused(bytes, KryoSerializer.MANIFEST);
+    private static Reason readRejectionReason(byte[] bytes) {
+        return readRejectionReason(bytes, KryoSerializer.MANIFEST);
     }
 
-    private static Reason refused(byte[] bytes, String manifest) {
+    private static Reason readRejectionReason(byte[] bytes, String manifest) {
         WireRefusedException thrown =
                 catchThrowableOfType(WireRefusedException.class, () -> serializer.fromBinary(bytes, manifest));
         return thrown == null ? null : thrown.reason();
     }
 
     private static long allocatedBy(Runnable work) {
-        long before = allocated();
+        long before = threadAllocatedBytes();
         work.run();
-        return allocated() - before;
+        return threadAllocatedBytes() - before;
     }
 
-    private static long allocated() {
+    private static long threadAllocatedBytes() {
         var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         return threads.getCurrentThreadAllocatedBytes();
     }

@@ -70,7 +70,7 @@ class LargeMessageTest {
     }
 
     @Test
-    void shouldCarryTheSaveReportOfTheLargestModel(Random random) {
+    void shouldDeliverTheCheckpointReportOfTheLargestModel(Random random) {
         List<SavedBucket> buckets = new ArrayList<>();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
             long first = bucket * (12L << 20);
@@ -83,7 +83,7 @@ class LargeMessageTest {
     }
 
     @Test
-    void shouldCarryTheWeightsDigestsOfTheLargestModel(Random random) {
+    void shouldDeliverTheWeightDigestsOfTheLargestModel(Random random) {
         List<Integer> buckets = new ArrayList<>();
         List<Digest128> digests = new ArrayList<>();
         for (int bucket = 0; bucket < BUCKETS; bucket++) {
@@ -95,7 +95,7 @@ class LargeMessageTest {
     }
 
     @Test
-    void shouldCarryThePlanOfTheLargestModelOnManyWorkers() {
+    void shouldDeliverThePlanOfTheLargestModelOnManyWorkers() {
         int workers = 512;
         List<Member> members = new ArrayList<>();
         List<LeafRange> ranges = new ArrayList<>();

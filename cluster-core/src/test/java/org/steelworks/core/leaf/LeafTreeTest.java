@@ -17,19 +17,19 @@ import org.steelworks.core.leaf.LeafTree.Node;
  * change the floating-point results.
  */
 class LeafTreeTest {
-    private static final String SUM = "(%s+%s)";
+    private static final String SUM_FORMAT = "(%s+%s)";
 
     /** Returns the summation expression for workers whose ranges start at the given leaves. */
     private static String sum(int leaves, int... firstLeaves) {
         LeafTree tree = new LeafTree(leaves);
-        Map<Node, String> sent = new HashMap<>();
+        Map<Node, String> partialSums = new HashMap<>();
         for (int worker = 0; worker < firstLeaves.length; worker++) {
             int end = worker + 1 < firstLeaves.length ? firstLeaves[worker + 1] : leaves;
             for (Node root : tree.roots(new LeafRange(firstLeaves[worker], end))) {
-                sent.put(root, localSum(tree, root));
+                partialSums.put(root, localSum(tree, root));
             }
         }
-        return tree.sum(tree.root(), sent, SUM::formatted);
+        return tree.sum(tree.root(), partialSums, SUM_FORMAT::formatted);
     }
 
     /** Returns the expression that a worker sums locally for one root. */
@@ -40,7 +40,7 @@ class LeafTreeTest {
         }
         return tree.sum(tree.root(), leaves, (left, right) -> {
             boolean outsideRoot = left.equals("-") || right.equals("-");
-            return outsideRoot ? (left.equals("-") ? right : left) : SUM.formatted(left, right);
+            return outsideRoot ? (left.equals("-") ? right : left) : SUM_FORMAT.formatted(left, right);
         });
     }
 
@@ -80,7 +80,7 @@ class LeafTreeTest {
         "3, 2, 3, 1/1",
         "64, 16, 40, 4/1 3/4"
     })
-    void shouldSendTheLargestSubtrees(int leaves, int from, int to, String roots) {
+    void shouldCoverALeafRangeWithMaximalSubtrees(int leaves, int from, int to, String roots) {
         assertThat(new LeafTree(leaves)
                         .roots(new LeafRange(from, to)).stream()
                                 .map(node -> node.level() + "/" + node.index())
@@ -92,7 +92,7 @@ class LeafTreeTest {
     void shouldReportMissingLeaves() {
         LeafTree tree = new LeafTree(4);
 
-        assertThatThrownBy(() -> tree.sum(tree.root(), Map.of(new Node(1, 0), "left"), SUM::formatted))
+        assertThatThrownBy(() -> tree.sum(tree.root(), Map.of(new Node(1, 0), "left"), SUM_FORMAT::formatted))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("do not cover all 4 leaves");
         assertThatThrownBy(() -> tree.roots(new LeafRange(2, 5))).hasMessageContaining("beyond the last of 4");

@@ -26,17 +26,17 @@ import org.steelworks.core.testkit.Faults;
 @Faults({35, 36, 37, 38})
 class DowningRuleTest {
     private static final long STABLE_MS = 7_000;
-    private static final int CLUSTERS = 2_000;
+    private static final int CLUSTER_COUNT = 2_000;
 
     /** A random cluster, with its members listed oldest first, and the true state of its links. */
-    private static final class World {
+    private static final class SimulatedCluster {
         private final long seed;
         private final Random random;
         private final List<Peer> members = new ArrayList<>();
-        private final Map<Link, Long> broken = new HashMap<>();
+        private final Map<Link, Long> outageMsByLink = new HashMap<>();
         private final int quorum;
 
-        World(long seed) {
+        SimulatedCluster(long seed) {
             this.seed = seed;
             this.random = new Random(new Random(seed).nextLong());
             int controls = List.of(1, 3, 3, 4, 5).get(random.nextInt(5));
@@ -59,7 +59,7 @@ class DowningRuleTest {
             for (int i = 0; i < members.size(); i++) {
                 for (int j = 0; j < i; j++) {
                     if (selector.test(members.get(i), members.get(j))) {
-                        broken.put(link(members.get(i), members.get(j)), random.nextLong(minMs, maxMs + 1));
+                        outageMsByLink.put(link(members.get(i), members.get(j)), random.nextLong(minMs, maxMs + 1));
                     }
                 }
             }
@@ -67,25 +67,25 @@ class DowningRuleTest {
 
         /**
          * Applies the rule to one node's view: its own broken links, plus each other one with probability
-         * {@code gossip}.
+         * {@code gossipProbability}.
          */
-        List<Downing> decide(Peer self, double gossip) {
-            Map<Link, Long> view = new HashMap<>(broken);
+        List<Downing> decide(Peer self, double gossipProbability) {
+            Map<Link, Long> view = new HashMap<>(outageMsByLink);
             view.keySet()
                     .removeIf(link -> !link.left().equals(self.name())
                             && !link.right().equals(self.name())
-                            && random.nextDouble() >= gossip);
+                            && random.nextDouble() >= gossipProbability);
             return DowningRule.decide(self, members, view, quorum, STABLE_MS);
         }
 
-        Set<Peer> downedBy(List<Peer> deciders, double gossip) {
+        Set<Peer> downedBy(List<Peer> deciders, double gossipProbability) {
             Set<Peer> downed = new HashSet<>();
-            deciders.forEach(peer -> decide(peer, gossip).forEach(downing -> downed.add(downing.peer())));
+            deciders.forEach(peer -> decide(peer, gossipProbability).forEach(downing -> downed.add(downing.peer())));
             return downed;
         }
 
-        List<Peer> survivors(double gossip) {
-            Set<Peer> downed = downedBy(members, gossip);
+        List<Peer> survivors(double gossipProbability) {
+            Set<Peer> downed = downedBy(members, gossipProbability);
             return members.stream().filter(peer -> !downed.contains(peer)).toList();
         }
     }
@@ -94,111 +94,118 @@ class DowningRuleTest {
         return peer.role() == Role.VOTER;
     }
 
-    private static Link link(Peer one, Peer other) {
-        return new Link(one.name(), other.name());
+    private static Link link(Peer left, Peer right) {
+        return new Link(left.name(), right.name());
     }
 
-    private static void forAll(Consumer<World> property) {
-        long first = Long.getLong("steel.seed", 0);
-        for (long seed = first; seed < first + CLUSTERS; seed++) {
-            World world = new World(seed);
+    private static void forAll(Consumer<SimulatedCluster> property) {
+        long firstSeed = Long.getLong("steel.seed", 0);
+        for (long seed = firstSeed; seed < firstSeed + CLUSTER_COUNT; seed++) {
+            SimulatedCluster cluster = new SimulatedCluster(seed);
             try {
-                property.accept(world);
+                property.accept(cluster);
             } catch (AssertionError e) {
-                throw new AssertionError("seed " + world.seed + ": " + world.members + " " + world.broken, e);
+                throw new AssertionError(
+                        "seed " + cluster.seed + ": " + cluster.members + " " + cluster.outageMsByLink, e);
             }
         }
     }
 
     @Test
-    void linksOfWorkersNeverRemoveAControlNodeOrPostponeALostWorker() {
-        forAll(world -> {
-            double share = world.random.nextDouble();
-            world.breakLinks(
-                    (one, other) -> !(isControl(one) && isControl(other)) && world.random.nextDouble() < share,
+    void brokenWorkerLinksNeverDownAControlNodeOrDelayDowningALostWorker() {
+        forAll(cluster -> {
+            double breakProbability = cluster.random.nextDouble();
+            cluster.breakLinks(
+                    (left, right) ->
+                            !(isControl(left) && isControl(right)) && cluster.random.nextDouble() < breakProbability,
                     0,
                     3 * STABLE_MS);
 
-            List<Peer> survivors = world.survivors(world.random.nextDouble());
+            List<Peer> survivors = cluster.survivors(cluster.random.nextDouble());
 
-            assertThat(survivors).containsAll(world.controls());
-            for (Peer control : world.controls()) {
+            assertThat(survivors).containsAll(cluster.controls());
+            for (Peer control : cluster.controls()) {
                 assertThat(survivors)
-                        .noneMatch(peer -> world.broken.getOrDefault(link(peer, control), 0L) >= STABLE_MS);
+                        .noneMatch(peer -> cluster.outageMsByLink.getOrDefault(link(peer, control), 0L) >= STABLE_MS);
             }
         });
     }
 
     @Test
     void aPartitionLeavesAtMostOneSideAndOnlyThatSideRemovesOthers() {
-        forAll(world -> {
-            Map<Peer, Integer> side = new HashMap<>();
-            int sides = 2 + world.random.nextInt(2);
-            world.members.forEach(peer -> side.put(peer, world.random.nextInt(sides)));
-            double noise = world.random.nextBoolean() ? 0 : 0.2;
-            world.breakLinks((one, other) -> world.random.nextDouble() < noise, 0, 3 * STABLE_MS);
-            world.breakLinks((one, other) -> !side.get(one).equals(side.get(other)), STABLE_MS, 3 * STABLE_MS);
+        forAll(cluster -> {
+            Map<Peer, Integer> sideByPeer = new HashMap<>();
+            int sides = 2 + cluster.random.nextInt(2);
+            cluster.members.forEach(peer -> sideByPeer.put(peer, cluster.random.nextInt(sides)));
+            double extraBreakProbability = cluster.random.nextBoolean() ? 0 : 0.2;
+            cluster.breakLinks((left, right) -> cluster.random.nextDouble() < extraBreakProbability, 0, 3 * STABLE_MS);
+            cluster.breakLinks(
+                    (left, right) -> !sideByPeer.get(left).equals(sideByPeer.get(right)), STABLE_MS, 3 * STABLE_MS);
 
-            Set<Integer> alive = new HashSet<>();
-            for (Peer peer : world.members) {
-                List<Downing> downings = world.decide(peer, world.random.nextDouble());
+            Set<Integer> survivingSides = new HashSet<>();
+            for (Peer peer : cluster.members) {
+                List<Downing> downings = cluster.decide(peer, cluster.random.nextDouble());
                 if (downings.stream().noneMatch(downing -> downing.peer().equals(peer))) {
-                    alive.add(side.get(peer));
+                    survivingSides.add(sideByPeer.get(peer));
                 } else {
                     assertThat(downings).hasSize(1);
                 }
             }
 
-            assertThat(alive).hasSizeLessThanOrEqualTo(1);
+            assertThat(survivingSides).hasSizeLessThanOrEqualTo(1);
         });
     }
 
     @Test
     void theMajorityNeverDownsItsOwnMembersDespiteMissingGossip() {
-        forAll(world -> {
-            List<Peer> controls = new ArrayList<>(world.controls());
-            Collections.shuffle(controls, world.random);
-            Set<Peer> gone = new HashSet<>(controls.subList(world.quorum, controls.size()));
-            world.members.stream()
-                    .filter(peer -> !isControl(peer) && world.random.nextBoolean())
-                    .forEach(gone::add);
-            world.breakLinks((one, other) -> gone.contains(one) != gone.contains(other), STABLE_MS, 3 * STABLE_MS);
-            List<Peer> majority =
-                    world.members.stream().filter(peer -> !gone.contains(peer)).toList();
+        forAll(cluster -> {
+            List<Peer> controls = new ArrayList<>(cluster.controls());
+            Collections.shuffle(controls, cluster.random);
+            Set<Peer> minority = new HashSet<>(controls.subList(cluster.quorum, controls.size()));
+            cluster.members.stream()
+                    .filter(peer -> !isControl(peer) && cluster.random.nextBoolean())
+                    .forEach(minority::add);
+            cluster.breakLinks(
+                    (left, right) -> minority.contains(left) != minority.contains(right), STABLE_MS, 3 * STABLE_MS);
+            List<Peer> majority = cluster.members.stream()
+                    .filter(peer -> !minority.contains(peer))
+                    .toList();
 
-            assertThat(world.downedBy(majority, world.random.nextDouble())).allMatch(gone::contains);
-            assertThat(world.downedBy(majority, 1)).isEqualTo(gone);
+            assertThat(cluster.downedBy(majority, cluster.random.nextDouble())).allMatch(minority::contains);
+            assertThat(cluster.downedBy(majority, 1)).isEqualTo(minority);
         });
     }
 
     @Test
     void oneBrokenLinkDownsItsWorkerOrElseItsYoungerNode() {
-        forAll(world -> {
-            int younger = 1 + world.random.nextInt(world.members.size() - 1);
-            Peer young = world.members.get(younger);
-            Peer old = world.members.get(world.random.nextInt(younger));
-            world.broken.put(link(old, young), STABLE_MS - 1);
-            assertThat(world.downedBy(world.members, 1)).isEmpty();
+        forAll(cluster -> {
+            int youngerIndex = 1 + cluster.random.nextInt(cluster.members.size() - 1);
+            Peer young = cluster.members.get(youngerIndex);
+            Peer old = cluster.members.get(cluster.random.nextInt(youngerIndex));
+            cluster.outageMsByLink.put(link(old, young), STABLE_MS - 1);
+            assertThat(cluster.downedBy(cluster.members, 1)).isEmpty();
 
-            world.broken.put(link(old, young), 2 * STABLE_MS);
+            cluster.outageMsByLink.put(link(old, young), 2 * STABLE_MS);
 
-            assertThat(world.downedBy(world.members, 1))
+            assertThat(cluster.downedBy(cluster.members, 1))
                     .containsExactly(isControl(young) && !isControl(old) ? old : young);
         });
     }
 
     @Test
     void anyBrokenLinksEndWithSurvivorsThatAllReachEachOther() {
-        forAll(world -> {
-            double share = world.random.nextDouble() / 2;
-            world.breakLinks((one, other) -> world.random.nextDouble() < share, 2 * STABLE_MS, 3 * STABLE_MS);
+        forAll(cluster -> {
+            double breakProbability = cluster.random.nextDouble() / 2;
+            cluster.breakLinks(
+                    (left, right) -> cluster.random.nextDouble() < breakProbability, 2 * STABLE_MS, 3 * STABLE_MS);
             for (int round = 0; round < 4; round++) {
-                world.members.retainAll(world.survivors(1));
+                cluster.members.retainAll(cluster.survivors(1));
             }
 
-            if (!world.controls().isEmpty()) {
-                for (Peer peer : world.members) {
-                    assertThat(world.members).noneMatch(other -> world.broken.containsKey(link(peer, other)));
+            if (!cluster.controls().isEmpty()) {
+                for (Peer peer : cluster.members) {
+                    assertThat(cluster.members)
+                            .noneMatch(right -> cluster.outageMsByLink.containsKey(link(peer, right)));
                 }
             }
         });
@@ -207,17 +214,18 @@ class DowningRuleTest {
     @Test
     void aControlNodeIsNotRemovedBeforeItHadTheTimeToRemoveItself() {
         List<Peer> all = List.of(new Peer("a", Role.VOTER), new Peer("b", Role.VOTER), new Peer("c", Role.VOTER));
-        Map<Link, Long> broken = Map.of(new Link("a", "b"), STABLE_MS, new Link("a", "c"), 0L);
+        Map<Link, Long> outageMsByLink = Map.of(new Link("a", "b"), STABLE_MS, new Link("a", "c"), 0L);
 
-        assertThat(DowningRule.decide(all.get(1), all, broken, 2, STABLE_MS)).isEmpty();
-        assertThat(DowningRule.decide(all.get(0), all, broken, 2, STABLE_MS))
+        assertThat(DowningRule.decide(all.get(1), all, outageMsByLink, 2, STABLE_MS))
+                .isEmpty();
+        assertThat(DowningRule.decide(all.get(0), all, outageMsByLink, 2, STABLE_MS))
                 .containsExactly(new Downing(
                         all.get(0),
                         "it reaches 1 of 3 control nodes, which is not a majority; it has no link to b and c"));
     }
 
     @Test
-    void aWorkerLeavesWhenItsOnlyControlNodeIsDownAndSilent() {
+    void aWorkerLeavesWhenItsOnlyControlNodeIsDownedAndUnreachable() {
         List<Peer> all = List.of(new Peer("a", Role.DOWNED), new Peer("w", Role.WORKER));
 
         assertThat(DowningRule.decide(all.get(1), all, Map.of(new Link("w", "a"), STABLE_MS), 1, STABLE_MS))

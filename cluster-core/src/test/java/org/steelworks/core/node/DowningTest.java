@@ -73,17 +73,17 @@ class DowningTest {
     }
 
     @SuppressWarnings("deprecation")
-    private static void cut(ActorSystem one, ActorSystem other) {
-        var unused = ((RemoteActorRefProvider) ((ExtendedActorSystem) one).provider())
+    private static void cutLink(ActorSystem source, ActorSystem target) {
+        var unused = ((RemoteActorRefProvider) ((ExtendedActorSystem) source).provider())
                 .transport()
                 .managementCommand(new ThrottlerTransportAdapter.SetThrottle(
-                        Cluster.get(other).selfAddress(),
+                        Cluster.get(target).selfAddress(),
                         ThrottlerTransportAdapter.bothDirection(),
                         ThrottlerTransportAdapter.blackholeThrottleMode()));
     }
 
     private void isolate(ActorSystem system) {
-        systems.stream().filter(other -> !other.equals(system)).forEach(other -> cut(system, other));
+        systems.stream().filter(other -> !other.equals(system)).forEach(other -> cutLink(system, other));
     }
 
     private static void awaitMembers(ActorSystem system, int members) {
@@ -130,7 +130,7 @@ class DowningTest {
     @Test
     @Faults(34)
     void aNodeReportsWhyAClusterWithPekkosResolverRejectsIt() {
-        Config older = ConfigFactory.parseString(
+        Config pekkoResolverConfig = ConfigFactory.parseString(
                 """
                 pekko.cluster {
                   downing-provider-class = org.apache.pekko.cluster.sbr.SplitBrainResolverProvider
@@ -144,7 +144,7 @@ class DowningTest {
                 .withFallback(ConfigFactory.load());
         ActorSystem member = ActorSystem.create(
                 "steel",
-                older.withFallback(
+                pekkoResolverConfig.withFallback(
                         NodeSettings.from(defaults).bootstrap().config().get()));
         systems.add(member);
         Cluster.get(member).join(Cluster.get(member).selfAddress());
@@ -176,8 +176,8 @@ class DowningTest {
         ActorSystem bystander = join("gpu", 3);
         systems.forEach(system -> awaitMembers(system, 5));
 
-        cut(worker, second);
-        cut(first, third);
+        cutLink(worker, second);
+        cutLink(first, third);
 
         awaitLeft(worker);
         awaitLeft(third);
@@ -188,21 +188,21 @@ class DowningTest {
     void repeatedJoinRequestsDoNotQueueUpInFrontOfOtherWork() {
         ActorSystem control = join("control", 1);
         awaitMembers(control, 1);
-        AtomicInteger answers = new AtomicInteger();
-        ActorRef asker = Adapter.toClassic(Adapter.spawnAnonymous(control, Behaviors.receiveMessage(answer -> {
-            answers.incrementAndGet();
+        AtomicInteger replies = new AtomicInteger();
+        ActorRef replyCounter = Adapter.toClassic(Adapter.spawnAnonymous(control, Behaviors.receiveMessage(reply -> {
+            replies.incrementAndGet();
             return Behaviors.same();
         })));
         int requests = 1000;
         var request = new InternalClusterAction.InitJoin(control.settings().config());
         for (int i = 0; i < requests; i++) {
-            Cluster.get(control).clusterCore().tell(request, asker);
+            Cluster.get(control).clusterCore().tell(request, replyCounter);
         }
 
         join("gpu", 1);
 
         awaitMembers(control, 2);
-        await("an answer").atMost(DEADLINE).until(() -> answers.get() > 0);
-        assertThat(answers.get()).isLessThan(requests);
+        await("an answer").atMost(DEADLINE).until(() -> replies.get() > 0);
+        assertThat(replies.get()).isLessThan(requests);
     }
 }

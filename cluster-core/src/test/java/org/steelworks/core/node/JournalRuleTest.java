@@ -8,35 +8,35 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.node.JournalRule.ControlNode;
 
 class JournalRuleTest {
-    private static String refusal(String node, String journal, List<ControlNode> others) {
+    private static String rejectionReason(String node, String journal, List<ControlNode> others) {
         return JournalRule.rejectionReason(new ControlNode(node, journal, "", false), others);
     }
 
     @Test
-    void shouldRefuseTheYoungerOfTwoControlNodesWithJournalsOfTheirOwn() {
-        assertThat(refusal("beta", "beta", List.of(new ControlNode("alpha", "alpha", "", true))))
+    void shouldRejectTheYoungerOfTwoControlNodesWithSeparateJournals() {
+        assertThat(rejectionReason("beta", "beta", List.of(new ControlNode("alpha", "alpha", "", true))))
                 .contains("alpha")
                 .contains("beta")
                 .contains("steel.jobs.database.kind")
                 .contains("postgresql");
-        assertThat(refusal("alpha", "alpha", List.of(new ControlNode("beta", "beta", "", false))))
+        assertThat(rejectionReason("alpha", "alpha", List.of(new ControlNode("beta", "beta", "", false))))
                 .as("the older node is accepted")
                 .isEmpty();
     }
 
     @Test
     void shouldRejectMixingSharedAndPrivateJournals() {
-        assertThat(refusal("beta", "shared", List.of(new ControlNode("alpha", "alpha", "", true))))
+        assertThat(rejectionReason("beta", "shared", List.of(new ControlNode("alpha", "alpha", "", true))))
                 .isNotEmpty();
     }
 
     @Test
     void shouldAcceptSharedOrUnreportedJournals() {
-        assertThat(refusal("beta", "shared", List.of(new ControlNode("alpha", "shared", "", true))))
+        assertThat(rejectionReason("beta", "shared", List.of(new ControlNode("alpha", "shared", "", true))))
                 .isEmpty();
-        assertThat(refusal("beta", "beta", List.of(new ControlNode("alpha", "", "", true))))
+        assertThat(rejectionReason("beta", "beta", List.of(new ControlNode("alpha", "", "", true))))
                 .isEmpty();
-        assertThat(refusal("beta", "beta", List.of())).isEmpty();
+        assertThat(rejectionReason("beta", "beta", List.of())).isEmpty();
     }
 
     @Test
@@ -52,22 +52,22 @@ class JournalRuleTest {
                 .isEmpty();
     }
 
-    private static String refusal(String own, String other) {
+    private static String rejectionReason(String localMarker, String peerMarker) {
         return JournalRule.rejectionReason(
-                new ControlNode("beta", "shared", own, false),
-                List.of(new ControlNode("alpha", "shared", other, true)));
+                new ControlNode("beta", "shared", localMarker, false),
+                List.of(new ControlNode("alpha", "shared", peerMarker, true)));
     }
 
     @Test
-    void shouldLetControlNodesKeepCopiesOnDisksOfTheirOwn() {
-        String path = JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "a1");
+    void shouldAcceptReplicatedJobFoldersOnlyAtTheSamePathOnSeparateDisks() {
+        String marker = JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "a1");
 
-        assertThat(refusal(path, JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "b2")))
+        assertThat(rejectionReason(marker, JournalRule.replicatedMarker(Path.of("/var/lib/steel/jobs"), "b2")))
                 .isEmpty();
-        assertThat(refusal(path, JournalRule.replicatedMarker(Path.of("/srv/jobs"), "b2")))
+        assertThat(rejectionReason(marker, JournalRule.replicatedMarker(Path.of("/srv/jobs"), "b2")))
                 .startsWith("control nodes alpha and beta have different paths in steel.jobs.dir");
-        assertThat(refusal(path, path)).contains("see the same storage");
-        assertThat(refusal(path, "b2")).contains("have different values of steel.jobs.copies");
-        assertThat(refusal("b2", path)).contains("have different values of steel.jobs.copies");
+        assertThat(rejectionReason(marker, marker)).contains("see the same storage");
+        assertThat(rejectionReason(marker, "b2")).contains("have different values of steel.jobs.copies");
+        assertThat(rejectionReason("b2", marker)).contains("have different values of steel.jobs.copies");
     }
 }

@@ -33,7 +33,7 @@ class LateJournalSystemTest {
     @TempDir
     Path folder;
 
-    private NodeSettings settings(String url, boolean alone) throws IOException {
+    private NodeSettings settings(String url, boolean standalone) throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
@@ -44,7 +44,7 @@ class LateJournalSystemTest {
                         "steel.node.port",
                         port,
                         "steel.cluster.seed-nodes",
-                        alone ? List.of() : List.of("127.0.0.1:" + port)))
+                        standalone ? List.of() : List.of("127.0.0.1:" + port)))
                 .withFallback(ConfigFactory.parseMap(PostgresServer.settings(url)))
                 .withFallback(ConfigFactory.load()));
     }
@@ -52,15 +52,15 @@ class LateJournalSystemTest {
     private static boolean hasJournal(PostgresServer server) {
         try (Connection connection = server.connect();
                 Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("SELECT to_regclass('event_journal') IS NOT NULL")) {
-            return found.next() && found.getBoolean(1);
+                ResultSet result = statement.executeQuery("SELECT to_regclass('event_journal') IS NOT NULL")) {
+            return result.next() && result.getBoolean(1);
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }
     }
 
     @Test
-    void shouldJoinOthersWithoutTheJournalAndOpenItLater() throws Exception {
+    void shouldJoinTheClusterWithoutTheJournalAndOpenItLater() throws Exception {
         try (PostgresServer server = PostgresServer.start()) {
             server.stop();
             assertThatThrownBy(() -> Node.start(settings(server.url(), true), incarnation -> Behaviors.empty()))
@@ -71,7 +71,7 @@ class LateJournalSystemTest {
                 await().atMost(TIMEOUT)
                         .until(() ->
                                 Cluster.get(node.system()).selfMember().status().equals(MemberStatus.up()));
-                server.serve();
+                server.startAndWait();
 
                 await().atMost(TIMEOUT).until(() -> hasJournal(server));
                 assertThat(node.incarnation()).isEqualTo(1);
@@ -85,7 +85,7 @@ class LateJournalSystemTest {
             server.stop();
             Node node =
                     Node.start(settings(server.url() + "?currentSchema=mill", false), incarnation -> Behaviors.empty());
-            server.serve();
+            server.startAndWait();
 
             node.closed().toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }

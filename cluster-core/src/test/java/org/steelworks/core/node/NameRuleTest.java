@@ -8,7 +8,7 @@ import org.steelworks.core.node.NameRule.NamedMember;
 
 class NameRuleTest {
     @Test
-    void shouldLeaveANameToItsOldestOwner() {
+    void shouldRejectTheYoungerOfTwoNodesWithTheSameName() {
         NamedMember first = new NamedMember("gpu-2", "10.0.0.2:7701");
         NamedMember second = new NamedMember("gpu-2", "10.0.0.3:7701");
 

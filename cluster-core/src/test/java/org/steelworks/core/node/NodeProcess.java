@@ -33,12 +33,12 @@ public final class NodeProcess {
 
     /** Runs the node. Each argument is a {@code key = value} setting. */
     public static void main(String[] arguments) throws InterruptedException {
-        CountDownLatch end = new CountDownLatch(1);
-        Signal.handle(new Signal("TERM"), signal -> end.countDown());
+        CountDownLatch shutdownSignal = new CountDownLatch(1);
+        Signal.handle(new Signal("TERM"), signal -> shutdownSignal.countDown());
         NodeSettings settings = NodeSettings.from(
                 ConfigFactory.parseString(String.join("\n", arguments)).withFallback(ConfigFactory.load()));
         try (Node node = Node.start(settings, incarnation -> guardian())) {
-            end.await();
+            shutdownSignal.await();
         }
         System.exit(0);
     }

@@ -28,21 +28,21 @@ import org.steelworks.core.testkit.Faults;
 @Faults({31, 32})
 class NodeProcessSystemTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
-    private static final String GUEST = "guest";
+    private static final String SUBPROCESS_NODE_NAME = "guest";
 
     @TempDir
     private Path folder;
 
-    private final List<Process> started = new ArrayList<>();
+    private final List<Process> processes = new ArrayList<>();
 
     @AfterEach
-    void end() throws InterruptedException {
-        for (Process process : started) {
+    void killProcesses() throws InterruptedException {
+        for (Process process : processes) {
             process.destroyForcibly().waitFor();
         }
     }
 
-    private Node startStableNode(String name, String role, int port, int seed) {
+    private Node startStableNode(String name, String role, int port, int seedPort) {
         return Node.start(
                 NodeSettings.from(ConfigFactory.parseMap(Map.of(
                                 "steel.node.name",
@@ -54,43 +54,45 @@ class NodeProcessSystemTest {
                                 "steel.node.roles",
                                 List.of(role),
                                 "steel.cluster.seed-nodes",
-                                List.of("127.0.0.1:" + seed)))
+                                List.of("127.0.0.1:" + seedPort)))
                         .withFallback(ConfigFactory.load())),
                 incarnation -> Behaviors.empty());
     }
 
-    private Process guest(int port, int seed) throws IOException {
+    private Process startNodeProcess(int port, int seedPort) throws IOException {
         List<String> command = new ArrayList<>(NodeProcess.command());
         command.addAll(List.of(
-                "steel.node.name = " + GUEST,
-                "steel.node.dir = \"" + folder.resolve(GUEST) + "\"",
+                "steel.node.name = " + SUBPROCESS_NODE_NAME,
+                "steel.node.dir = \"" + folder.resolve(SUBPROCESS_NODE_NAME) + "\"",
                 "steel.node.port = " + port,
                 "steel.node.roles = [data]",
-                "steel.cluster.seed-nodes = [\"127.0.0.1:" + seed + "\"]"));
+                "steel.cluster.seed-nodes = [\"127.0.0.1:" + seedPort + "\"]"));
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         folder.resolve("guest.log").toFile()))
                 .start();
-        started.add(process);
+        processes.add(process);
         return process;
     }
 
     /** Returns the incarnation UID of each member that is up, by node name. */
-    private static Map<String, Long> up(Node observer) {
-        Map<String, Long> up = new HashMap<>();
+    private static Map<String, Long> upMembers(Node observer) {
+        Map<String, Long> upMembers = new HashMap<>();
         for (Member member : Cluster.get(observer.system()).state().getMembers()) {
             if (member.status() == MemberStatus.up()) {
-                up.put(
+                upMembers.put(
                         NodeSettings.nodeName(member.getRoles(), ""),
                         member.uniqueAddress().longUid());
             }
         }
-        return up;
+        return upMembers;
     }
 
     private static Map<String, Long> awaitMembers(Node observer, int members) {
-        return await(members + " members").atMost(DEADLINE).until(() -> up(observer), up -> up.size() == members);
+        return await(members + " members")
+                .atMost(DEADLINE)
+                .until(() -> upMembers(observer), upMembers -> upMembers.size() == members);
     }
 
     private static void printElapsed(String label, long sinceNs) {
@@ -120,22 +122,23 @@ class NodeProcessSystemTest {
 
     @Test
     void shouldReadmitARestartedNodeAndRemoveOnlyItWhenItLeavesUnderLoad() throws Exception {
-        int seed = freePort();
+        int seedPort = freePort();
         int port = freePort();
-        try (Node control = startStableNode("control", "control", seed, seed);
-                Node data = startStableNode("data", "data", 0, seed)) {
-            Process first = guest(port, seed);
+        try (Node control = startStableNode("control", "control", seedPort, seedPort);
+                Node data = startStableNode("data", "data", 0, seedPort)) {
+            Process first = startNodeProcess(port, seedPort);
             Map<String, Long> before = awaitMembers(control, 3);
 
             first.destroyForcibly().waitFor();
             long killedNs = System.nanoTime();
-            Process second = guest(port, seed);
+            Process second = startNodeProcess(port, seedPort);
 
             Map<String, Long> after = await("its next life is a member")
                     .atMost(DEADLINE)
                     .until(
-                            () -> up(control),
-                            up -> up.size() == 3 && !up.get(GUEST).equals(before.get(GUEST)));
+                            () -> upMembers(control),
+                            upMembers -> upMembers.size() == 3
+                                    && !upMembers.get(SUBPROCESS_NODE_NAME).equals(before.get(SUBPROCESS_NODE_NAME)));
             printElapsed("killed and started again, a member after", killedNs);
             assertThat(after).containsEntry("control", before.get("control")).containsEntry("data", before.get("data"));
 
@@ -144,8 +147,8 @@ class NodeProcessSystemTest {
             try {
                 long leaveStartNs = System.nanoTime();
                 second.destroy();
-                await("it alone is gone").atMost(DEADLINE).until(() -> !up(control)
-                        .containsKey(GUEST));
+                await("it alone is gone").atMost(DEADLINE).until(() -> !upMembers(control)
+                        .containsKey(SUBPROCESS_NODE_NAME));
                 printElapsed("told to end on a busy machine, gone after", leaveStartNs);
                 assertThat(second.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
                         .isTrue();
@@ -153,7 +156,7 @@ class NodeProcessSystemTest {
             } finally {
                 busy.set(false);
             }
-            after.remove(GUEST);
+            after.remove(SUBPROCESS_NODE_NAME);
             assertThat(awaitMembers(control, 2)).isEqualTo(after);
             assertThat(awaitMembers(data, 2)).isEqualTo(after);
         }

@@ -23,7 +23,7 @@ class NodeSettingsTest {
     Path folder;
 
     /** Returns a non-default value for every node, cluster and jobs setting. */
-    private Map<String, Object> changed() throws Exception {
+    private Map<String, Object> nonDefaultValues() throws Exception {
         Path password = Files.writeString(folder.resolve("password"), "canary");
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("steel.node.name", "beta");
@@ -57,10 +57,10 @@ class NodeSettingsTest {
     }
 
     /** Returns the other settings that {@code key} needs in order to take effect. */
-    private Map<String, Object> prerequisites(String key, Map<String, Object> changed) {
+    private Map<String, Object> prerequisites(String key, Map<String, Object> nonDefaultValues) {
         Map<String, Object> values = new LinkedHashMap<>();
         if (key.startsWith("steel.cluster.tls")) {
-            changed.forEach((other, value) -> {
+            nonDefaultValues.forEach((other, value) -> {
                 if (other.startsWith("steel.cluster.tls")) {
                     values.put(other, value);
                 }
@@ -79,7 +79,7 @@ class NodeSettingsTest {
         return values;
     }
 
-    private String effect(Map<String, Object> values) {
+    private String renderEffectiveSettings(Map<String, Object> values) {
         NodeSettings settings =
                 NodeSettings.from(ConfigFactory.parseMap(values).withFallback(ConfigFactory.defaultReference()));
         Config pekko = settings.bootstrap().config().get().withoutPath("steel");
@@ -89,34 +89,34 @@ class NodeSettingsTest {
     }
 
     @Test
-    void shouldKnowEveryKeyAndReadIt() throws Exception {
-        Map<String, Object> changed = changed();
+    void shouldApplyEveryKeyOfTheReferenceConfig() throws Exception {
+        Map<String, Object> nonDefaultValues = nonDefaultValues();
         Config reference = ConfigFactory.defaultReference();
         Set<String> keys = new TreeSet<>();
         for (String section : List.of("steel.node", "steel.cluster", "steel.jobs")) {
             reference.getConfig(section).entrySet().forEach(entry -> keys.add(section + "." + entry.getKey()));
         }
-        assertThat(keys).isEqualTo(new TreeSet<>(changed.keySet()));
+        assertThat(keys).isEqualTo(new TreeSet<>(nonDefaultValues.keySet()));
 
         for (String key : keys) {
-            Map<String, Object> with = prerequisites(key, changed);
-            with.put(key, changed.get(key));
-            Map<String, Object> without = prerequisites(key, changed);
-            without.put(key, ConfigValueFactory.fromAnyRef(reference.getAnyRef(key)));
+            Map<String, Object> withOverride = prerequisites(key, nonDefaultValues);
+            withOverride.put(key, nonDefaultValues.get(key));
+            Map<String, Object> baseline = prerequisites(key, nonDefaultValues);
+            baseline.put(key, ConfigValueFactory.fromAnyRef(reference.getAnyRef(key)));
             if (key.equals("steel.cluster.tls.key-store") || key.equals("steel.cluster.tls.password-file")) {
-                without.put(
+                baseline.put(
                         key,
                         key.endsWith("file")
                                 ? Files.writeString(folder.resolve("p2"), "x").toString()
                                 : "/other");
             }
-            assertThat(effect(with)).as(key).isNotEqualTo(effect(without));
+            assertThat(renderEffectiveSettings(withOverride)).as(key).isNotEqualTo(renderEffectiveSettings(baseline));
         }
     }
 
     @Test
     void shouldNotShowPasswords() throws Exception {
-        Map<String, Object> values = changed();
+        Map<String, Object> values = nonDefaultValues();
         values.put("steel.node.port", 7600);
 
         NodeSettings settings =

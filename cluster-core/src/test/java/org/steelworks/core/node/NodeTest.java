@@ -35,20 +35,20 @@ class NodeTest {
     @TempDir
     Path folder;
 
-    private NodeSettings settings(Map<String, Object> changes) {
-        Map<String, Object> values = new HashMap<>(changes);
+    private NodeSettings settings(Map<String, Object> overrides) {
+        Map<String, Object> values = new HashMap<>(overrides);
         values.putIfAbsent("steel.node.dir", folder.toString());
         return NodeSettings.from(ConfigFactory.parseMap(values).withFallback(ConfigFactory.load()));
     }
 
     @Test
     void shouldFormASingleNodeClusterAndRestartItsSystemWhenDowned() throws Exception {
-        BlockingQueue<Seen> views = new LinkedBlockingQueue<>();
+        BlockingQueue<ObservedView> views = new LinkedBlockingQueue<>();
         Node.GuardianFactory guardianFactory = incarnation -> Behaviors.setup(context -> {
             context.spawn(
                     MembershipWatcher.create(context.spawn(
                             Behaviors.receiveMessage(view -> {
-                                views.add(new Seen(incarnation, view));
+                                views.add(new ObservedView(incarnation, view));
                                 return Behaviors.same();
                             }),
                             "views")),
@@ -56,7 +56,7 @@ class NodeTest {
             return Behaviors.empty();
         });
         try (Node node = Node.start(settings(Map.of("steel.node.name", "alpha")), guardianFactory)) {
-            ClusterView view = up(views, 1);
+            ClusterView view = awaitUpView(views, 1);
             assertThat(view.members()).hasSize(1);
             assertThat(view.members().get(0).node()).isEqualTo("alpha");
             assertThat(view.members().get(0).roles()).containsExactly("control", "data", "gpu");
@@ -66,7 +66,7 @@ class NodeTest {
             cluster.manager().tell(new Down(cluster.selfMember().address()));
 
             await().atMost(Duration.ofSeconds(30)).until(() -> node.incarnation() == 2);
-            assertThat(up(views, 2).members()).hasSize(1);
+            assertThat(awaitUpView(views, 2).members()).hasSize(1);
         }
     }
 
@@ -87,7 +87,7 @@ class NodeTest {
     }
 
     @Test
-    void shouldRefuseASecondControlNodeWithAJournalOfItsOwnAndLetADataNodeJoin() throws Exception {
+    void shouldRejectAControlNodeWithASeparateJournalButAcceptADataNode() throws Exception {
         try (Node first = Node.start(settings(Map.of("steel.node.name", "alpha")), incarnation -> Behaviors.empty())) {
             String seed = first.system().address().toString().replaceFirst(".*@", "");
             assertThatThrownBy(() -> Node.start(
@@ -143,7 +143,7 @@ class NodeTest {
                         .getWhenTerminated()
                         .toCompletableFuture()
                         .isDone());
-                await().atMost(Duration.ofSeconds(30)).until(() -> members(first) == 1);
+                await().atMost(Duration.ofSeconds(30)).until(() -> memberCount(first) == 1);
                 long startNs = System.nanoTime();
                 second.close();
                 assertThat(Duration.ofNanos(System.nanoTime() - startNs))
@@ -170,17 +170,17 @@ class NodeTest {
                         "steel.cluster.seed-nodes",
                         List.of("127.0.0.1:" + port))),
                 incarnation -> Behaviors.empty())) {
-            await().atMost(Duration.ofSeconds(30)).until(() -> members(first) == 2);
+            await().atMost(Duration.ofSeconds(30)).until(() -> memberCount(first) == 2);
             first.close();
             try (Node next = Node.start(settings(control), incarnation -> Behaviors.empty())) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> members(next) == 2);
+                await().atMost(Duration.ofSeconds(60)).until(() -> memberCount(next) == 2);
             }
         }
     }
 
     @Test
     @Faults(30)
-    void shouldFormOneClusterWhenTwoNodesListThemselvesFirst() throws Exception {
+    void shouldFormOneClusterWhenTwoNodesEachListThemselvesAsFirstSeed() throws Exception {
         List<Integer> ports = List.of(freePort(), freePort());
         List<CompletableFuture<Node>> starts = new ArrayList<>();
         for (int index = 0; index < 2; index++) {
@@ -203,8 +203,8 @@ class NodeTest {
             // If they formed separate clusters, neither would leave.
             await("their journals differ, so that one of them leaves")
                     .atMost(Duration.ofSeconds(90))
-                    .until(() -> starts.stream().anyMatch(NodeTest::refused));
-            assertThat(starts).filteredOn(NodeTest::refused).hasSize(1);
+                    .until(() -> starts.stream().anyMatch(NodeTest::wasRejected));
+            assertThat(starts).filteredOn(NodeTest::wasRejected).hasSize(1);
         } finally {
             for (CompletableFuture<Node> start : starts) {
                 start.handle((node, refusal) -> node)
@@ -215,7 +215,7 @@ class NodeTest {
     }
 
     /** Whether the node was refused, either during start-up or, on a slow machine, afterwards. */
-    private static boolean refused(CompletableFuture<Node> start) {
+    private static boolean wasRejected(CompletableFuture<Node> start) {
         return start.isCompletedExceptionally()
                 || (start.isDone()
                         && start.join().closed().toCompletableFuture().isDone());
@@ -229,14 +229,14 @@ class NodeTest {
 
     @Test
     @Faults(38)
-    void shouldLeaveAClusterInWhichTooFewControlNodesAreLeft() throws Exception {
+    void shouldLeaveAClusterThatLostItsQuorum() throws Exception {
         Server database =
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();
         // When two nodes lose contact, the cluster's own rule keeps the one with the lower address.
         List<Integer> ports = Stream.of(freePort(), freePort()).sorted().toList();
-        try (Node survivor = oneOfThree(database, ports, 0)) {
-            try (Node lost = oneOfThree(database, ports, 1)) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> members(survivor) == 2);
+        try (Node survivor = startOneOfThreeControlNodes(database, ports, 0)) {
+            try (Node lost = startOneOfThreeControlNodes(database, ports, 1)) {
+                await().atMost(Duration.ofSeconds(60)).until(() -> memberCount(survivor) == 2);
                 Cluster.get(survivor.system())
                         .manager()
                         .tell(new Down(Cluster.get(lost.system()).selfMember().address()));
@@ -244,15 +244,16 @@ class NodeTest {
 
             await("one of three is no cluster").atMost(Duration.ofSeconds(60)).until(() -> survivor.incarnation() == 2);
 
-            try (Node rejoined = oneOfThree(database, ports, 1)) {
-                await().atMost(Duration.ofSeconds(60)).until(() -> members(survivor) == 2 && members(rejoined) == 2);
+            try (Node rejoined = startOneOfThreeControlNodes(database, ports, 1)) {
+                await().atMost(Duration.ofSeconds(60))
+                        .until(() -> memberCount(survivor) == 2 && memberCount(rejoined) == 2);
             }
         } finally {
             database.stop();
         }
     }
 
-    private Node oneOfThree(Server database, List<Integer> ports, int index) {
+    private Node startOneOfThreeControlNodes(Server database, List<Integer> ports, int index) {
         return Node.start(
                 settings(Map.of(
                         "steel.node.name",
@@ -270,16 +271,16 @@ class NodeTest {
                 incarnation -> Behaviors.empty());
     }
 
-    private static int members(Node node) {
-        int members = 0;
+    private static int memberCount(Node node) {
+        int memberCount = 0;
         for (Member ignored : Cluster.get(node.system()).state().getMembers()) {
-            members++;
+            memberCount++;
         }
-        return members;
+        return memberCount;
     }
 
     @Test
-    void shouldEndThoughAPeerHasStoppedAnswering() throws Exception {
+    void shouldShutDownDespiteAnUnresponsivePeer() throws Exception {
         try (ServerSocket frozen = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             Node node = Node.start(
                     settings(Map.of(
@@ -305,16 +306,17 @@ class NodeTest {
         }
     }
 
-    private record Seen(int incarnation, ClusterView view) {}
+    private record ObservedView(int incarnation, ClusterView view) {}
 
-    private static ClusterView up(BlockingQueue<Seen> views, int incarnation) throws InterruptedException {
+    private static ClusterView awaitUpView(BlockingQueue<ObservedView> views, int incarnation)
+            throws InterruptedException {
         while (true) {
-            Seen seen = views.poll(30, TimeUnit.SECONDS);
-            assertThat(seen).as("a view within 30 s").isNotNull();
-            boolean up = seen.view().members().stream()
+            ObservedView observed = views.poll(30, TimeUnit.SECONDS);
+            assertThat(observed).as("a view within 30 s").isNotNull();
+            boolean hasUpMember = observed.view().members().stream()
                     .anyMatch(member -> member.status().equals("up"));
-            if (seen.incarnation() == incarnation && up) {
-                return seen.view();
+            if (observed.incarnation() == incarnation && hasUpMember) {
+                return observed.view();
             }
         }
     }

@@ -9,13 +9,13 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ClusterSpec.FingerprintMismatchPolicy;
 
 class ChapterRuleTest {
-    private static final Fingerprint TWO = new Fingerprint(Map.of("threads", "2"));
-    private static final Fingerprint FOUR = new Fingerprint(Map.of("threads", "4"));
+    private static final Fingerprint TWO_THREADS = new Fingerprint(Map.of("threads", "2"));
+    private static final Fingerprint FOUR_THREADS = new Fingerprint(Map.of("threads", "4"));
     private static final long LONG_WAIT_NS = ChapterRule.AUTOMATIC_WAIT_NS;
 
     @Test
     void shouldNotSwitchFingerprintUnlessRequested() {
-        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), LONG_WAIT_NS))
+        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO_THREADS), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
@@ -26,9 +26,13 @@ class ChapterRuleTest {
 
     @Test
     void shouldNotBeginAChapterWhileAMatchingWorkerExists() {
-        for (boolean asked : new boolean[] {true, false}) {
+        for (boolean requested : new boolean[] {true, false}) {
             assertThat(ChapterRule.decide(
-                            asked, FingerprintMismatchPolicy.CHAPTER, 1, List.of(TWO, TWO, TWO), LONG_WAIT_NS))
+                            requested,
+                            FingerprintMismatchPolicy.CHAPTER,
+                            1,
+                            List.of(TWO_THREADS, TWO_THREADS, TWO_THREADS),
+                            LONG_WAIT_NS))
                     .isInstanceOf(ChapterRule.Stay.class);
         }
     }
@@ -36,28 +40,36 @@ class ChapterRuleTest {
     @Test
     void shouldWaitForMatchingWorkersToReturn() {
         assertThat(ChapterRule.decide(
-                        true, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS - 1))
+                        true,
+                        FingerprintMismatchPolicy.WAIT,
+                        0,
+                        List.of(TWO_THREADS),
+                        ChapterRule.REQUESTED_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class);
         assertThat(ChapterRule.decide(
-                        true, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO), ChapterRule.REQUESTED_WAIT_NS))
+                        true, FingerprintMismatchPolicy.WAIT, 0, List.of(TWO_THREADS), ChapterRule.REQUESTED_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
-        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS - 1))
+        assertThat(ChapterRule.decide(
+                        false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO_THREADS), LONG_WAIT_NS - 1))
                 .isInstanceOf(ChapterRule.Stay.class)
                 .extracting(ChapterRule.Decision::reason)
                 .asString()
                 .contains("within 60 s");
-        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO), LONG_WAIT_NS))
+        assertThat(ChapterRule.decide(false, FingerprintMismatchPolicy.CHAPTER, 0, List.of(TWO_THREADS), LONG_WAIT_NS))
                 .isInstanceOf(ChapterRule.Begin.class);
     }
 
     @Test
-    void shouldBeginWithTheFingerprintOfMostWorkersOrElseOfTheFirst() {
-        assertThat(chosenFingerprint(List.of(TWO, FOUR, FOUR))).isEqualTo(FOUR);
-        assertThat(chosenFingerprint(List.of(TWO, FOUR, FOUR, TWO))).isEqualTo(TWO);
+    void shouldChooseTheMostCommonFingerprintAndTheFirstOnATie() {
+        assertThat(chosenFingerprint(List.of(TWO_THREADS, FOUR_THREADS, FOUR_THREADS)))
+                .isEqualTo(FOUR_THREADS);
+        assertThat(chosenFingerprint(List.of(TWO_THREADS, FOUR_THREADS, FOUR_THREADS, TWO_THREADS)))
+                .isEqualTo(TWO_THREADS);
     }
 
-    private static Fingerprint chosenFingerprint(List<Fingerprint> others) {
-        return ((ChapterRule.Begin) ChapterRule.decide(true, FingerprintMismatchPolicy.WAIT, 0, others, LONG_WAIT_NS))
+    private static Fingerprint chosenFingerprint(List<Fingerprint> workerFingerprints) {
+        return ((ChapterRule.Begin)
+                        ChapterRule.decide(true, FingerprintMismatchPolicy.WAIT, 0, workerFingerprints, LONG_WAIT_NS))
                 .fingerprint();
     }
 }

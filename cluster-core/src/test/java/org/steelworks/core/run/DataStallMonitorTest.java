@@ -11,35 +11,35 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.run.machine.RunNotice;
 
 class DataStallMonitorTest {
-    private static final long SECOND = 1_000_000_000L;
+    private static final long SECOND_NS = 1_000_000_000L;
 
     private final List<RunNotice> events = new ArrayList<>();
-    private final DataStallMonitor waits = new DataStallMonitor(events::add);
+    private final DataStallMonitor monitor = new DataStallMonitor(events::add);
     private long step;
 
-    private StableStep next(long waitNs) {
+    private StableStep recordStep(long waitNs) {
         step++;
         Decision decision =
                 new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of());
-        return waits.record(new StableStep(decision, 10 * SECOND, waitNs));
+        return monitor.record(new StableStep(decision, 10 * SECOND_NS, waitNs));
     }
 
     @Test
     void shouldRecordTheLongestWaitOfTheGeneration() {
-        waits.generation(2);
-        waits.recordWait(2, 1, 70);
-        waits.recordWait(2, 1, 30);
-        waits.recordWait(1, 1, 900);
-        waits.recordWait(2, 2, 10);
-        assertThat(next(50).blocksWaitNs()).isEqualTo(70);
-        assertThat(next(50).blocksWaitNs()).isEqualTo(50);
+        monitor.generation(2);
+        monitor.recordWait(2, 1, 70);
+        monitor.recordWait(2, 1, 30);
+        monitor.recordWait(1, 1, 900);
+        monitor.recordWait(2, 2, 10);
+        assertThat(recordStep(50).blocksWaitNs()).isEqualTo(70);
+        assertThat(recordStep(50).blocksWaitNs()).isEqualTo(50);
     }
 
     @Test
     void shouldAlertOnceAndRecoverOnlyWellBelowTheLimit() {
         for (long percent : new long[] {9, 20, 30, 7, 4}) {
             for (int i = 0; i < 5; i++) {
-                next(percent * SECOND / 10);
+                recordStep(percent * SECOND_NS / 10);
             }
         }
         assertThat(events)

@@ -54,9 +54,9 @@ import org.steelworks.core.testkit.TestModels;
 @ExtendWith(SeedExtension.class)
 @Faults(69)
 class JobsInRecoveryActorTest {
-    private static final int ORDERS = Integer.getInteger("steel.orders", 3);
-    private static final int CHANGES = 25;
-    private static final int LAST = 60;
+    private static final int SEQUENCE_COUNT = Integer.getInteger("steel.orders", 3);
+    private static final int ACTIONS_PER_SEQUENCE = 25;
+    private static final int LAST_STEP = 60;
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final ModelSpec MODEL = TestModels.small().build();
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("library", "2.7.1", "threads", "1"));
@@ -80,23 +80,23 @@ class JobsInRecoveryActorTest {
     Path folder;
 
     /** The simulated disk of each job folder. */
-    private final Map<Path, MemoryPorts.Disk> disks = new ConcurrentHashMap<>();
+    private final Map<Path, InMemoryRunStorage.Disk> disks = new ConcurrentHashMap<>();
 
     private final List<ScriptedWorker> workers = new ArrayList<>();
-    private Config root;
+    private Config config;
     private JobSettings settings;
     private ActorTestKit kit;
     private ActorRef<JobScheduler.Command> scheduler;
-    private int submits;
+    private int submitCount;
 
     @BeforeEach
     void start() throws Exception {
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        root = ConfigFactory.parseMap(Map.of("steel.jobs.restart-backoff", "10ms", "steel.jobs.run-restarts", 1000))
+        config = ConfigFactory.parseMap(Map.of("steel.jobs.restart-backoff", "10ms", "steel.jobs.run-restarts", 1000))
                 .withFallback(ConfigFactory.load());
-        settings = JobSettings.from(root, folder);
+        settings = JobSettings.from(config, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
+        kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(config));
         startScheduler();
     }
 
@@ -127,13 +127,13 @@ class JobsInRecoveryActorTest {
                 request.recipe().training(),
                 "/checkpoints",
                 1,
-                step -> step == LAST,
+                step -> step == LAST_STEP,
                 0,
                 request.workers(),
                 request.fence());
         return RunCoordinator.launch(
                 assignment,
-                new MemoryPorts(disk(request.dir())),
+                new InMemoryRunStorage(disk(request.dir())),
                 new RunFeed() {
                     @Override
                     public Endpoint endpoint() {
@@ -156,8 +156,8 @@ class JobsInRecoveryActorTest {
                 Clock.systemUTC());
     }
 
-    private MemoryPorts.Disk disk(Path dir) {
-        return disks.computeIfAbsent(dir, path -> new MemoryPorts.Disk());
+    private InMemoryRunStorage.Disk disk(Path dir) {
+        return disks.computeIfAbsent(dir, path -> new InMemoryRunStorage.Disk());
     }
 
     private JobAnswer ask(Function<ActorRef<JobAnswer>, JobScheduler.Command> request) {
@@ -167,9 +167,9 @@ class JobsInRecoveryActorTest {
     }
 
     private JobId submit() {
-        submits++;
+        submitCount++;
         return ((JobAnswer.Accepted) ask(replyTo -> new JobScheduler.Submit(
-                        "key-" + submits, RECIPE, "recipe.yaml", folder.toString(), null, null, 0, null, replyTo)))
+                        "key-" + submitCount, RECIPE, "recipe.yaml", folder.toString(), null, null, 0, null, replyTo)))
                 .job()
                 .id();
     }
@@ -181,12 +181,12 @@ class JobsInRecoveryActorTest {
                 : null;
     }
 
-    private void advance(long through) {
-        workers.forEach(worker -> worker.advance(through));
+    private void advance(long targetStep) {
+        workers.forEach(worker -> worker.advance(targetStep));
     }
 
-    private void crash(JobId job, boolean failWrites) {
-        MemoryPorts.Disk disk = disk(settings.dir().resolve(job.value()));
+    private void setWritesFailing(JobId job, boolean failWrites) {
+        InMemoryRunStorage.Disk disk = disk(settings.dir().resolve(job.value()));
         synchronized (disk) {
             disk.recordFailure = failWrites ? "the disk refuses" : null;
         }
@@ -203,55 +203,55 @@ class JobsInRecoveryActorTest {
                             .buckets()
                             .size());
         }
-        for (int order = 0; order < ORDERS; order++) {
-            play(order, random);
+        for (int sequence = 0; sequence < SEQUENCE_COUNT; sequence++) {
+            runRandomSequence(sequence, random);
         }
     }
 
-    private void play(int order, Random random) throws Exception {
-        JobId other = submit();
+    private void runRandomSequence(int sequence, Random random) throws Exception {
+        JobId otherJob = submit();
         JobId job = submit();
-        List<String> trace = new ArrayList<>(List.of("order " + order));
+        List<String> trace = new ArrayList<>(List.of("order " + sequence));
         Outcome expected = Outcome.COMPLETE;
         long step = 0;
-        for (int change = 0; change < CHANGES; change++) {
+        for (int action = 0; action < ACTIONS_PER_SEQUENCE; action++) {
             int choice = random.nextInt(20);
-            crash(job, false);
+            setWritesFailing(job, false);
             if (choice < 4) {
                 int victim = random.nextInt(workers.size());
                 workers.get(victim).die();
                 trace.add("worker " + victim + " dies");
             } else if (choice < 6) {
-                crash(job, true);
+                setWritesFailing(job, true);
                 trace.add("coordinator crashes");
             } else if (choice < 7) {
                 kit.stop(scheduler, DEADLINE);
                 startScheduler();
                 trace.add("scheduler starts again");
             } else if (choice < 11) {
-                expected = changed(
+                expected = expectedOutcomeAfter(
                         trace, ask(replyTo -> new JobScheduler.Stop(job, replyTo)), "stop", Outcome.STOPPED, expected);
             } else if (choice < 16) {
-                expected = changed(
+                expected = expectedOutcomeAfter(
                         trace,
                         ask(replyTo -> new JobScheduler.Resume(job, replyTo)),
                         "resume",
                         Outcome.COMPLETE,
                         expected);
             } else if (choice < 17) {
-                expected = changed(
+                expected = expectedOutcomeAfter(
                         trace, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Outcome.GONE, expected);
             }
-            step = Math.min(LAST - 10, step + random.nextInt(4));
+            step = Math.min(LAST_STEP - 10, step + random.nextInt(4));
             advance(step);
             // Vary the point in the recovery at which the next action happens.
             Thread.sleep(random.nextInt(60));
         }
-        crash(job, false);
-        check(trace.toString(), expected, job, other);
+        setWritesFailing(job, false);
+        assertFinalState(trace.toString(), expected, job, otherJob);
     }
 
-    private static Outcome changed(
+    private static Outcome expectedOutcomeAfter(
             List<String> trace, JobAnswer answer, String command, Outcome ifAccepted, Outcome before) {
         boolean accepted = answer instanceof JobAnswer.Accepted;
         trace.add(command + (accepted ? "" : " (refused)"));
@@ -263,8 +263,8 @@ class JobsInRecoveryActorTest {
         return accepted ? ifAccepted : before;
     }
 
-    private void check(String trace, Outcome expected, JobId job, JobId other) {
-        JobState end =
+    private void assertFinalState(String trace, Outcome expected, JobId job, JobId otherJob) {
+        JobState expectedState =
                 switch (expected) {
                     case COMPLETE -> JobState.SUCCEEDED;
                     case STOPPED -> JobState.STOPPED;
@@ -273,19 +273,19 @@ class JobsInRecoveryActorTest {
         // Do not advance a job that should stop. If it reached the last step, it could legitimately succeed instead.
         await(trace).atMost(DEADLINE).until(() -> {
             if (expected == Outcome.COMPLETE) {
-                advance(LAST);
+                advance(LAST_STEP);
             }
-            JobState now = state(job);
-            return now == null || now.ended();
+            JobState currentState = state(job);
+            return currentState == null || currentState.ended();
         });
         await(trace).atMost(DEADLINE).until(() -> {
-            advance(LAST);
-            return state(other) == JobState.SUCCEEDED;
+            advance(LAST_STEP);
+            return state(otherJob) == JobState.SUCCEEDED;
         });
-        assertThat(state(job)).as(trace).isEqualTo(end);
-        MemoryPorts.Disk jobDisk = disk(settings.dir().resolve(job.value()));
-        MemoryPorts.Disk otherDisk = disk(settings.dir().resolve(other.value()));
-        for (MemoryPorts.Disk disk : List.of(jobDisk, otherDisk)) {
+        assertThat(state(job)).as(trace).isEqualTo(expectedState);
+        InMemoryRunStorage.Disk jobDisk = disk(settings.dir().resolve(job.value()));
+        InMemoryRunStorage.Disk otherDisk = disk(settings.dir().resolve(otherJob.value()));
+        for (InMemoryRunStorage.Disk disk : List.of(jobDisk, otherDisk)) {
             synchronized (disk) {
                 assertThat(disk.writers).as(trace).isZero();
                 assertThat(disk.peakWriters).as(trace).isLessThanOrEqualTo(1);
@@ -297,14 +297,14 @@ class JobsInRecoveryActorTest {
             }
         }
         synchronized (otherDisk) {
-            assertThat(otherDisk.ledger).as(trace).hasSize(LAST);
-            assertThat(otherDisk.checkpoints).as(trace).contains((long) LAST);
+            assertThat(otherDisk.ledger).as(trace).hasSize(LAST_STEP);
+            assertThat(otherDisk.checkpoints).as(trace).contains((long) LAST_STEP);
         }
         if (expected == Outcome.COMPLETE) {
-            assertThat(jobDisk.ledger).as(trace).hasSize(LAST);
+            assertThat(jobDisk.ledger).as(trace).hasSize(LAST_STEP);
         }
         kit.stop(scheduler, DEADLINE);
         startScheduler();
-        assertThat(state(job)).as("after a restart: " + trace).isEqualTo(end);
+        assertThat(state(job)).as("after a restart: " + trace).isEqualTo(expectedState);
     }
 }

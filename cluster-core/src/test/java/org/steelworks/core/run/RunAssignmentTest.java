@@ -16,7 +16,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.testkit.TestModels;
 
 class RunAssignmentTest {
-    private static final String MINIMAL =
+    private static final String MINIMAL_RECIPE =
             """
             kind: pretrain
             model: {config: tiny.json}
@@ -30,11 +30,11 @@ class RunAssignmentTest {
     private Path folder;
 
     @Test
-    void shouldGiveAGpuRunItsThreadsUnlessTheNodeHasItsOwn() throws IOException {
+    void shouldUseTheGpuDefaultThreadCountUnlessTheNodeOverridesIt() throws IOException {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         Files.createDirectory(folder.resolve("shards"));
-        RunSetup cpu = setup(MINIMAL + "cluster: {threads_per_worker: 4}\n");
-        RunSetup cuda = setup(MINIMAL + "  device: cuda\n");
+        RunSetup cpu = setup(MINIMAL_RECIPE + "cluster: {threads_per_worker: 4}\n");
+        RunSetup cuda = setup(MINIMAL_RECIPE + "  device: cuda\n");
 
         assertThat(List.of(cpu.threadsOn(1), cuda.threadsOn(1), cuda.threadsOn(3)))
                 .containsExactly(1, 8, 3);

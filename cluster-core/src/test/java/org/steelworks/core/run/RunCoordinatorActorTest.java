@@ -53,7 +53,7 @@ class RunCoordinatorActorTest {
     private static final ModelSpec MODEL = TestModels.small().build();
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("library", "2.7.1", "threads", "1"));
-    private static final long LAST = 9;
+    private static final long LAST_STEP = 9;
     private static final String RECIPE =
             """
             kind: pretrain
@@ -66,16 +66,16 @@ class RunCoordinatorActorTest {
     @TempDir
     Path folder;
 
-    private final MemoryPorts.Disk disk = new MemoryPorts.Disk();
-    private final List<GenerationPlan> served = new ArrayList<>();
+    private final InMemoryRunStorage.Disk disk = new InMemoryRunStorage.Disk();
+    private final List<GenerationPlan> servedPlans = new ArrayList<>();
     private final List<ScriptedWorker> workers = new ArrayList<>();
     private volatile int feedStream = 99;
     private volatile String feedReason = "";
-    private Consumer<String> feedFailed;
+    private Consumer<String> feedFailureCallback;
     private ActorTestKit kit;
     private TestProbe<RunUpdate> parent;
     private ActorRef<RunCoordinator.Command> coordinator;
-    private int buckets;
+    private int bucketCount;
 
     @BeforeEach
     void start() throws Exception {
@@ -85,7 +85,7 @@ class RunCoordinatorActorTest {
         JournalSchema.ensure(settings.database());
         kit = ActorTestKit.create("runs", settings.pekkoConfig().withFallback(root));
         parent = kit.createTestProbe(RunUpdate.class);
-        buckets = assignment(2, 1).plan().bucketElements().length;
+        bucketCount = assignment(2, 1).plan().bucketElements().length;
     }
 
     @AfterEach
@@ -93,21 +93,25 @@ class RunCoordinatorActorTest {
         kit.shutdownTestKit();
     }
 
-    private RunAssignment assignment(int granted, long fence) {
+    private RunAssignment assignment(int grantedWorkers, long fence) {
         try {
             RunSpec.Training spec = new RecipeReader(path -> MODEL)
                     .read(RECIPE, "recipe.yaml", folder, Overrides.none())
                     .training();
             return RunAssignment.of(
-                    new RunId("run-1"), spec, "/checkpoints", 1, step -> step == LAST, 0, granted, fence);
+                    new RunId("run-1"), spec, "/checkpoints", 1, step -> step == LAST_STEP, 0, grantedWorkers, fence);
         } catch (org.steelworks.core.recipe.RecipeException e) {
             throw new AssertionError(e);
         }
     }
 
-    private void launch(int granted, long fence) {
+    private void launch(int grantedWorkers, long fence) {
         coordinator = kit.spawn(RunCoordinator.create(
-                assignment(granted, fence), new MemoryPorts(disk), feed(), parent.getRef(), Clock.systemUTC()));
+                assignment(grantedWorkers, fence),
+                new InMemoryRunStorage(disk),
+                feed(),
+                parent.getRef(),
+                Clock.systemUTC()));
     }
 
     private RunFeed feed() {
@@ -124,25 +128,25 @@ class RunCoordinatorActorTest {
 
             @Override
             public void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> failed) {
-                synchronized (served) {
-                    served.add(plan);
-                    feedFailed = failed;
+                synchronized (servedPlans) {
+                    servedPlans.add(plan);
+                    feedFailureCallback = failed;
                 }
             }
         };
     }
 
     private ScriptedWorker worker(Fingerprint fingerprint) {
-        ScriptedWorker worker = new ScriptedWorker(kit, workers.size(), fingerprint, buckets);
+        ScriptedWorker worker = new ScriptedWorker(kit, workers.size(), fingerprint, bucketCount);
         workers.add(worker);
         return worker;
     }
 
-    private void advance(long through) {
-        workers.forEach(worker -> worker.advance(through));
+    private void advance(long targetStep) {
+        workers.forEach(worker -> worker.advance(targetStep));
     }
 
-    private <T> T read(Supplier<T> value) {
+    private <T> T withDiskLock(Supplier<T> value) {
         synchronized (disk) {
             return value.get();
         }
@@ -162,13 +166,14 @@ class RunCoordinatorActorTest {
     }
 
     private void awaitRecorded(long step) {
-        await().atMost(DEADLINE).until(() -> read(() -> !disk.ledger.isEmpty() && disk.ledger.lastKey() == step));
+        await().atMost(DEADLINE)
+                .until(() -> withDiskLock(() -> !disk.ledger.isEmpty() && disk.ledger.lastKey() == step));
     }
 
     private RunUpdate awaitRollback() {
         return parent.fishForMessage(
                         DEADLINE,
-                        update -> update instanceof RunUpdate.ResumedFrom continues && continues.lostSteps() > 0
+                        update -> update instanceof RunUpdate.ResumedFrom resumed && resumed.lostSteps() > 0
                                 ? FishingOutcomes.complete()
                                 : FishingOutcomes.continueAndIgnore())
                 .get(0);
@@ -198,20 +203,22 @@ class RunCoordinatorActorTest {
 
         advance(4);
         awaitRecorded(3);
-        advance(LAST);
+        advance(LAST_STEP);
 
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
-        assertThat(read(() -> disk.checkpoints)).containsExactly(LAST);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+        assertThat(withDiskLock(() -> List.copyOf(disk.ledger.keySet())))
+                .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
+        assertThat(withDiskLock(() -> disk.checkpoints)).containsExactly(LAST_STEP);
         List<Digest128> parts = new ArrayList<>();
-        for (int bucket = 0; bucket < buckets; bucket++) {
-            parts.add(new Digest128(bucket, LAST));
+        for (int bucket = 0; bucket < bucketCount; bucket++) {
+            parts.add(new Digest128(bucket, LAST_STEP));
         }
-        assertThat(read(() -> disk.ledger.get(LAST).weightsDigest())).isEqualTo(Digest128.combine(parts));
+        assertThat(withDiskLock(() -> disk.ledger.get(LAST_STEP).weightsDigest()))
+                .isEqualTo(Digest128.combine(parts));
         await().atMost(DEADLINE).until(() -> workers.stream()
                 .allMatch(w -> w.eventLog.toString().contains("release")));
-        synchronized (served) {
-            assertThat(served).hasSize(1);
+        synchronized (servedPlans) {
+            assertThat(servedPlans).hasSize(1);
         }
     }
 
@@ -228,16 +235,16 @@ class RunCoordinatorActorTest {
 
         await().atMost(DEADLINE).until(() -> status().members()
                 .contains(new Member(workers.get(1).id(), 2)));
-        GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
+        GenerationPlan plan = withDiskLock(() -> disk.generations.get(disk.generations.size() - 1));
         assertThat(plan.base().step()).isEqualTo(4);
         assertThat(plan.base().source()).isEqualTo(Base.Source.MEMBERS);
         assertThat(plan.generation().members()).hasSize(2);
-        assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
+        assertThat(withDiskLock(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .contains(RunNotice.Type.LOST);
 
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(read(() -> disk.ledger.size())).isEqualTo((int) LAST);
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+        assertThat(withDiskLock(() -> disk.ledger.size())).isEqualTo((int) LAST_STEP);
     }
 
     @Test
@@ -251,7 +258,7 @@ class RunCoordinatorActorTest {
         coordinator.tell(new RunCoordinator.DataChangePending());
         assertThat(awaitRunning(2).members()).hasSize(2);
 
-        slow.complain();
+        slow.reportOverdue();
         assertThat(awaitRunning(3).members())
                 .containsExactly(new Member(workers.get(0).id(), 1));
         await().atMost(DEADLINE).until(() -> slow.eventLog.contains("release: nothing arrives"));
@@ -269,38 +276,38 @@ class RunCoordinatorActorTest {
         coordinator.tell(new RunCoordinator.DataChangePending());
 
         awaitRunning(2);
-        GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
+        GenerationPlan plan = withDiskLock(() -> disk.generations.get(disk.generations.size() - 1));
         assertThat(plan.base().step()).isEqualTo(4);
         assertThat(plan.generation().members()).hasSize(2);
         assertThat(plan.data()).isEqualTo(new DataPlace(4, 2));
-        assertThat(read(() -> disk.place)).isEqualTo(plan.data());
-        assertThat(read(() -> disk.events.stream()
+        assertThat(withDiskLock(() -> disk.dataChangePoint)).isEqualTo(plan.data());
+        assertThat(withDiskLock(() -> disk.events.stream()
                         .filter(event -> event.type() == RunNotice.Type.DATA_ADDED)
                         .map(RunNotice::step)
                         .toList()))
                 .containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
         synchronized (disk) {
-            disk.dataWait = true;
-            disk.effect = new RunStorage.DataChangeSummary("", "other weights");
+            disk.dataChangesPending = true;
+            disk.dataChangeSummary = new RunStorage.DataChangeSummary("", "other weights");
         }
         launch(2, 2);
         awaitRunning(3);
-        assertThat(read(() -> disk.place.generation()))
+        assertThat(withDiskLock(() -> disk.dataChangePoint.generation()))
                 .as("data changes made while the coordinator was down")
                 .isEqualTo(3);
-        assertThat(read(() -> disk.events.stream()
+        assertThat(withDiskLock(() -> disk.events.stream()
                         .filter(event ->
                                 event.type() == RunNotice.Type.DATA_ADDED || event.type() == RunNotice.Type.DATA_MIXED)
                         .map(event -> event.type().key() + ": " + event.reason())
                         .toList()))
                 .containsExactly("data_added: blocks more", "data_mixed: other weights");
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
-    void shouldTakeTheRunOverWithoutANewGenerationAfterItsOwnRestart() {
+    void shouldKeepTheGenerationAfterACoordinatorRestart() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -316,8 +323,8 @@ class RunCoordinatorActorTest {
         advance(7);
         awaitRecorded(6);
         assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0");
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
         assertThat(status().generation()).isEqualTo(1);
     }
 
@@ -335,13 +342,13 @@ class RunCoordinatorActorTest {
         launch(2, 2);
 
         awaitRunning(2);
-        GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
+        GenerationPlan plan = withDiskLock(() -> disk.generations.get(disk.generations.size() - 1));
         assertThat(plan.base().step()).as("no step is lost").isEqualTo(4);
         assertThat(plan.base().source()).isEqualTo(Base.Source.MEMBERS);
         assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0", "enter 2 from 4");
         assertThat(workers.get(0).feed).isEqualTo(new Endpoint("m", 77, ""));
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
@@ -359,19 +366,19 @@ class RunCoordinatorActorTest {
                 new RunCoordinator.FeedMoved(Reason.plain("data-1 does not answer; blocks come from data-2 now")));
 
         awaitRunning(2);
-        GenerationPlan plan = read(() -> disk.generations.get(disk.generations.size() - 1));
+        GenerationPlan plan = withDiskLock(() -> disk.generations.get(disk.generations.size() - 1));
         assertThat(plan.base().step()).as("no step is lost").isEqualTo(4);
         assertThat(plan.base().source()).isEqualTo(Base.Source.MEMBERS);
         assertThat(plan.reason()).startsWith("data-1 does not answer; blocks come from data-2 now");
         assertThat(workers.get(0).feed).isEqualTo(new Endpoint("m", 77, ""));
         assertThat(workers.get(1).feed).isEqualTo(new Endpoint("m", 77, ""));
-        assertThat(read(() -> disk.events.stream()
+        assertThat(withDiskLock(() -> disk.events.stream()
                         .filter(event -> event.type() == RunNotice.Type.FEED)
                         .map(RunNotice::reason)
                         .toList()))
                 .containsExactly("blocks come from data-1", "data-1 does not answer; blocks come from data-2 now");
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
@@ -389,16 +396,16 @@ class RunCoordinatorActorTest {
 
         await().atMost(DEADLINE).until(() -> status().members().size() == 2 && status().generation() > 1);
         assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
-        assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
+        assertThat(withDiskLock(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.ROLLBACK);
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
         assertThat(workers.get(0).eventLog).contains("enter 2 from 0");
     }
 
     @Test
     @Faults(60)
-    void shouldRefuseAWorkerWithAnotherFingerprintNamingTheItem() {
+    void shouldRejectAWorkerAndNameTheMismatchedFingerprintItem() {
         launch(2, 1);
         worker(FINGERPRINT);
         await().atMost(DEADLINE).until(() -> status().claimed() == 1);
@@ -411,7 +418,8 @@ class RunCoordinatorActorTest {
                 .contains("'threads'")
                 .contains("'2'")
                 .contains("'1'");
-        assertThat(read(() -> disk.events.stream().map(RunNotice::reason).toList()))
+        assertThat(withDiskLock(
+                        () -> disk.events.stream().map(RunNotice::reason).toList()))
                 .anyMatch(reason -> reason.startsWith("the worker was refused: fingerprint item 'threads'"));
         worker(FINGERPRINT);
         awaitRunning(1);
@@ -433,7 +441,7 @@ class RunCoordinatorActorTest {
         Fingerprint other = new Fingerprint(Map.of("library", "2.7.1", "threads", "2"));
         coordinator = kit.spawn(RunCoordinator.create(
                 assignment(2, 2).withNewChapter(true),
-                new MemoryPorts(disk),
+                new InMemoryRunStorage(disk),
                 feed(),
                 parent.getRef(),
                 Clock.systemUTC()));
@@ -442,8 +450,8 @@ class RunCoordinatorActorTest {
 
         await().atMost(DEADLINE).until(() -> first.eventLog.toString().contains("enter 3 from 4"));
         Chapter chapter = new Chapter(2, 4, other, "threads was 1, now 2");
-        assertThat(read(() -> disk.chapter)).isEqualTo(chapter);
-        assertThat(read(() -> disk.events.stream()
+        assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(chapter);
+        assertThat(withDiskLock(() -> disk.events.stream()
                         .filter(event -> event.type() == RunNotice.Type.CHAPTER)
                         .map(RunNotice::reason)
                         .toList()))
@@ -460,8 +468,8 @@ class RunCoordinatorActorTest {
         ScriptedWorker old = worker(FINGERPRINT);
         coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Scale(3)));
         await().atMost(DEADLINE).until(() -> old.eventLog.toString().contains("'threads' is '1', the run has '2'"));
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
@@ -474,7 +482,7 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
 
-        workers.get(1).doubt();
+        workers.get(1).reportReplicaMismatch();
 
         // A worker that registers late joins in a later generation.
         await().atMost(DEADLINE)
@@ -486,15 +494,17 @@ class RunCoordinatorActorTest {
         String reason =
                 workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
                         + " step 4: the memory of one of them was corrupted after step 3";
-        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, reason));
-        assertThat(read(() -> disk.generations.get(disk.generations.size() - 1)).base())
+        assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, reason));
+        assertThat(withDiskLock(() -> disk.generations.get(disk.generations.size() - 1))
+                        .base())
                 .isEqualTo(Base.initial());
-        assertThat(read(() -> disk.events.stream().map(RunNotice::type).toList()))
+        assertThat(withDiskLock(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
         assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(read(() -> List.copyOf(disk.ledger.keySet()))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+        assertThat(withDiskLock(() -> List.copyOf(disk.ledger.keySet())))
+                .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
     }
 
     @Test
@@ -504,7 +514,7 @@ class RunCoordinatorActorTest {
         }
         coordinator = kit.spawn(RunCoordinator.create(
                 assignment(2, 1).withNewChapter(true),
-                new MemoryPorts(disk),
+                new InMemoryRunStorage(disk),
                 feed(),
                 parent.getRef(),
                 Clock.systemUTC()));
@@ -513,7 +523,7 @@ class RunCoordinatorActorTest {
 
         awaitRunning(1);
 
-        assertThat(read(() -> disk.chapter))
+        assertThat(withDiskLock(() -> disk.chapter))
                 .isEqualTo(new Chapter(2, 0, FINGERPRINT, "the fingerprint before it is not known"));
     }
 
@@ -524,7 +534,7 @@ class RunCoordinatorActorTest {
         worker(FINGERPRINT);
         awaitRunning(1);
         synchronized (disk) {
-            disk.differsAt = 3;
+            disk.replayMismatchStep = 3;
         }
 
         advance(4);
@@ -545,15 +555,16 @@ class RunCoordinatorActorTest {
 
         coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Stop()));
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
-        assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
+        assertThat(withDiskLock(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 1);
         await().atMost(DEADLINE).until(() -> status().members().size() == 2);
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
-        assertThat(read(() -> disk.generations.get(disk.generations.size() - 1).lastStep()))
-                .isEqualTo(LAST);
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
+        assertThat(withDiskLock(
+                        () -> disk.generations.get(disk.generations.size() - 1).lastStep()))
+                .isEqualTo(LAST_STEP);
     }
 
     @Test
@@ -567,14 +578,14 @@ class RunCoordinatorActorTest {
 
         coordinator.tell(new RunCoordinator.SchedulerCommand(new RunCommand.Suspend()));
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Stopped(4));
-        assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
+        assertThat(withDiskLock(() -> disk.checkpoints)).containsExactly(4L);
         kit.stop(coordinator, DEADLINE);
         workers.forEach(ScriptedWorker::die);
 
         launch(2, 2);
         await().atMost(DEADLINE).until(() -> status().members().size() == 2);
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
@@ -588,26 +599,26 @@ class RunCoordinatorActorTest {
         kit.stop(coordinator, DEADLINE);
         synchronized (disk) {
             disk.checkpoints.add(3L);
-            disk.doubt = new PendingRollback(3, Reason.plain("a.bin is damaged"), List.of());
+            disk.pendingRollback = new PendingRollback(3, Reason.plain("a.bin is damaged"), List.of());
         }
 
         launch(2, 2);
 
-        await().atMost(DEADLINE).until(() -> read(() -> disk.generations.size()) > 1);
-        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 3, FINGERPRINT, "a.bin is damaged"));
-        assertThat(read(() -> disk.generations.get(1)).base()).isEqualTo(Base.checkpoint(3, 3, "step-3"));
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.generations.size()) > 1);
+        assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(new Chapter(2, 3, FINGERPRINT, "a.bin is damaged"));
+        assertThat(withDiskLock(() -> disk.generations.get(1)).base()).isEqualTo(Base.checkpoint(3, 3, "step-3"));
     }
 
     @Test
     void shouldRollBackAfterShardDamageWhenTheFingerprintIsUnknown() {
         synchronized (disk) {
-            disk.doubt = new PendingRollback(0, Reason.plain("a.bin is damaged"), List.of());
+            disk.pendingRollback = new PendingRollback(0, Reason.plain("a.bin is damaged"), List.of());
         }
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
         awaitRunning(1);
-        assertThat(read(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, "a.bin is damaged"));
+        assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, "a.bin is damaged"));
     }
 
     @Test
@@ -619,13 +630,13 @@ class RunCoordinatorActorTest {
         advance(4);
         awaitRecorded(3);
 
-        synchronized (served) {
-            feedFailed.accept("shards/a.bin was removed");
+        synchronized (servedPlans) {
+            feedFailureCallback.accept("shards/a.bin was removed");
         }
 
         assertThat(awaitEnd())
                 .isEqualTo(new RunUpdate.Failed(4, ReasonCode.FEED_FAILED.of("shards/a.bin was removed")));
-        assertThat(read(() -> disk.checkpoints)).containsExactly(4L);
+        assertThat(withDiskLock(() -> disk.checkpoints)).containsExactly(4L);
     }
 
     @Test
@@ -638,12 +649,12 @@ class RunCoordinatorActorTest {
         synchronized (disk) {
             disk.host.publishFailed(3, Reason.plain("No space left on device"));
         }
-        awaitWaiting(reason -> reason.startsWith("the checkpoint of step 3 could not be written: No space left"));
+        awaitWaitReason(reason -> reason.startsWith("the checkpoint of step 3 could not be written: No space left"));
         assertThat(status().reason()).contains("No space left on device");
         synchronized (disk) {
             disk.host.published(3);
         }
-        awaitWaiting(String::isEmpty);
+        awaitWaitReason(String::isEmpty);
     }
 
     @Test
@@ -653,25 +664,25 @@ class RunCoordinatorActorTest {
         worker(FINGERPRINT);
         awaitRunning(1);
         synchronized (disk) {
-            disk.hold = true;
+            disk.deferWrites = true;
         }
         advance(4);
-        await().atMost(DEADLINE).until(() -> read(() -> disk.held.size() == 1));
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.deferredWrites.size() == 1));
 
         workers.get(1).die();
-        await().atMost(DEADLINE).until(() -> read(() -> disk.flushes > 0));
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.flushes > 0));
         assertThat(status().phase()).isEqualTo(CoordinatorMachine.Phase.JOURNALING);
         assertThat(workers.get(0).eventLog).doesNotContain("enter 2 from 4");
 
         synchronized (disk) {
-            disk.hold = false;
-            disk.held.forEach(Runnable::run);
+            disk.deferWrites = false;
+            disk.deferredWrites.forEach(Runnable::run);
         }
         await().atMost(DEADLINE).until(() -> workers.get(0).eventLog.contains("enter 2 from 4"));
     }
 
     @Test
-    void shouldClaimNoMoreThanGrantedAndFollowAScale() {
+    void shouldClaimOnlyTheGrantedWorkersAndRescale() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
@@ -683,7 +694,7 @@ class RunCoordinatorActorTest {
         // The third worker joins only after a step completes.
         AtomicLong step = new AtomicLong();
         await().atMost(DEADLINE).pollInterval(Duration.ofMillis(500)).until(() -> {
-            advance(Math.min(step.incrementAndGet(), LAST - 1));
+            advance(Math.min(step.incrementAndGet(), LAST_STEP - 1));
             return status().members().size() == 3;
         });
 
@@ -694,13 +705,13 @@ class RunCoordinatorActorTest {
 
     @Test
     @Faults({28, 36})
-    void shouldNotActForAnOlderSchedulerAndRepeatTheEndOfAFinishedRun() {
+    void shouldRejectAStaleFenceAndReportAFinishedRunAgain() {
         launch(2, 5);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
         awaitRunning(1);
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 4);
@@ -708,7 +719,7 @@ class RunCoordinatorActorTest {
         kit.stop(coordinator, DEADLINE);
 
         launch(2, 6);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
     }
 
     @Test
@@ -729,15 +740,15 @@ class RunCoordinatorActorTest {
         }
         launch(2, 1);
         awaitRunning(1);
-        advance(LAST);
-        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST));
+        advance(LAST_STEP);
+        assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
         assertThat(workers.get(0).eventLog).containsExactly("enter 1 from 0", "release: the last step is done");
     }
 
     @Test
-    void shouldTakeCommandsAsTheJobSchedulerSendsThem() {
+    void shouldAcceptUnwrappedSchedulerCommands() {
         ActorRef<RunCommand> run = kit.spawn(RunCoordinator.launch(
-                assignment(2, 1), new MemoryPorts(disk), feed(), parent.getRef(), Clock.systemUTC()));
+                assignment(2, 1), new InMemoryRunStorage(disk), feed(), parent.getRef(), Clock.systemUTC()));
 
         run.tell(new RunCommand.Stop());
 
@@ -746,14 +757,14 @@ class RunCoordinatorActorTest {
 
     @Test
     @Faults(54)
-    void shouldFailTheRunWhenItsBlocksCannotBeFed() {
+    void shouldFailTheRunWhenTheDataFeedFails() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);
         awaitRunning(1);
 
-        synchronized (served) {
-            feedFailed.accept("shards/a.bin was changed while it was in use");
+        synchronized (servedPlans) {
+            feedFailureCallback.accept("shards/a.bin was changed while it was in use");
         }
 
         assertThat(awaitEnd())
@@ -766,18 +777,18 @@ class RunCoordinatorActorTest {
         launch(2, 1);
         worker(FINGERPRINT);
 
-        awaitWaiting(reason -> reason.contains("1 of the cluster's 1 slots are ready, it needs 2"));
+        awaitWaitReason(reason -> reason.contains("1 of the cluster's 1 slots are ready, it needs 2"));
         worker(FINGERPRINT);
-        awaitWaiting(String::isEmpty);
+        awaitWaitReason(String::isEmpty);
 
         awaitRunning(1);
         synchronized (disk) {
             disk.host.onStorageBlocked(Reason.plain("the disk is full"));
         }
-        awaitWaiting("the disk is full"::equals);
+        awaitWaitReason("the disk is full"::equals);
     }
 
-    private void awaitWaiting(Predicate<String> reason) {
+    private void awaitWaitReason(Predicate<String> reason) {
         parent.fishForMessage(
                 DEADLINE,
                 update -> update instanceof RunUpdate.Waiting waiting && reason.test(waiting.reason())

@@ -37,51 +37,51 @@ import org.steelworks.core.reason.Reason;
  */
 final class ScriptedWorker {
     /** Another run may claim the slot once the current run's coordinator has been gone this long. */
-    private static final long ORPHAN_NS = 1_000_000_000L;
+    private static final long ORPHAN_TIMEOUT_NS = 1_000_000_000L;
 
     /**
-     * Completes and reports the steps up to {@code through}. After the last step, the worker also reports that it has
+     * Completes and reports the steps up to {@code targetStep}. After the last step, the worker also reports that it has
      * finished and saved its checkpoint part.
      */
-    private record Advance(long through) {}
+    private record Advance(long targetStep) {}
 
     /** Simulates a kill and restart of the process. */
     private record Die() {}
 
-    private record Doubt() {}
+    private record ReportReplicaMismatch() {}
 
-    private record Beat() {}
+    private record HeartbeatTick() {}
 
-    private record Complain() {}
+    private record ReportOverdue() {}
 
     private final WorkerId id;
     private final Fingerprint fingerprint;
-    private final int buckets;
+    private final int bucketCount;
     private final ActorRef<Object> ref;
 
     // accessed only by the actor
     private ActorRef<SlotProtocol.FromSlot> coordinator;
     private RunSetup setup;
-    private long orphanNs = -1;
+    private long orphanedSinceNs = -1;
     private GenerationPlan plan;
     private long incarnation = 1;
     private long decided = -1;
-    private long decidedIn;
-    private long enteredIn;
+    private long decisionGeneration;
+    private long enteredGeneration;
     volatile Endpoint feed;
     /** The link failure to report when stopped, or null. */
     volatile String linkFailure;
 
-    private long advanceTo;
-    private long beats;
-    private final TreeMap<Long, Decision> unrecorded = new TreeMap<>();
+    private long requestedStep;
+    private long heartbeatCount;
+    private final TreeMap<Long, Decision> unacknowledgedDecisions = new TreeMap<>();
 
     final List<String> eventLog = java.util.Collections.synchronizedList(new ArrayList<>());
 
-    ScriptedWorker(ActorTestKit kit, int slot, Fingerprint fingerprint, int buckets) {
+    ScriptedWorker(ActorTestKit kit, int slot, Fingerprint fingerprint, int bucketCount) {
         this.id = new WorkerId("node", slot);
         this.fingerprint = fingerprint;
-        this.buckets = buckets;
+        this.bucketCount = bucketCount;
         this.ref = kit.spawn(behavior());
         ActorRef<SlotProtocol.ToSlot> slotRef = ref.narrow();
         kit.system().receptionist().tell(Receptionist.register(SlotProtocol.KEY, slotRef));
@@ -103,8 +103,8 @@ final class ScriptedWorker {
                 List.of());
     }
 
-    void advance(long through) {
-        ref.tell(new Advance(through));
+    void advance(long targetStep) {
+        ref.tell(new Advance(targetStep));
     }
 
     void die() {
@@ -112,13 +112,13 @@ final class ScriptedWorker {
     }
 
     /** Reports that this worker's replica of a bucket differs from the first member's. */
-    void doubt() {
-        ref.tell(new Doubt());
+    void reportReplicaMismatch() {
+        ref.tell(new ReportReplicaMismatch());
     }
 
     /** Reports the current step as overdue. */
-    void complain() {
-        ref.tell(new Complain());
+    void reportOverdue() {
+        ref.tell(new ReportOverdue());
     }
 
     /** Simulates the removal of the worker's machine. */
@@ -132,15 +132,15 @@ final class ScriptedWorker {
 
     private Behavior<Object> behavior() {
         return Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Beat(), Duration.ofMillis(250));
+            timers.startTimerWithFixedDelay(new HeartbeatTick(), Duration.ofMillis(250));
             return handlers();
         });
     }
 
     /** Sends a heartbeat. Until asked to advance, the worker appears to be computing a long step. */
-    private Behavior<Object> onBeat(Beat beat) {
+    private Behavior<Object> onHeartbeatTick(HeartbeatTick beat) {
         if (coordinator != null) {
-            Progress progress = new Progress(Activity.COMPUTING, ++beats, beats, 0);
+            Progress progress = new Progress(Activity.COMPUTING, ++heartbeatCount, heartbeatCount, 0);
             notice(new StepNotice.Heartbeat(plan == null ? 0 : plan.generation().number(), progress, -1, List.of()));
         }
         return Behaviors.same();
@@ -148,7 +148,7 @@ final class ScriptedWorker {
 
     private Behavior<Object> handlers() {
         return Behaviors.setup(context -> Behaviors.receive(Object.class)
-                .onMessage(Beat.class, this::onBeat)
+                .onMessage(HeartbeatTick.class, this::onHeartbeatTick)
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
                 .onMessage(SlotProtocol.Deliver.class, this::onDeliver)
                 .onMessage(SlotProtocol.Expel.class, expel -> onDie())
@@ -156,17 +156,17 @@ final class ScriptedWorker {
                 .onMessage(SlotProtocol.Release.class, this::onRelease)
                 .onMessage(Advance.class, this::onAdvance)
                 .onMessage(Die.class, die -> onDie())
-                .onMessage(Doubt.class, doubt -> {
+                .onMessage(ReportReplicaMismatch.class, reportReplicaMismatch -> {
                     notice(new StepNotice.Differs(plan.generation().number(), decided, 0, 0));
                     return Behaviors.same();
                 })
-                .onMessage(Complain.class, complain -> {
+                .onMessage(ReportOverdue.class, reportOverdue -> {
                     notice(new StepNotice.Overdue(plan.generation().number(), decided + 1, List.of()));
                     return Behaviors.same();
                 })
-                .onSignal(Terminated.class, gone -> {
-                    if (coordinator != null && gone.getRef().path().equals(coordinator.path())) {
-                        orphanNs = System.nanoTime();
+                .onSignal(Terminated.class, terminated -> {
+                    if (coordinator != null && terminated.getRef().path().equals(coordinator.path())) {
+                        orphanedSinceNs = System.nanoTime();
                     }
                     return Behaviors.same();
                 })
@@ -179,7 +179,7 @@ final class ScriptedWorker {
 
     private Behavior<Object> onClaim(ActorContext<Object> context, SlotProtocol.Claim claim) {
         boolean sameRun = setup == null || setup.run().equals(claim.setup().run());
-        boolean orphan = orphanNs >= 0 && System.nanoTime() - orphanNs >= ORPHAN_NS;
+        boolean orphan = orphanedSinceNs >= 0 && System.nanoTime() - orphanedSinceNs >= ORPHAN_TIMEOUT_NS;
         if (!sameRun && coordinator != null && !orphan) {
             claim.coordinator().tell(new SlotProtocol.Busy(id, ref.narrow(), setup.run()));
             return Behaviors.same();
@@ -187,25 +187,25 @@ final class ScriptedWorker {
         if (!sameRun) {
             plan = null;
             decided = -1;
-            advanceTo = 0;
-            unrecorded.clear();
+            requestedStep = 0;
+            unacknowledgedDecisions.clear();
         }
         setup = claim.setup();
-        orphanNs = -1;
+        orphanedSinceNs = -1;
         coordinator = claim.coordinator();
         context.watch(coordinator);
         coordinator.tell(new SlotProtocol.Claimed(id, ref.narrow()));
-        offer();
+        register();
         return Behaviors.same();
     }
 
-    private void offer() {
+    private void register() {
         long currentGeneration = plan == null ? 0 : plan.generation().number();
-        tell(new WorkerProtocol.Offered(
+        sendToCoordinator(new WorkerProtocol.Offered(
                 setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), currentGeneration, 1e9));
     }
 
-    private void tell(WorkerProtocol.FromWorker message) {
+    private void sendToCoordinator(WorkerProtocol.FromWorker message) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Heard(ref.narrow(), message));
         }
@@ -217,11 +217,11 @@ final class ScriptedWorker {
         incarnation++;
         plan = null;
         decided = -1;
-        advanceTo = 0;
-        unrecorded.clear();
+        requestedStep = 0;
+        unacknowledgedDecisions.clear();
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Exited(dead, Reason.plain("was killed"), false));
-            offer();
+            register();
         }
         return Behaviors.same();
     }
@@ -243,37 +243,37 @@ final class ScriptedWorker {
         }
         if (deliver.message() instanceof WorkerProtocol.Stop stop) {
             if (linkFailure != null && plan != null && plan.generation().number() <= stop.number()) {
-                tell(new WorkerProtocol.Unreached(setup.run(), member(), Reason.plain(linkFailure)));
+                sendToCoordinator(new WorkerProtocol.Unreached(setup.run(), member(), Reason.plain(linkFailure)));
             }
-            tell(new WorkerProtocol.Stopped(setup.run(), member(), stop.number(), report()));
+            sendToCoordinator(new WorkerProtocol.Stopped(setup.run(), member(), stop.number(), stopReport()));
             if (plan != null && plan.generation().number() <= stop.number()) {
                 plan = null;
             }
         } else if (deliver.message() instanceof WorkerProtocol.Enter enter) {
             onEnter(enter);
         } else if (deliver.message() instanceof WorkerProtocol.Recorded recorded) {
-            unrecorded.headMap(recorded.step(), true).clear();
+            unacknowledgedDecisions.headMap(recorded.step(), true).clear();
         }
         return Behaviors.same();
     }
 
-    private StopReport report() {
+    private StopReport stopReport() {
         if (decided < 0) {
             return StopReport.empty();
         }
-        BitSet all = new BitSet();
-        all.set(0, buckets);
+        BitSet allBuckets = new BitSet();
+        allBuckets.set(0, bucketCount);
         return new StopReport(
                 decided,
                 decided,
-                decidedIn,
+                decisionGeneration,
                 decided,
-                decidedIn,
-                all,
-                all,
-                enteredIn,
-                decidedIn == 0 ? null : decision(decided),
-                List.copyOf(unrecorded.values()));
+                decisionGeneration,
+                allBuckets,
+                allBuckets,
+                enteredGeneration,
+                decisionGeneration == 0 ? null : decision(decided),
+                List.copyOf(unacknowledgedDecisions.values()));
     }
 
     private void onEnter(WorkerProtocol.Enter enter) {
@@ -283,27 +283,27 @@ final class ScriptedWorker {
             eventLog.add("enter " + plan.generation().number() + " from "
                     + plan.base().step());
             decided = plan.base().step();
-            decidedIn = plan.decidedIn();
-            enteredIn = plan.generation().number();
-            unrecorded.tailMap(decided, false).clear();
+            decisionGeneration = plan.decidedIn();
+            enteredGeneration = plan.generation().number();
+            unacknowledgedDecisions.tailMap(decided, false).clear();
             if (plan.decision() != null && decided > plan.recordedThrough()) {
-                unrecorded.putIfAbsent(decided, plan.decision());
+                unacknowledgedDecisions.putIfAbsent(decided, plan.decision());
             }
         }
         notice(new StepNotice.Ready(plan.generation().number()));
-        if (advanceTo > decided || plan.lastStep() == decided) {
-            proceed(Math.max(advanceTo, decided));
+        if (requestedStep > decided || plan.lastStep() == decided) {
+            runStepsThrough(Math.max(requestedStep, decided));
         }
     }
 
     private void notice(StepNotice notice) {
-        tell(new WorkerProtocol.Notified(setup.run(), member(), notice));
+        sendToCoordinator(new WorkerProtocol.Notified(setup.run(), member(), notice));
     }
 
     private Behavior<Object> onAdvance(Advance advance) {
-        advanceTo = advance.through();
+        requestedStep = advance.targetStep();
         if (plan != null) {
-            proceed(advance.through());
+            runStepsThrough(advance.targetStep());
         }
         return Behaviors.same();
     }
@@ -312,38 +312,39 @@ final class ScriptedWorker {
      * Decides steps and reports all but the newest as stable. The newest becomes stable with the next step, or at once
      * if it is the last.
      */
-    private void proceed(long through) {
-        long number = plan.generation().number();
-        while (decided < Math.min(through, plan.lastStep())) {
+    private void runStepsThrough(long targetStep) {
+        long generationNumber = plan.generation().number();
+        while (decided < Math.min(targetStep, plan.lastStep())) {
             decided++;
-            decidedIn = number;
-            unrecorded.put(decided, decision(decided));
+            decisionGeneration = generationNumber;
+            unacknowledgedDecisions.put(decided, decision(decided));
         }
-        List<StableStep> stable = unrecorded.headMap(decided, false).values().stream()
+        List<StableStep> stable = unacknowledgedDecisions.headMap(decided, false).values().stream()
                 .map(decision -> new StableStep(decision, 1_000_000, 0))
                 .toList();
-        notice(new StepNotice.Stable(number, decided, stable));
+        notice(new StepNotice.Stable(generationNumber, decided, stable));
         if (decided == plan.lastStep()) {
-            finish(number);
+            finish(generationNumber);
         }
     }
 
-    private void finish(long number) {
+    private void finish(long generationNumber) {
         List<Integer> primaryBuckets = new ArrayList<>();
         List<Digest128> digests = new ArrayList<>();
         int index = plan.generation().indexOf(member());
-        for (int bucket = 0; bucket < buckets; bucket++) {
+        for (int bucket = 0; bucket < bucketCount; bucket++) {
             if (plan.generation().primary(bucket) == index) {
                 primaryBuckets.add(bucket);
                 digests.add(new Digest128(bucket, decided));
             }
         }
-        StableStep last = decidedIn == 0 ? null : new StableStep(decision(decided), 1_000_000, 0);
-        notice(new StepNotice.Finished(number, decided, last, primaryBuckets, digests, ValidationLosses.NONE));
-        tell(new WorkerProtocol.Saved(
+        StableStep last = decisionGeneration == 0 ? null : new StableStep(decision(decided), 1_000_000, 0);
+        notice(new StepNotice.Finished(
+                generationNumber, decided, last, primaryBuckets, digests, ValidationLosses.NONE));
+        sendToCoordinator(new WorkerProtocol.Saved(
                 setup.run(),
                 member(),
-                number,
+                generationNumber,
                 decided,
                 decided,
                 "buckets-" + id.slot() + ".safetensors",

@@ -41,7 +41,7 @@ class SlotTableTest {
     }
 
     @BeforeEach
-    void list() {
+    void registerSlots() {
         assertThat(slots.updateSlots(Set.of(a, b, c))).isEmpty();
     }
 
@@ -59,16 +59,20 @@ class SlotTableTest {
     }
 
     @Test
-    void shouldClaimNoMoreThanGrantedAndAskAgainUntilItIsAnswered() {
+    void shouldClaimOnlyTheGrantedCountAndRetryUnansweredClaims() {
         assertThat(slots.toClaim(2, 0)).containsExactly(a, b);
         assertThat(slots.toClaim(2, 4 * SECOND / 10)).isEmpty();
         assertThat(slots.toClaim(2, 5 * SECOND / 10)).as("half a second later").containsExactly(a, b);
         occupy(a, 0, SECOND);
         assertThat(slots.toClaim(2, 2 * SECOND)).containsExactly(b);
-        assertThat(slots.toClaim(2, 5 * SECOND)).as("the claim on b timed out after 5 s").containsExactly(c);
+        assertThat(slots.toClaim(2, 5 * SECOND))
+                .as("the claim on b timed out after 5 s")
+                .containsExactly(c);
         occupy(c, 2, 6 * SECOND);
         assertThat(slots.toClaim(2, 11 * SECOND)).isEmpty();
-        assertThat(slots.toClaim(3, 11 * SECOND)).as("the backoff for b has expired").containsExactly(b);
+        assertThat(slots.toClaim(3, 11 * SECOND))
+                .as("the backoff for b has expired")
+                .containsExactly(b);
     }
 
     @Test
@@ -86,7 +90,7 @@ class SlotTableTest {
     }
 
     @Test
-    void shouldTakeASpareForASlotWhoseProcessStaysAway() {
+    void shouldClaimASpareWhenAWorkerDoesNotRestart() {
         slots.toClaim(1, 0);
         occupy(a, 0, SECOND);
         slots.exited(member(0), 20 * SECOND);
@@ -100,7 +104,7 @@ class SlotTableTest {
     }
 
     @Test
-    void shouldReleaseEmptySlotsFirstAndThenTheLastOnes() {
+    void shouldReleaseEmptySlotsFirstAndThenInReverseOrder() {
         slots.toClaim(3, 0);
         occupy(c, 2, SECOND);
         occupy(a, 0, SECOND);
@@ -112,7 +116,7 @@ class SlotTableTest {
     }
 
     @Test
-    void shouldNameTheMembersOfSlotsThatAreGone() {
+    void shouldReturnTheMembersOfRemovedSlots() {
         slots.toClaim(3, 0);
         occupy(b, 1, SECOND);
         occupy(a, 0, SECOND);
@@ -138,7 +142,9 @@ class SlotTableTest {
                                 + worker(1) + ": another libtorch");
         slots.updateSlots(Set.of(b));
         assertThat(slots.refusalsIfAllRefused()).hasToString(worker(1) + ": another libtorch");
-        assertThat(slots.toClaim(1, 100 * SECOND)).as("a refused slot is never claimed again").isEmpty();
+        assertThat(slots.toClaim(1, 100 * SECOND))
+                .as("a refused slot is never claimed again")
+                .isEmpty();
         assertThat(List.of(slots.heldCount(), slots.claims().size())).containsExactly(0, 0);
     }
 

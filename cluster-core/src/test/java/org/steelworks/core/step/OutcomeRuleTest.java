@@ -12,19 +12,29 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
 
 class OutcomeRuleTest {
-    private static Decision decide(boolean perToken, double clip, double[] losses, long[] targets, double square) {
+    private static Decision decide(
+            boolean perToken, double maxNorm, double[] losses, long[] targetCounts, double gradSquaredNorm) {
         StepSpec spec = new StepSpec(
-                losses.length, 1, perToken, clip, step -> 0.5, 10, step -> false, step -> false, 0, parts -> parts[0]);
-        Prepared share = new Prepared(
+                losses.length,
+                1,
+                perToken,
+                maxNorm,
+                step -> 0.5,
+                10,
+                step -> false,
+                step -> false,
+                0,
+                parts -> parts[0]);
+        Prepared prepared = new Prepared(
                 1,
                 new int[] {0},
-                new double[] {square},
+                new double[] {gradSquaredNorm},
                 new Digest128[] {new Digest128(1, 2)},
                 0,
-                new LeafSums(losses, targets),
+                new LeafSums(losses, targetCounts),
                 new Digest128[0],
                 ValidationLosses.NONE);
-        return new OutcomeRule(spec).decide(1, 0, false, List.of(share)).decision();
+        return new OutcomeRule(spec).decide(1, 0, false, List.of(prepared)).decision();
     }
 
     @Test
@@ -50,15 +60,15 @@ class OutcomeRuleTest {
     /** The scale is min(1, maxNorm / (norm + 1e-6)). A maximum norm of 0 disables clipping. */
     @ParameterizedTest
     @CsvSource({"0.36, 1, 1", "25, 1, 0.19999996000000799", "1, 1, 0.999999000001", "1e12, 0, 1"})
-    void shouldClipByTheNormOfTheWholeGradient(double square, double bound, double scale) {
-        Decision decision = decide(false, bound, new double[] {2}, new long[] {1}, square);
+    void shouldClipByGlobalGradientNorm(double gradSquaredNorm, double maxNorm, double scale) {
+        Decision decision = decide(false, maxNorm, new double[] {2}, new long[] {1}, gradSquaredNorm);
 
-        assertThat(decision.gradNorm()).isEqualTo(Math.sqrt(square));
+        assertThat(decision.gradNorm()).isEqualTo(Math.sqrt(gradSquaredNorm));
         assertThat(decision.gradientScale()).isCloseTo(scale, within(1e-15));
     }
 
     @Test
-    void aStepWithoutAnyTargetIsNotFinite() {
+    void stepWithoutTargetTokensHasNanLossAndIsNotApplied() {
         Decision decision = decide(true, 1, new double[] {0, 0}, new long[] {0, 0}, 0);
 
         assertThat(decision.loss()).isNaN();

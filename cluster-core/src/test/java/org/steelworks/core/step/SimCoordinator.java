@@ -37,19 +37,19 @@ final class SimCoordinator implements CoordinatorPort {
     /** How long a coordinator that is shutting down waits for the running generation's members to register. */
     private static final long GRACE_NS = 1_500 * MS;
 
-    private record Save(long step, long since, boolean timed, Map<Integer, long[]> buckets) {}
+    private record PendingSave(long step, long since, boolean timed, Map<Integer, long[]> buckets) {}
 
     private final SimWorld world;
     private CoordinatorMachine machine;
     private long incarnation;
     /** The simulated file contents of each reported checkpoint part. */
-    private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> files = new IdentityHashMap<>();
+    private final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> partContents = new IdentityHashMap<>();
     /** The checkpoint that is being collected or published, or null. */
-    private Save save;
+    private PendingSave save;
 
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
-    private long awakeAtNs;
+    private long pausedUntilNs;
     private boolean stopJournalled;
     private boolean suspended;
     /** The time at which a running generation was suspended for node shutdown, or -1. */
@@ -58,7 +58,7 @@ final class SimCoordinator implements CoordinatorPort {
     private long startNs;
     private int pendingDataWrites;
     /** The members that have registered and have not been lost. */
-    private final Set<Member> present = new HashSet<>();
+    private final Set<Member> registeredMembers = new HashSet<>();
     /** Whether a chapter is being made durable. */
     private boolean startingChapter;
 
@@ -69,33 +69,33 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     void start() {
-        int[] elements = new int[world.values.buckets];
+        int[] elements = new int[world.reference.buckets];
         java.util.Arrays.fill(elements, 10);
         RunPlanSettings settings = new RunPlanSettings(
-                world.values.leaves,
+                world.reference.leaves,
                 elements,
                 world.minWorkers,
                 world.slots,
                 world.replicas,
-                world.values.steps,
-                world.values.spec.weightsDigestEvery(),
+                world.reference.steps,
+                world.reference.spec.weightsDigestEvery(),
                 world.skipNonFinite,
-                world.values.spec.snapshotDue(),
+                world.reference.spec.snapshotDue(),
                 world.saveEveryNs,
-                SimValues::fold);
+                SimValues::combineDigests);
         long published =
                 world.checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         machine = new CoordinatorMachine(settings, this, world.ledger.size(), published);
         suspended = false;
         suspendedNs = -1;
-        present.clear();
+        registeredMembers.clear();
         startingChapter = false;
         startNs = world.now();
         if (world.journal != null) {
             // Sometimes the new coordinator runs on another node, which also moves the data feed.
             machine.takeover().recover(world.journal, stopJournalled, world.random.nextInt(3) == 0);
         }
-        machine.takeover().data(world.dataPlace, world.pendingDataChanges > 0);
+        machine.takeover().data(world.dataChangePoint, world.pendingDataChanges > 0);
         if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
             machine.takeover().markValidationMissing(world.ledger.size());
         }
@@ -106,7 +106,7 @@ final class SimCoordinator implements CoordinatorPort {
         world.schedule(world.tickNs(10 * MS), () -> {
             if (machine != null && incarnation == expectedIncarnation) {
                 // After a pause, the tick is delivered before the queued messages.
-                if (world.now() >= awakeAtNs) {
+                if (world.now() >= pausedUntilNs) {
                     machine.onTick(world.now());
                     while (machine != null && !queuedInputs.isEmpty()) {
                         queuedInputs.poll().run();
@@ -118,11 +118,11 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     /** Runs the input now, or when the paused process resumes. A restart drops it. */
-    private void whenAwake(Runnable input) {
+    private void runWhenUnpaused(Runnable input) {
         if (machine == null) {
             return;
         }
-        if (world.now() < awakeAtNs) {
+        if (world.now() < pausedUntilNs) {
             queuedInputs.add(input);
         } else {
             input.run();
@@ -130,13 +130,13 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     /** Pauses the process for the given time, as SIGSTOP and SIGCONT would. */
-    void hang(long forNs) {
-        awakeAtNs = world.now() + forNs;
+    void pause(long durationNs) {
+        pausedUntilNs = world.now() + durationNs;
     }
 
     /** Simulates a user's stop request, which is journalled before it takes effect. */
     void stop() {
-        whenAwake(() -> {
+        runWhenUnpaused(() -> {
             stopJournalled = true;
             machine.onStopRequested(world.now());
         });
@@ -144,7 +144,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Simulates a graceful node shutdown. It is not journalled, so a successor is unaware of it. */
     void suspend() {
-        whenAwake(() -> {
+        runWhenUnpaused(() -> {
             // Just after a takeover, the training members have yet to register.
             if (machine.phase() == CoordinatorMachine.Phase.WAITING && world.now() - startNs < GRACE_NS) {
                 world.schedule(10 * MS, this::suspend);
@@ -159,13 +159,13 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     /** Signals that a change to the run's data has been stored durably. */
-    void dataWaits() {
-        whenAwake(() -> machine.onDataChanged(world.now()));
+    void onDataChanged() {
+        runWhenUnpaused(() -> machine.onDataChanged(world.now()));
     }
 
     /** Moves the data feed to another node, in any phase. */
     void feedMoved() {
-        whenAwake(
+        runWhenUnpaused(
                 () -> machine.onFeedMoved(Reason.plain("the training data now comes from another node"), world.now()));
     }
 
@@ -176,16 +176,16 @@ final class SimCoordinator implements CoordinatorPort {
         world.trace(() -> "coordinator killed");
         machine = null;
         incarnation++;
-        files.clear();
+        partContents.clear();
         save = null;
         queuedInputs.clear();
         pendingDataWrites = 0;
-        awakeAtNs = 0;
+        pausedUntilNs = 0;
         world.schedule(100 * MS + world.random.nextInt(3000) * MS, this::start);
     }
 
     /** Simulates the loss of the coordinator's machine and disk. The successor's copies of the files may be stale. */
-    void lose() {
+    void killAndLoseDisk() {
         if (machine != null) {
             kill();
             world.loseFiles();
@@ -201,23 +201,23 @@ final class SimCoordinator implements CoordinatorPort {
 
     // ---- from workers and nodes
 
-    void registered(Member member, long inGeneration, int machines) {
-        whenAwake(() -> {
-            if (startingChapter || machines < world.chapter) {
+    void onRegistered(Member member, long inGeneration, int hardwareVersion) {
+        runWhenUnpaused(() -> {
+            if (startingChapter || hardwareVersion < world.chapterHardwareVersion) {
                 return;
             }
-            if (machines > world.chapter) {
-                startChapter(machines);
+            if (hardwareVersion > world.chapterHardwareVersion) {
+                startChapter(hardwareVersion);
                 return;
             }
-            present.add(member);
+            registeredMembers.add(member);
             machine.onRegistered(member, inGeneration, world.now());
         });
     }
 
     /** Starts a new chapter once only workers with a different fingerprint remain. */
-    private void startChapter(int machines) {
-        if (machine.phase() != CoordinatorMachine.Phase.WAITING || !present.isEmpty()) {
+    private void startChapter(int hardwareVersion) {
+        if (machine.phase() != CoordinatorMachine.Phase.WAITING || !registeredMembers.isEmpty()) {
             return;
         }
         startingChapter = true;
@@ -226,10 +226,10 @@ final class SimCoordinator implements CoordinatorPort {
             if (machine == null || incarnation != expectedIncarnation) {
                 return;
             }
-            world.beginChapter(machines);
+            world.beginChapter(hardwareVersion);
             world.schedule(world.random.nextInt(30) * MS, () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
-                    whenAwake(() -> {
+                    runWhenUnpaused(() -> {
                         startingChapter = false;
                         if (machine.phase() == CoordinatorMachine.Phase.WAITING) {
                             machine.onChapter(world.chapterStartStep);
@@ -240,22 +240,22 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    void exited(Member member) {
-        whenAwake(() -> {
-            present.remove(member);
+    void onExited(Member member) {
+        runWhenUnpaused(() -> {
+            registeredMembers.remove(member);
             machine.onExited(member, Reason.plain("killed"), world.now());
         });
     }
 
-    void stopReport(Member member, long number, StopReport report) {
-        whenAwake(() -> machine.onStopReport(member, number, report, world.now()));
+    void onStopReport(Member member, long number, StopReport report) {
+        runWhenUnpaused(() -> machine.onStopReport(member, number, report, world.now()));
     }
 
     void notice(Member member, StepNotice notice) {
         if (!(notice instanceof StepNotice.Heartbeat)) {
             world.trace(() -> member + " " + notice);
         }
-        whenAwake(() -> {
+        runWhenUnpaused(() -> {
             machine.onNotice(member, notice, world.now());
             rollBackIfCorruptionSuspected();
         });
@@ -278,8 +278,8 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     void part(WorkerProtocol.PartReport part, Map<Integer, long[]> saved) {
-        whenAwake(() -> {
-            files.put(part, saved);
+        runWhenUnpaused(() -> {
+            partContents.put(part, saved);
             if (machine.plan() != null) {
                 machine.saves().onPart(part, world.now());
             }
@@ -289,18 +289,18 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
         if (save == null) {
-            save = new Save(part.step(), machine.plan().savesSince(), timed, new HashMap<>());
+            save = new PendingSave(part.step(), machine.plan().savesSince(), timed, new HashMap<>());
         }
         world.check(
                 save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
-        Save pendingSave = save;
+        PendingSave pendingSave = save;
         if (part instanceof WorkerProtocol.SaveFailed failed) {
-            later(pendingSave, MS, () -> fail(failed.reason()));
+            scheduleForSave(pendingSave, MS, () -> failSave(failed.reason()));
             return;
         }
-        pendingSave.buckets.putAll(files.remove(part));
-        if (pendingSave.buckets.size() == world.values.buckets) {
-            later(pendingSave, world.durations.of(Operation.PUBLISH), this::publishWhenDurable);
+        pendingSave.buckets.putAll(partContents.remove(part));
+        if (pendingSave.buckets.size() == world.reference.buckets) {
+            scheduleForSave(pendingSave, world.durations.of(Operation.PUBLISH), this::publishWhenDurable);
         }
     }
 
@@ -313,34 +313,34 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Runs the action after a delay, unless the save has been abandoned. */
     @SuppressWarnings("ReferenceEquality")
-    private void later(Save pendingSave, long delayNs, Runnable action) {
+    private void scheduleForSave(PendingSave pendingSave, long delayNs, Runnable action) {
         world.schedule(
                 delayNs,
-                () -> whenAwake(() -> {
+                () -> runWhenUnpaused(() -> {
                     if (save == pendingSave) {
                         action.run();
                     }
                 }));
     }
 
-    private void fail(String reason) {
+    private void failSave(String reason) {
         long step = save.step;
         save = null;
         machine.saves().onFailed(step, Reason.plain(reason), world.now());
     }
 
     private void publishWhenDurable() {
-        Save pendingSave = save;
+        PendingSave pendingSave = save;
         if (world.ledger.size() < pendingSave.step) {
-            later(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
+            scheduleForSave(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
-            fail("no space left");
+            failSave("no space left");
         } else {
-            SimState state = new SimState(world.values.buckets);
+            SimState state = new SimState(world.reference.buckets);
             pendingSave.buckets.forEach((b, value) -> state.set(b, value[0], value[1]));
-            for (int b = 0; b < world.values.buckets; b++) {
-                world.checkBits(
-                        state.equals(world.values.state(pendingSave.step), b),
+            for (int b = 0; b < world.reference.buckets; b++) {
+                world.checkUnlessCorrupted(
+                        state.equals(world.reference.state(pendingSave.step), b),
                         "checkpoint " + pendingSave.step + " is of another history");
             }
             world.checkpoints.put(pendingSave.step, state);
@@ -369,7 +369,7 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void acknowledge(Member member, long step) {
         SimWorker worker = world.workers.get(member.worker().slot());
-        world.message(-1, member.worker().slot(), () -> worker.recorded(member, step));
+        world.message(-1, member.worker().slot(), () -> worker.onRecorded(member, step));
     }
 
     @Override
@@ -385,11 +385,11 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void recordValidation(long step, double loss) {
-        world.checkBits(
-                Double.valueOf(loss).equals(world.values.decision(step).validationLoss()),
+        world.checkUnlessCorrupted(
+                Double.valueOf(loss).equals(world.reference.decision(step).validationLoss()),
                 "step " + step + " has another validation");
         world.check(step == world.ledger.size(), "the validation of step " + step + " is added after later steps");
-        world.ledger.set((int) step - 1, world.values.decision(step));
+        world.ledger.set((int) step - 1, world.reference.decision(step));
         world.resumedValidations++;
     }
 
@@ -402,7 +402,7 @@ final class SimCoordinator implements CoordinatorPort {
     public void expel(Member member, Reason reason) {
         expelled.add(member);
         // The process may have exited before its registration arrived.
-        present.remove(member);
+        registeredMembers.remove(member);
         kill(member);
     }
 
@@ -413,10 +413,10 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void expelIfSilent(Member member, Reason reason) {
         expelled.add(member);
-        present.remove(member);
+        registeredMembers.remove(member);
         SimWorker worker = world.workers.get(member.worker().slot());
         world.schedule(2_000 * MS, () -> {
-            if (worker.hangs()) {
+            if (worker.isPaused()) {
                 kill(member);
             }
         });
@@ -432,16 +432,16 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
-    public void persistDataChangePoint(DataPlace place) {
+    public void persistDataChangePoint(DataPlace changePoint) {
         long expectedIncarnation = incarnation;
         pendingDataWrites++;
-        boolean early = world.random.nextBoolean();
-        if (early) {
-            world.commitDataChanges(place);
+        boolean writeImmediately = world.random.nextBoolean();
+        if (writeImmediately) {
+            world.commitDataChanges(changePoint);
         }
         world.schedule(1 + world.random.nextInt(20) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
-                world.commitDataChanges(place);
+                world.commitDataChanges(changePoint);
                 pendingDataWrites--;
             }
         });
@@ -450,7 +450,7 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void journal(GenerationPlan plan) {
         long expectedIncarnation = incarnation;
-        if (pendingDataWrites > 0 || world.now() < world.journalBackNs) {
+        if (pendingDataWrites > 0 || world.now() < world.journalDownUntilNs) {
             world.schedule(MS, () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
                     journal(plan);
@@ -458,8 +458,8 @@ final class SimCoordinator implements CoordinatorPort {
             });
             return;
         }
-        boolean early = world.random.nextBoolean();
-        if (early) {
+        boolean writeImmediately = world.random.nextBoolean();
+        if (writeImmediately) {
             writeJournal(plan);
         }
         world.schedule(1 + world.random.nextInt(5) * MS, () -> {
@@ -494,7 +494,8 @@ final class SimCoordinator implements CoordinatorPort {
                 }
                 Base base = newest == 0
                         ? Base.initial()
-                        : Base.checkpoint(newest, world.values.decision(newest).appliedSteps(), Long.toString(newest));
+                        : Base.checkpoint(
+                                newest, world.reference.decision(newest).appliedSteps(), Long.toString(newest));
                 machine.onBaseFound(base, Reason.plain("newest checkpoint is of step " + newest), world.now());
             }
         });
@@ -502,43 +503,44 @@ final class SimCoordinator implements CoordinatorPort {
 
     /** Checks that the run falls back to a checkpoint only if some bucket has no responsive holder. */
     private void checkFallbackIsNecessary() {
-        if (world.ledger.size() < world.lostThrough) {
+        if (world.ledger.size() < world.maxStepAtFileLoss) {
             return;
         }
-        long newest = newestWithAllHolders(RESPONSIVE_NS);
+        long newest = newestRecoverableStep(RESPONSIVE_NS);
         world.check(
                 newest < 0, "the run goes back to a checkpoint though all buckets of step " + newest + " have holders");
     }
 
     /** Checks that a graceful shutdown saved the last step for which the members hold every bucket. */
-    private void checkNoStepIsForgotten(long saved) {
-        if (world.ledger.size() < world.lostThrough) {
+    private void checkLatestStepWasSaved(long saved) {
+        if (world.ledger.size() < world.maxStepAtFileLoss) {
             return;
         }
-        long newest = newestWithAllHolders(world.now() - suspendedNs);
+        long newest = newestRecoverableStep(world.now() - suspendedNs);
         world.check(
                 newest <= saved,
                 "ended with step " + saved + " though all buckets of step " + newest + " have holders");
     }
 
     /**
-     * Returns the newest decided step among workers that have been responsive for {@code forNs}, or -1 if they do not
+     * Returns the newest decided step among workers that have been responsive for {@code durationNs}, or -1 if they do not
      * hold all its buckets.
      */
-    private long newestWithAllHolders(long forNs) {
+    private long newestRecoverableStep(long durationNs) {
         List<StepMachine> responsive = world.workers.stream()
-                .filter(worker -> worker.alive() && !worker.hangs() && !expelled.contains(worker.member()))
-                .filter(worker -> world.now() - worker.responsiveSinceNs() > forNs && world.reachableFor(worker, forNs))
+                .filter(worker -> worker.alive() && !worker.isPaused() && !expelled.contains(worker.member()))
+                .filter(worker ->
+                        world.now() - worker.responsiveSinceNs() > durationNs && world.reachableFor(worker, durationNs))
                 .map(SimWorker::machine)
-                .filter(member -> member.decided() <= world.dataPlace.step()
-                        || member.generation() >= world.dataPlace.generation())
+                .filter(member -> member.decided() <= world.dataChangePoint.step()
+                        || member.generation() >= world.dataChangePoint.generation())
                 .toList();
         long newest = responsive.stream().mapToLong(StepMachine::decided).max().orElse(-1);
         BitSet covered = new BitSet();
         responsive.stream()
                 .filter(member -> member.decided() == newest)
                 .forEach(member -> covered.or(member.heldBuckets()));
-        return covered.cardinality() < world.values.buckets ? -1 : newest;
+        return covered.cardinality() < world.reference.buckets ? -1 : newest;
     }
 
     @Override
@@ -549,12 +551,12 @@ final class SimCoordinator implements CoordinatorPort {
                     step.durationNs() == StableStep.UNKNOWN
                             || (step.durationNs() >= 0 && step.durationNs() <= world.now()),
                     "step " + step.step() + " took " + step.durationNs() + " ns of " + world.now());
-            Decision expected = world.values.decision(decision.step());
-            world.checkBits(
+            Decision expected = world.reference.decision(decision.step());
+            world.checkUnlessCorrupted(
                     decision.equals(
                             SimWorld.lacksValidation(decision) ? expected.withValidationLoss(Double.NaN) : expected),
                     "step " + decision.step() + " was recorded as " + decision + " instead of "
-                            + world.values.decision(decision.step()));
+                            + world.reference.decision(decision.step()));
             if (decision.step() > world.ledger.size()) {
                 world.check(decision.step() == world.ledger.size() + 1L, "the ledger skips to " + decision.step());
                 world.ledger.add(decision);
@@ -563,11 +565,13 @@ final class SimCoordinator implements CoordinatorPort {
             }
         }
         long expectedIncarnation = incarnation;
-        int chapters = world.chapter + world.rollbacks;
+        int chapters = world.chapterHardwareVersion + world.rollbacks;
         long last = steps.get(steps.size() - 1).step();
         world.schedule(world.durations.of(Operation.RECORD), () -> {
             // Acknowledgements never arrive after the next chapter has begun.
-            if (machine != null && incarnation == expectedIncarnation && chapters == world.chapter + world.rollbacks) {
+            if (machine != null
+                    && incarnation == expectedIncarnation
+                    && chapters == world.chapterHardwareVersion + world.rollbacks) {
                 machine.onRecorded(last, world.now());
             }
         });
@@ -587,7 +591,7 @@ final class SimCoordinator implements CoordinatorPort {
                 save = null;
             }
         } else if (notice.type() == RunNotice.Type.OVERDUE) {
-            world.overdue++;
+            world.overdueReports++;
         } else if (notice.type() == RunNotice.Type.EXPELLED && firstExpelledNs < 0) {
             firstExpelledNs = world.now();
         } else if (notice.type() == RunNotice.Type.SLOW) {
@@ -600,15 +604,15 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void ended(long step, boolean completed) {
         if (!completed) {
-            stopped(step);
+            checkStopAndRestart(step);
             return;
         }
-        world.check(step == world.values.steps, "ended at step " + step);
+        world.check(step == world.reference.steps, "ended at step " + step);
         world.ended = true;
     }
 
     /** Checks that a requested stop saved the last step, then lets a new coordinator resume the run. */
-    private void stopped(long step) {
+    private void checkStopAndRestart(long step) {
         world.check(stopJournalled || suspended, "stopped without being asked to");
         world.check(step <= world.ledger.size(), "stopped at step " + step + " before that is recorded");
         world.check(step == 0 || world.checkpoints.containsKey(step), "stopped at " + step + " without a checkpoint");
@@ -617,7 +621,7 @@ final class SimCoordinator implements CoordinatorPort {
         } else {
             world.suspends++;
             if (suspendedNs >= 0) {
-                checkNoStepIsForgotten(step);
+                checkLatestStepWasSaved(step);
             }
             if (world.random.nextBoolean()) {
                 world.workers.forEach(SimWorker::kill);
@@ -629,15 +633,15 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void failed(Reason reason) {
-        boolean expectedFailure = world.values.nonFiniteStep > 0
+        boolean expectedFailure = world.reference.nonFiniteStep > 0
                 && !world.skipNonFinite
                 && reason.english().contains("not finite");
         if (expectedFailure) {
-            long before = world.values.nonFiniteStep - 1;
+            long before = world.reference.nonFiniteStep - 1;
             world.check(
                     world.ledger.size() == before || world.ledger.size() == before - 1,
                     "failed at a step that is not finite with " + world.ledger.size() + " steps recorded");
-            world.endedAsNotFinite = true;
+            world.endedOnNonFiniteStep = true;
             world.ended = true;
         } else {
             world.failure = reason.english();

@@ -17,8 +17,8 @@ final class SimDevice {
     private Task running;
     private long runs;
     private long startNs;
-    private long done;
-    private long hungNs = -1;
+    private long progressCount;
+    private long hungAtNs = -1;
     private boolean spins;
 
     SimDevice(SimWorld world) {
@@ -28,26 +28,26 @@ final class SimDevice {
     void submit(Activity activity, long durationNs, Runnable onComplete) {
         queue.add(new Task(activity, durationNs, onComplete));
         if (running == null) {
-            next();
+            startNextTask();
         }
     }
 
-    private void next() {
+    private void startNextTask() {
         running = queue.poll();
         if (running != null) {
-            done++;
+            progressCount++;
             startNs = world.now();
-            endIn(running.durationNs);
+            scheduleCompletion(running.durationNs);
         }
     }
 
-    private void endIn(long ns) {
-        long run = ++runs;
+    private void scheduleCompletion(long ns) {
+        long completionId = ++runs;
         world.schedule(ns, () -> {
-            if (run == runs && hungNs < 0) {
+            if (completionId == runs && hungAtNs < 0) {
                 Task ended = running;
-                done += (world.now() - startNs) / KERNEL_NS;
-                next();
+                progressCount += (world.now() - startNs) / KERNEL_NS;
+                startNextTask();
                 ended.onComplete.run();
             }
         });
@@ -57,7 +57,7 @@ final class SimDevice {
     void cancel() {
         queue.removeIf(SimDevice::isCancellable);
         if (running != null && isCancellable(running)) {
-            endIn(Math.min(KERNEL_NS, Math.max(0, startNs + running.durationNs - world.now())));
+            scheduleCompletion(Math.min(KERNEL_NS, Math.max(0, startNs + running.durationNs - world.now())));
         }
     }
 
@@ -66,18 +66,18 @@ final class SimDevice {
     }
 
     void hang(boolean spinning) {
-        if (hungNs < 0) {
-            hungNs = world.now();
+        if (hungAtNs < 0) {
+            hungAtNs = world.now();
             spins = spinning;
         }
     }
 
     Progress progress(long received) {
         if (running == null) {
-            return new Progress(Activity.IDLE, done, done, received);
+            return new Progress(Activity.IDLE, progressCount, progressCount, received);
         }
-        long untilNs = hungNs < 0 ? world.now() : Math.max(startNs, hungNs);
-        long calls = done + (untilNs - startNs) / KERNEL_NS;
+        long untilNs = hungAtNs < 0 ? world.now() : Math.max(startNs, hungAtNs);
+        long calls = progressCount + (untilNs - startNs) / KERNEL_NS;
         return new Progress(running.activity, calls, spins ? world.now() : untilNs, received);
     }
 }

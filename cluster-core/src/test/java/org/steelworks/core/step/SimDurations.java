@@ -47,7 +47,7 @@ final class SimDurations {
     /**
      * Returns the multiplier for the time between faults, so that faults hit every operation even when steps are slow.
      */
-    long stretch() {
+    long faultIntervalScale() {
         return slow ? 1 + durations.values().stream().mapToLong(ns -> ns).sum() / SHORT_STEP_NS : 1;
     }
 }

@@ -43,9 +43,9 @@ final class SimState {
     }
 
     /** Simulates an optimizer step. The weight depends on the moment, so a stale moment produces a wrong weight. */
-    void update(int bucket, long reduced, Decision decision) {
+    void update(int bucket, long reducedGradient, Decision decision) {
         if (decision.apply()) {
-            moments[bucket] = SimValues.mix(moments[bucket] * 7 + reduced);
+            moments[bucket] = SimValues.mix(moments[bucket] * 7 + reducedGradient);
             weights[bucket] = SimValues.mix(weights[bucket] * 5
                     + moments[bucket]
                     + Double.doubleToLongBits(decision.gradientScale() * decision.learningRate())

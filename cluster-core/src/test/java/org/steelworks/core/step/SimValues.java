@@ -13,7 +13,7 @@ import org.steelworks.core.tensor.Bfloat16;
 
 /**
  * Simulates training with 64-bit hashes in place of tensors. Addition is neither commutative nor associative, so a
- * wrong order, missing part, stale weight or outdated data changes the result. {@link #reference} computes the expected
+ * wrong order, missing part, stale weight or outdated data changes the result. {@link #computeReferenceRun} computes the expected
  * values as a fault-free single-worker run.
  *
  * <p>With bf16 reduction, a gradient is four bf16 numbers instead, and every sum and the mean are rounded.
@@ -33,10 +33,10 @@ final class SimValues {
     final boolean bf16;
 
     /** The steps after which data was added, in order. */
-    private final List<Long> dataAfter;
+    private final List<Long> dataChangeSteps;
 
     /** The steps after which the run moved to machines with different numerics, in order. */
-    private final List<Long> chaptersAfter;
+    private final List<Long> chapterStartSteps;
 
     private final List<SimState> states = new ArrayList<>();
     private final List<Decision> decisions = new ArrayList<>();
@@ -60,7 +60,7 @@ final class SimValues {
                         step -> step % snapshotEvery == 0 || step == steps,
                         step -> step % VALIDATE_EVERY == 0 || step == steps,
                         VALIDATION_BATCHES,
-                        SimValues::fold),
+                        SimValues::combineDigests),
                 steps,
                 nonFiniteStep,
                 bf16,
@@ -69,17 +69,17 @@ final class SimValues {
     }
 
     /** Returns a copy whose data changes after {@code step}. */
-    SimValues withDataAfter(long step) {
-        List<Long> more = new ArrayList<>(dataAfter);
-        more.add(step);
-        return new SimValues(spec, steps, nonFiniteStep, bf16, more, chaptersAfter);
+    SimValues withDataChangeAfter(long step) {
+        List<Long> updatedSteps = new ArrayList<>(dataChangeSteps);
+        updatedSteps.add(step);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, updatedSteps, chapterStartSteps);
     }
 
     /** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
-        List<Long> more = new ArrayList<>(chaptersAfter);
-        more.add(step);
-        return new SimValues(spec, steps, nonFiniteStep, bf16, dataAfter, more);
+        List<Long> updatedSteps = new ArrayList<>(chapterStartSteps);
+        updatedSteps.add(step);
+        return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps, updatedSteps);
     }
 
     private SimValues(
@@ -87,10 +87,10 @@ final class SimValues {
             long steps,
             long nonFiniteStep,
             boolean bf16,
-            List<Long> dataAfter,
-            List<Long> chaptersAfter) {
-        this.dataAfter = List.copyOf(dataAfter);
-        this.chaptersAfter = List.copyOf(chaptersAfter);
+            List<Long> dataChangeSteps,
+            List<Long> chapterStartSteps) {
+        this.dataChangeSteps = List.copyOf(dataChangeSteps);
+        this.chapterStartSteps = List.copyOf(chapterStartSteps);
         this.nonFiniteStep = nonFiniteStep;
         this.bf16 = bf16;
         this.leaves = spec.leaves();
@@ -98,10 +98,10 @@ final class SimValues {
         this.steps = steps;
         this.tree = new LeafTree(leaves);
         this.spec = spec;
-        reference(spec.weightsDigestEvery());
+        computeReferenceRun(spec.weightsDigestEvery());
     }
 
-    private Double validation(SimState state) {
+    private Double meanValidationLoss(SimState state) {
         List<Double> batches = new ArrayList<>();
         for (int batch = 0; batch < VALIDATION_BATCHES; batch++) {
             batches.add(validationLoss(batch, state.weights()));
@@ -109,7 +109,7 @@ final class SimValues {
         return ValidationLosses.mean(List.of(new ValidationLosses(0, batches)));
     }
 
-    private void reference(int digestEvery) {
+    private void computeReferenceRun(int digestEvery) {
         SimState current = new SimState(buckets);
         for (int b = 0; b < buckets; b++) {
             current.set(b, mix(b + 1), 0);
@@ -119,34 +119,34 @@ final class SimValues {
         OutcomeRule rule = new OutcomeRule(spec);
         long applied = 0;
         for (long step = 1; step <= steps; step++) {
-            int[] all = new int[buckets];
+            int[] bucketIds = new int[buckets];
             long[] reduced = new long[buckets];
-            double[] squares = new double[buckets];
+            double[] squaredNorms = new double[buckets];
             Digest128[] digests = new Digest128[buckets];
             double[] losses = new double[leaves];
             for (int b = 0; b < buckets; b++) {
-                all[b] = b;
+                bucketIds[b] = b;
                 Map<LeafTree.Node, Long> values = new HashMap<>();
                 for (int leaf = 0; leaf < leaves; leaf++) {
                     values.put(new LeafTree.Node(0, leaf), gradient(step, b, leaf, current.weights()));
                 }
-                reduced[b] = finish(values);
-                squares[b] = square(reduced[b]);
+                reduced[b] = reduceMean(values);
+                squaredNorms[b] = squaredNorm(reduced[b]);
                 digests[b] = digest(reduced[b]);
             }
             for (int leaf = 0; leaf < leaves; leaf++) {
                 losses[leaf] = loss(step, leaf, current.weights());
             }
-            Prepared whole = new Prepared(
+            Prepared prepared = new Prepared(
                     step,
-                    all,
-                    squares,
+                    bucketIds,
+                    squaredNorms,
                     digests,
                     0,
                     new LeafSums(losses, new long[leaves]),
                     new Digest128[0],
                     ValidationLosses.NONE);
-            Decision decision = rule.decide(step, applied, step == nonFiniteStep, List.of(whole))
+            Decision decision = rule.decide(step, applied, step == nonFiniteStep, List.of(prepared))
                     .decision();
             applied = decision.appliedSteps();
             SimState after = current.copy();
@@ -156,10 +156,10 @@ final class SimValues {
             current = after;
             states.add(current);
             if (step == 1 && spec.validationDue().test(0)) {
-                decision = decision.withValidationLossBefore(validation(states.get(0)));
+                decision = decision.withValidationLossBefore(meanValidationLoss(states.get(0)));
             }
             if (spec.validationDue().test(step)) {
-                decision = decision.withValidationLoss(validation(current));
+                decision = decision.withValidationLoss(meanValidationLoss(current));
             }
             decisions.add(
                     step % digestEvery == 0 ? decision.withWeightsDigest(weightsDigest(current.weights())) : decision);
@@ -171,7 +171,7 @@ final class SimValues {
         for (int b = 0; b < weights.length; b++) {
             parts[b] = digest(weights[b]);
         }
-        return fold(parts);
+        return combineDigests(parts);
     }
 
     long weight(long step, int bucket) {
@@ -187,28 +187,29 @@ final class SimValues {
         return decisions.get((int) step);
     }
 
-    long finish(Map<LeafTree.Node, Long> values) {
+    long reduceMean(Map<LeafTree.Node, Long> values) {
         long sum = tree.sum(tree.root(), values, this::add);
-        return bf16 ? rounded(i -> element(sum, i) / leaves) : mix(sum ^ 0x5151);
+        return bf16 ? packBf16(i -> element(sum, i) / leaves) : mix(sum ^ 0x5151);
     }
 
     long gradient(long step, int bucket, int leaf, long[] weights) {
-        long data = dataAfter.stream().filter(after -> after < step).count();
-        long hash = gradient(data + 1000L * chapter(step), step, bucket, leaf, weights);
-        return bf16 ? rounded(i -> (int) mix(hash + i) * 0x1p-31f) : hash;
+        long dataVersion =
+                dataChangeSteps.stream().filter(after -> after < step).count();
+        long hash = gradient(dataVersion + 1000L * chapter(step), step, bucket, leaf, weights);
+        return bf16 ? packBf16(i -> (int) mix(hash + i) * 0x1p-31f) : hash;
     }
 
     /** Returns the index of the last chapter that began before the step. */
     private int chapter(long step) {
-        int chapter = chaptersAfter.size();
-        while (chapter > 0 && chaptersAfter.get(chapter - 1) >= step) {
+        int chapter = chapterStartSteps.size();
+        while (chapter > 0 && chapterStartSteps.get(chapter - 1) >= step) {
             chapter--;
         }
         return chapter;
     }
 
-    private static long gradient(long data, long step, int bucket, int leaf, long[] weights) {
-        long hash = mix(data * 15_485_863 + step * 1_000_003 + bucket * 7919L + leaf * 104_729L);
+    private static long gradient(long dataVersion, long step, int bucket, int leaf, long[] weights) {
+        long hash = mix(dataVersion * 15_485_863 + step * 1_000_003 + bucket * 7919L + leaf * 104_729L);
         for (long weight : weights) {
             hash = mix(hash * 31 + weight);
         }
@@ -224,14 +225,14 @@ final class SimValues {
     }
 
     long add(long left, long right) {
-        return bf16 ? rounded(i -> element(left, i) + element(right, i)) : mix(left * 3 + mix(right + 0x77));
+        return bf16 ? packBf16(i -> element(left, i) + element(right, i)) : mix(left * 3 + mix(right + 0x77));
     }
 
     private static float element(long gradient, int index) {
         return Bfloat16.value((short) (gradient >>> (Short.SIZE * index)));
     }
 
-    private static long rounded(IntFunction<Float> elements) {
+    private static long packBf16(IntFunction<Float> elements) {
         long gradient = 0;
         for (int i = 0; i < Long.SIZE / Short.SIZE; i++) {
             gradient |= Short.toUnsignedLong(Bfloat16.of(elements.apply(i))) << (Short.SIZE * i);
@@ -239,7 +240,7 @@ final class SimValues {
         return gradient;
     }
 
-    static double square(long reduced) {
+    static double squaredNorm(long reduced) {
         return (reduced >>> 11) * 0x1p-53;
     }
 
@@ -247,7 +248,7 @@ final class SimValues {
         return new Digest128(value, mix(value));
     }
 
-    static Digest128 fold(Digest128[] parts) {
+    static Digest128 combineDigests(Digest128[] parts) {
         long high = 1;
         for (Digest128 part : parts) {
             high = mix(high * 31 + part.high() + mix(part.low()));

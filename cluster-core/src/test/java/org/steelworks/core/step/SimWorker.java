@@ -43,23 +43,23 @@ final class SimWorker implements StepPort {
      * A reference to a partial gradient sum (a subtree root) in another process's shared memory. The memory outlives
      * that process.
      */
-    private record Remote(Map<BucketNode, Long> memory, long[] version, long sentVersion) {}
+    private record RemotePartialSum(Map<BucketNode, Long> memory, long[] version, long sentVersion) {}
 
     /** A reference to a reduced bucket in another process's shared memory, which outlives that process. */
-    private record RemoteReduced(long[] memory, long[] versions, long sentVersion) {
+    private record RemoteBucket(long[] memory, long[] versions, long sentVersion) {
         boolean intact(int bucket) {
             return versions[bucket] == sentVersion;
         }
     }
 
     /** An item of which only some parts have arrived. */
-    private record Partial(long generation, Item item) {}
+    private record PartialTransfer(long generation, Item item) {}
 
-    private final Map<Object, Partial> partial = new HashMap<>();
+    private final Map<Object, PartialTransfer> partialTransfers = new HashMap<>();
     /** Sums that overlap with the backward pass. */
-    private final Deque<Runnable> earlySums = new ArrayDeque<>();
+    private final Deque<Runnable> overlappedSums = new ArrayDeque<>();
 
-    private boolean backward;
+    private boolean inBackwardPass;
     /** The weights of each bucket that are shared with workers on the same machine. */
     private long[] sharedWeights;
 
@@ -75,21 +75,21 @@ final class SimWorker implements StepPort {
     private Member member;
     private StepMachine machine;
     private boolean alive;
-    private long awakeAtNs;
+    private long pausedUntilNs;
     private long responsiveSinceNs;
-    private boolean poisoned;
+    private boolean injectNan;
 
     private SimState state;
     /** The buckets held when the generation began. Empty unless the generation resumes from in-memory state. */
     private BitSet heldAtBase;
 
-    private Map<BucketNode, Long> ownRoots;
+    private Map<BucketNode, Long> localPartialSums;
     /** The sums that this worker computed as its machine's relay. */
-    private Map<BucketNode, Long> sums;
+    private Map<BucketNode, Long> relaySums;
 
-    private Map<BucketNode, Long> inbox;
+    private Map<BucketNode, Long> receivedPartialSums;
     /** Partial gradient sums that are read from another worker's memory at summation time. */
-    private Map<BucketNode, Remote> remote;
+    private Map<BucketNode, RemotePartialSum> remote;
 
     private long[] reduced;
     /** The version of the gradient memory. Incrementing it invalidates references sent earlier. */
@@ -99,23 +99,23 @@ final class SimWorker implements StepPort {
     /** The version of each shared reduced bucket. */
     private long[] sharedVersions;
     /** The buckets whose reduced gradient is in shared memory. */
-    private BitSet sharing;
+    private BitSet bucketsInSharedMemory;
     /** Reduced buckets that are read from another worker's memory. */
-    private Map<Integer, RemoteReduced> remoteReduced;
+    private Map<Integer, RemoteBucket> remoteReduced;
 
     private SimDevice device;
     /** The end time of the incoming state transfers. */
     private long receivingUntilNs;
 
     private long received;
-    private Runnable endSnapshot;
+    private Runnable snapshotCanceller;
     private final Set<String> workDone = new HashSet<>();
-    private final Set<String> copying = new HashSet<>();
-    private long computing;
+    private final Set<String> activeStateTransfers = new HashSet<>();
+    private long currentComputeId;
     /** A computation that is blocked until the awaited weights arrive. */
-    private Runnable gated;
+    private Runnable blockedCompute;
 
-    private BitSet awaited = new BitSet();
+    private BitSet awaitedBuckets = new BitSet();
 
     SimWorker(SimWorld world, WorkerId id, int slot) {
         this.world = world;
@@ -136,8 +136,8 @@ final class SimWorker implements StepPort {
         return alive;
     }
 
-    boolean hangs() {
-        return world.now() < awakeAtNs;
+    boolean isPaused() {
+        return world.now() < pausedUntilNs;
     }
 
     /** Returns the time since which the process has been neither dead nor paused. */
@@ -154,34 +154,34 @@ final class SimWorker implements StepPort {
             return;
         }
         alive = true;
-        poisoned = false;
-        awakeAtNs = 0;
+        injectNan = false;
+        pausedUntilNs = 0;
         responsiveSinceNs = world.now();
         queuedInputs.clear();
         member = new Member(id, ++incarnation);
         hardwareVersion = world.hardwareVersion;
-        state = new SimState(world.values.buckets);
-        reduced = new long[world.values.buckets];
-        ownRoots = new HashMap<>();
-        sums = new HashMap<>();
-        inbox = new HashMap<>();
+        state = new SimState(world.reference.buckets);
+        reduced = new long[world.reference.buckets];
+        localPartialSums = new HashMap<>();
+        relaySums = new HashMap<>();
+        receivedPartialSums = new HashMap<>();
         remote = new HashMap<>();
         version = new long[1];
-        shared = new long[world.values.buckets];
-        sharedVersions = new long[world.values.buckets];
-        sharing = new BitSet();
+        shared = new long[world.reference.buckets];
+        sharedVersions = new long[world.reference.buckets];
+        bucketsInSharedMemory = new BitSet();
         remoteReduced = new HashMap<>();
         device = new SimDevice(world);
-        endSnapshot = null;
+        snapshotCanceller = null;
         workDone.clear();
-        copying.clear();
-        partial.clear();
-        earlySums.clear();
-        backward = false;
-        sharedWeights = new long[world.values.buckets];
-        weightVersions = new long[world.values.buckets];
-        gated = null;
-        machine = new StepMachine(member, world.values.spec, this);
+        activeStateTransfers.clear();
+        partialTransfers.clear();
+        overlappedSums.clear();
+        inBackwardPass = false;
+        sharedWeights = new long[world.reference.buckets];
+        weightVersions = new long[world.reference.buckets];
+        blockedCompute = null;
+        machine = new StepMachine(member, world.reference.spec, this);
         tick(member);
         register(member);
     }
@@ -189,7 +189,7 @@ final class SimWorker implements StepPort {
     private void tick(Member expectedMember) {
         world.schedule(world.tickNs(5 * MS), () -> {
             if (alive && expectedMember.equals(member)) {
-                if (!hangs()) {
+                if (!isPaused()) {
                     machine.onTick(world.now());
                 }
                 tick(expectedMember);
@@ -200,12 +200,12 @@ final class SimWorker implements StepPort {
     private void register(Member expectedMember) {
         world.schedule(20 * MS + world.random.nextInt(500) * MS, () -> {
             if (alive && expectedMember.equals(member)) {
-                whenAwake(() -> {
+                runWhenUnpaused(() -> {
                     long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
                     world.message(
                             slot,
                             -1,
-                            () -> world.coordinator.registered(expectedMember, inGeneration, hardwareVersion));
+                            () -> world.coordinator.onRegistered(expectedMember, inGeneration, hardwareVersion));
                 });
                 register(expectedMember);
             }
@@ -213,11 +213,11 @@ final class SimWorker implements StepPort {
     }
 
     /** Runs the action now, or when the paused process resumes. A restart drops it. */
-    void whenAwake(Runnable action) {
+    void runWhenUnpaused(Runnable action) {
         if (!alive) {
             return;
         }
-        if (world.now() < awakeAtNs) {
+        if (world.now() < pausedUntilNs) {
             queuedInputs.add(action);
         } else {
             action.run();
@@ -232,19 +232,19 @@ final class SimWorker implements StepPort {
         Member dead = member;
         machine = null;
         queuedInputs.clear();
-        world.schedule(5 * MS + world.random.nextInt(50) * MS, () -> world.coordinator.exited(dead));
+        world.schedule(5 * MS + world.random.nextInt(50) * MS, () -> world.coordinator.onExited(dead));
         world.schedule(300 * MS + world.random.nextInt(3000) * MS, this::start);
     }
 
-    void hang(long forNs) {
+    void pause(long durationNs) {
         if (!alive) {
             return;
         }
-        awakeAtNs = world.now() + forNs;
-        responsiveSinceNs = awakeAtNs;
+        pausedUntilNs = world.now() + durationNs;
+        responsiveSinceNs = pausedUntilNs;
         Member expectedMember = member;
-        world.schedule(forNs + 1, () -> {
-            if (alive && expectedMember.equals(member) && world.now() >= awakeAtNs) {
+        world.schedule(durationNs + 1, () -> {
+            if (alive && expectedMember.equals(member) && world.now() >= pausedUntilNs) {
                 while (!queuedInputs.isEmpty() && alive && expectedMember.equals(member)) {
                     queuedInputs.poll().run();
                 }
@@ -269,22 +269,22 @@ final class SimWorker implements StepPort {
      * @return false if nothing was flipped because it would be undetectable: no other worker has a replica of the same
      *     step, or the run is about to end
      */
-    boolean flip() {
+    boolean flipWeightBit() {
         if (!alive || machine.phase() != StepMachine.Phase.STEPPING) {
             return false;
         }
-        int[] shared = compared().stream()
+        int[] replicatedBuckets = comparableBuckets().stream()
                 .filter(b -> world.workers.stream()
                         .anyMatch(other -> other != this
                                 && other.alive
                                 && other.machine.decided() == machine.decided()
-                                && other.compared().get(b)))
+                                && other.comparableBuckets().get(b)))
                 .toArray();
-        int rounds = 2 * world.values.spec.weightsDigestEvery() + 2;
-        if (shared.length == 0 || machine.decided() + rounds > world.values.steps) {
+        int detectionSteps = 2 * world.reference.spec.weightsDigestEvery() + 2;
+        if (replicatedBuckets.length == 0 || machine.decided() + detectionSteps > world.reference.steps) {
             return false;
         }
-        int bucket = shared[world.random.nextInt(shared.length)];
+        int bucket = replicatedBuckets[world.random.nextInt(replicatedBuckets.length)];
         world.trace(() -> "a bit of bucket " + bucket + " changes at " + id + ", decided " + machine.decided());
         state.set(bucket, state.weight(bucket) ^ 1L << world.random.nextInt(64), state.moment(bucket));
         return true;
@@ -294,15 +294,15 @@ final class SimWorker implements StepPort {
      * Returns the held buckets that will take part in a replica comparison. Excludes buckets that are moving away,
      * because only their compute weights will remain.
      */
-    private BitSet compared() {
+    private BitSet comparableBuckets() {
         BitSet copies = machine.heldBuckets();
         copies.and(machine.plan().generation().heldBy(machine.index()));
         return copies;
     }
 
     /** Makes the next computation non-finite, as on a faulty device. */
-    void poison() {
-        poisoned = true;
+    void injectNanLoss() {
+        injectNan = true;
     }
 
     String describe() {
@@ -310,7 +310,7 @@ final class SimWorker implements StepPort {
                 + (alive
                         ? " alive " + machine.phase() + " gen " + machine.generation() + " decided " + machine.decided()
                         : " dead")
-                + (world.now() < awakeAtNs ? " hanging" : "");
+                + (world.now() < pausedUntilNs ? " hanging" : "");
     }
 
     // ---- from the coordinator
@@ -320,10 +320,10 @@ final class SimWorker implements StepPort {
             StopReport report = machine.onStop(number);
             if (report.prepared() > report.decided()) {
                 // A prepared member has the reduced gradients and needs only the decision, so its copies count.
-                report.held().stream().forEach(b -> world.copies.written(member, b, report.prepared()));
+                report.held().stream().forEach(b -> world.copies.recordWrite(member, b, report.prepared()));
             }
             Member expectedMember = member;
-            world.message(slot, -1, () -> world.coordinator.stopReport(expectedMember, number, report));
+            world.message(slot, -1, () -> world.coordinator.onStopReport(expectedMember, number, report));
         }
     }
 
@@ -340,7 +340,7 @@ final class SimWorker implements StepPort {
         }
     }
 
-    void recorded(Member to, long step) {
+    void onRecorded(Member to, long step) {
         if (to.equals(member)) {
             machine.onRecorded(step);
         }
@@ -361,147 +361,148 @@ final class SimWorker implements StepPort {
     }
 
     private void checkNotRepeated(String work) {
-        if (world.forbidsRepeats && !workDone.add(work)) {
+        if (world.failOnRepeatedWork && !workDone.add(work)) {
             world.check(false, id + " does this again: " + work);
         }
     }
 
-    private void onDevice(Activity activity, long durationNs, Runnable work) {
+    private void submitToDevice(Activity activity, long durationNs, Runnable work) {
         Member expectedMember = member;
         // Occasionally an operation is so slow that it outlives its generation.
-        long slowNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
-        long ownNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
-        device.submit(activity, ownNs + slowNs, () -> {
+        long extraDelayNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
+        long scaledDurationNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
+        device.submit(activity, scaledDurationNs + extraDelayNs, () -> {
             if (alive && expectedMember.equals(member)) {
-                whenAwake(work);
+                runWhenUnpaused(work);
             }
         });
     }
 
     @Override
     public void compute(long generation, long step, LeafRange leaves, BitSet awaiting) {
-        long ticket = ++computing;
-        awaited = (BitSet) awaiting.clone();
-        gated = () -> computeNow(generation, step, leaves, ticket);
-        passGate();
+        long computeId = ++currentComputeId;
+        awaitedBuckets = (BitSet) awaiting.clone();
+        blockedCompute = () -> computeNow(generation, step, leaves, computeId);
+        startComputeIfReady();
     }
 
     /**
      * Starts the blocked computation once all awaited weights have arrived. Nothing queued after it could have run
      * earlier.
      */
-    private void passGate() {
-        if (gated != null && awaited.isEmpty()) {
-            Runnable open = gated;
-            gated = null;
-            open.run();
+    private void startComputeIfReady() {
+        if (blockedCompute != null && awaitedBuckets.isEmpty()) {
+            Runnable task = blockedCompute;
+            blockedCompute = null;
+            task.run();
         }
     }
 
     @Override
     public void weightsArrived(int bucket) {
-        awaited.clear(bucket);
-        passGate();
+        awaitedBuckets.clear(bucket);
+        startComputeIfReady();
     }
 
-    private void computeNow(long generation, long step, LeafRange leaves, long ticket) {
-        SimValues values = world.valuesOf(generation);
+    private void computeNow(long generation, long step, LeafRange leaves, long computeId) {
+        SimValues values = world.referenceFor(generation);
         checkWeights(values, step - 1);
         long[] weights = state.weights();
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
         long[] corruptionMask = {0};
-        if (world.isLong(step, leaves)) {
-            onComputing(Activity.COMPUTING, ticket, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
+        if (world.containsLongLeaf(step, leaves)) {
+            submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
         long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS;
-        onComputing(Activity.COMPUTING, ticket, leavesNs, () -> {
+        submitCancellable(Activity.COMPUTING, computeId, leavesNs, () -> {
             // This step's gradients overwrite those of the previous step.
             version[0]++;
             remoteReduced.clear();
-            sharing.clear();
-            ownRoots.replaceAll((key, value) -> SimValues.mix(value + 1));
+            bucketsInSharedMemory.clear();
+            localPartialSums.replaceAll((key, value) -> SimValues.mix(value + 1));
             java.util.Arrays.setAll(reduced, b -> SimValues.mix(reduced[b] + 1));
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 losses[leaf - leaves.from()] = values.loss(step, leaf, weights);
             }
-            if (poisoned) {
-                poisoned = false;
+            if (injectNan) {
+                injectNan = false;
                 corruptionMask[0] = world.random.nextLong();
                 losses[0] = Double.NaN;
             }
         });
         // Partial gradient sums become ready and are sent bucket by bucket, before the backward pass ends.
-        for (int b = world.values.buckets - 1; b >= 0; b--) {
+        for (int b = world.reference.buckets - 1; b >= 0; b--) {
             int bucket = b;
-            onComputing(Activity.COMPUTING, ticket, 50 * MS / world.values.buckets, () -> {
-                world.checkBits(Arrays.equals(initialWeights, weights), "weights changed under a computation of " + id);
-                backward = true;
+            submitCancellable(Activity.COMPUTING, computeId, 50 * MS / world.reference.buckets, () -> {
+                world.checkUnlessCorrupted(
+                        Arrays.equals(initialWeights, weights), "weights changed under a computation of " + id);
+                inBackwardPass = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                     long value = values.gradient(step, bucket, leaf, weights) ^ corruptionMask[0];
                     leafValues.put(new LeafTree.Node(0, leaf), value);
                 }
-                for (LeafTree.Node root : world.values.tree.roots(leaves)) {
-                    ownRoots.put(new BucketNode(bucket, root), subtree(root, leafValues));
-                    sums.remove(new BucketNode(bucket, root));
+                for (LeafTree.Node root : world.reference.tree.roots(leaves)) {
+                    localPartialSums.put(new BucketNode(bucket, root), sumSubtree(root, leafValues));
+                    relaySums.remove(new BucketNode(bucket, root));
                     machine.onRootReady(generation, step, bucket, root);
                 }
             });
         }
-        onComputing(Activity.COMPUTING, ticket, 0, () -> {
-            backward = false;
+        submitCancellable(Activity.COMPUTING, computeId, 0, () -> {
+            inBackwardPass = false;
             machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), world.now());
-            finishEarlySums();
+            finishOverlappedSums();
         });
     }
 
-    private void add(Runnable sum) {
+    private void scheduleSum(Runnable sum) {
         long durationNs = world.durations.of(Operation.REDUCE);
-        if (!backward) {
-            onDevice(Activity.UPDATING, durationNs, sum);
+        if (!inBackwardPass) {
+            submitToDevice(Activity.UPDATING, durationNs, sum);
             return;
         }
-        earlySums.add(sum);
+        overlappedSums.add(sum);
         world.schedule(
                 durationNs,
-                () -> whenAwake(() -> {
-                    if (earlySums.remove(sum)) {
-                        world.earlySums++;
+                () -> runWhenUnpaused(() -> {
+                    if (overlappedSums.remove(sum)) {
+                        world.overlappedReductions++;
                         sum.run();
                     }
                 }));
     }
 
-    private void finishEarlySums() {
-        while (!earlySums.isEmpty()) {
-            earlySums.poll().run();
+    private void finishOverlappedSums() {
+        while (!overlappedSums.isEmpty()) {
+            overlappedSums.poll().run();
         }
     }
 
-    private void onComputing(Activity activity, long ticket, long durationNs, Runnable work) {
-        onDevice(activity, durationNs, () -> {
-            if (ticket == computing) {
+    private void submitCancellable(Activity activity, long computeId, long durationNs, Runnable work) {
+        submitToDevice(activity, durationNs, () -> {
+            if (computeId == currentComputeId) {
                 work.run();
             }
         });
     }
 
-    private long subtree(LeafTree.Node node, Map<LeafTree.Node, Long> leafValues) {
+    private long sumSubtree(LeafTree.Node node, Map<LeafTree.Node, Long> leafValues) {
         if (node.level() == 0) {
             return leafValues.get(node);
         }
         LeafTree.Node left = new LeafTree.Node(node.level() - 1, node.index() * 2);
         LeafTree.Node right = new LeafTree.Node(node.level() - 1, node.index() * 2 + 1);
-        long leftValue = subtree(left, leafValues);
-        return right.first() >= world.values.leaves
+        long leftValue = sumSubtree(left, leafValues);
+        return right.first() >= world.reference.leaves
                 ? leftValue
-                : world.values.add(leftValue, subtree(right, leafValues));
+                : world.reference.add(leftValue, sumSubtree(right, leafValues));
     }
 
     private void checkWeights(SimValues values, long version) {
-        for (int b = 0; b < world.values.buckets; b++) {
-            world.checkBits(
+        for (int b = 0; b < world.reference.buckets; b++) {
+            world.checkUnlessCorrupted(
                     state.weight(b) == values.weight(version, b),
                     id + " starts step " + (version + 1) + " with other weights than those of step " + version);
         }
@@ -509,61 +510,65 @@ final class SimWorker implements StepPort {
 
     @Override
     public void cancelCompute() {
-        computing++;
+        currentComputeId++;
         device.cancel();
-        backward = false;
-        if (!earlySums.isEmpty()) {
-            onDevice(Activity.UPDATING, 0, this::finishEarlySums);
+        inBackwardPass = false;
+        if (!overlappedSums.isEmpty()) {
+            submitToDevice(Activity.UPDATING, 0, this::finishOverlappedSums);
         }
-        gated = null;
+        blockedCompute = null;
     }
 
     @Override
     public void reduce(long generation, long step, int bucket, List<ExchangePlan.Root> gathered) {
         int selfIndex = machine.index();
-        add(() -> {
-            Map<LeafTree.Node, Long> roots = read(bucket, gathered, selfIndex);
+        scheduleSum(() -> {
+            Map<LeafTree.Node, Long> roots = readPartialSums(bucket, gathered, selfIndex);
             if (roots == null) {
-                ownRoots.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
+                localPartialSums.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
                 machine.onReductionLost();
                 return;
             }
-            long result = world.values.finish(roots);
-            keepReduced(bucket, result);
+            long result = world.reference.reduceMean(roots);
+            storeReduced(bucket, result);
             // Summing in place overwrites the roots.
             for (ExchangePlan.Root root : gathered) {
-                Map<BucketNode, Long> memory = root.from() == selfIndex ? ownRoots : inbox;
+                Map<BucketNode, Long> memory = root.from() == selfIndex ? localPartialSums : receivedPartialSums;
                 memory.computeIfPresent(new BucketNode(bucket, root.node()), (key, value) -> SimValues.mix(value + 1));
             }
             machine.onReduced(
-                    generation, step, bucket, SimValues.square(result), SimValues.digest(result), world.now());
+                    generation, step, bucket, SimValues.squaredNorm(result), SimValues.digest(result), world.now());
         });
     }
 
     @Override
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int selfIndex = machine.index();
-        world.sums++;
-        add(() -> {
-            Map<LeafTree.Node, Long> roots = read(bucket, sum.parts(), selfIndex);
+        world.intraMachineReductions++;
+        scheduleSum(() -> {
+            Map<LeafTree.Node, Long> roots = readPartialSums(bucket, sum.parts(), selfIndex);
             if (roots == null) {
                 machine.onReductionLost();
                 return;
             }
-            sums.put(new BucketNode(bucket, sum.node()), world.values.tree.sum(sum.node(), roots, world.values::add));
+            relaySums.put(
+                    new BucketNode(bucket, sum.node()),
+                    world.reference.tree.sum(sum.node(), roots, world.reference::add));
             machine.onSummed(generation, step, bucket, sum.node());
         });
     }
 
     /** Returns the roots' values, or null if one has been overwritten. */
-    private Map<LeafTree.Node, Long> read(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
+    private Map<LeafTree.Node, Long> readPartialSums(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
         Map<LeafTree.Node, Long> roots = new HashMap<>();
         boolean lost = false;
         for (ExchangePlan.Root root : gathered) {
             BucketNode key = new BucketNode(bucket, root.node());
-            Remote remoteRoot = root.from() == selfIndex ? null : remote.get(key);
+            RemotePartialSum remoteRoot = root.from() == selfIndex ? null : remote.get(key);
             if (remoteRoot == null) {
-                roots.put(root.node(), (root.from() == selfIndex ? ownRoots : inbox).getOrDefault(key, 0L));
+                roots.put(
+                        root.node(),
+                        (root.from() == selfIndex ? localPartialSums : receivedPartialSums).getOrDefault(key, 0L));
             } else if (remoteRoot.version[0] == remoteRoot.sentVersion) {
                 roots.put(root.node(), remoteRoot.memory.get(key));
             } else {
@@ -578,14 +583,14 @@ final class SimWorker implements StepPort {
      * Stores a reduced gradient in shared memory if local peers read it. Otherwise it overwrites one of this worker's
      * partial sums.
      */
-    private void keepReduced(int bucket, long result) {
-        boolean isShared = world.sharedMemory && readByOthers(bucket);
-        sharing.set(bucket, isShared);
+    private void storeReduced(int bucket, long result) {
+        boolean isShared = world.sharedMemory && isReadByLocalPeers(bucket);
+        bucketsInSharedMemory.set(bucket, isShared);
         if (isShared) {
             sharedVersions[bucket]++;
             shared[bucket] = result;
         } else {
-            ownRoots.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
+            localPartialSums.replaceAll((key, value) -> key.bucket == bucket ? SimValues.mix(value + 1) : value);
             reduced[bucket] = result;
         }
     }
@@ -594,11 +599,11 @@ final class SimWorker implements StepPort {
      * Returns whether workers on this machine get the reduced bucket from this member under the current plan, which may
      * have changed since the reduction began.
      */
-    private boolean readByOthers(int bucket) {
+    private boolean isReadByLocalPeers(int bucket) {
         Generation generation = machine.plan().generation();
         int selfIndex = machine.index();
         return selfIndex >= 0
-                && new ExchangePlan(generation, world.values.tree)
+                && new ExchangePlan(generation, world.reference.tree)
                         .reducedGradientReceivers(selfIndex, bucket).stream().anyMatch(other -> generation
                                 .members()
                                 .get(other)
@@ -611,14 +616,14 @@ final class SimWorker implements StepPort {
     public void apply(Decision decision, int[] buckets) {
         world.trace(() -> member + " gen " + machine.generation() + " apply " + decision.step() + " to "
                 + java.util.Arrays.toString(buckets));
-        SimValues values = world.valuesOf(machine.generation());
-        long eachNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
+        SimValues values = world.referenceFor(machine.generation());
+        long perBucketNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
         for (int b : buckets) {
-            world.copies.written(member, b, decision.step());
-            onDevice(Activity.UPDATING, eachNs, () -> {
-                RemoteReduced remote = remoteReduced.get(b);
-                state.update(b, remote == null ? ownReduced(b) : remote.memory[b], decision);
+            world.copies.recordWrite(member, b, decision.step());
+            submitToDevice(Activity.UPDATING, perBucketNs, () -> {
+                RemoteBucket remote = remoteReduced.get(b);
+                state.update(b, remote == null ? localReducedGradient(b) : remote.memory[b], decision);
                 if (remote != null && !remote.intact(b)) {
                     world.staleReads++;
                     lost.set(b);
@@ -627,18 +632,18 @@ final class SimWorker implements StepPort {
                 }
             });
         }
-        onDevice(Activity.UPDATING, eachNs, () -> {
+        submitToDevice(Activity.UPDATING, perBucketNs, () -> {
             machine.onApplied(decision.step(), buckets, lost, world.now());
             for (int b : buckets) {
-                world.checkBits(
+                world.checkUnlessCorrupted(
                         machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b),
                         id + " applied step " + decision.step() + " to bucket " + b + " with another result");
             }
         });
     }
 
-    private long ownReduced(int bucket) {
-        return sharing.get(bucket) ? shared[bucket] : reduced[bucket];
+    private long localReducedGradient(int bucket) {
+        return bucketsInSharedMemory.get(bucket) ? shared[bucket] : reduced[bucket];
     }
 
     @Override
@@ -647,7 +652,7 @@ final class SimWorker implements StepPort {
         for (int i = 0; i < buckets.length; i++) {
             digests[i] = SimValues.digest(state.weight(buckets[i]));
         }
-        onDevice(
+        submitToDevice(
                 Activity.UPDATING,
                 world.durations.of(Operation.DIGEST),
                 () -> machine.onDigested(generation, step, digests, world.now()));
@@ -655,11 +660,11 @@ final class SimWorker implements StepPort {
 
     @Override
     public void validate(long generation, long step, LeafRange batches) {
-        long ticket = ++computing;
+        long computeId = ++currentComputeId;
         for (int batch = batches.from(); batch < batches.to(); batch++) {
             int number = batch;
-            onComputing(Activity.VALIDATING, ticket, world.durations.of(Operation.VALIDATE), () -> {
-                checkWeights(world.valuesOf(generation), step);
+            submitCancellable(Activity.VALIDATING, computeId, world.durations.of(Operation.VALIDATE), () -> {
+                checkWeights(world.referenceFor(generation), step);
                 checkNotRepeated("validation batch " + number + " after step " + step);
                 machine.onValidated(
                         generation, step, number, SimValues.validationLoss(number, state.weights()), world.now());
@@ -668,12 +673,13 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void load(long generation, Base base, List<Integer> states, List<Integer> compute) {
+    public void load(long generation, Base base, List<Integer> fullStateBuckets, List<Integer> weightOnlyBuckets) {
         SimState source = base.source() == Base.Source.CHECKPOINT
                 ? world.checkpoints.get(Long.parseLong(base.checkpoint()))
-                : world.values.state(0);
-        world.trace(() -> member + " gen " + generation + " load " + base + " " + states + " " + compute);
-        states.forEach(b -> world.copies.written(member, b, base.step()));
+                : world.reference.state(0);
+        world.trace(() ->
+                member + " gen " + generation + " load " + base + " " + fullStateBuckets + " " + weightOnlyBuckets);
+        fullStateBuckets.forEach(b -> world.copies.recordWrite(member, b, base.step()));
         if (source == null) {
             // The checkpoint was lost with the coordinator's disk before the plan arrived.
             Member expectedMember = member;
@@ -684,30 +690,31 @@ final class SimWorker implements StepPort {
             });
             return;
         }
-        List<Integer> all = new ArrayList<>(states);
-        all.addAll(compute);
+        List<Integer> all = new ArrayList<>(fullStateBuckets);
+        all.addAll(weightOnlyBuckets);
         if (base.source() == Base.Source.CHECKPOINT) {
             BitSet fetched = machine.plan().generation().heldOn(host());
             world.check(all.stream().allMatch(fetched::get), id + " loads a bucket that its machine did not fetch");
-            world.partialLoads += fetched.cardinality() < world.values.buckets ? 1 : 0;
+            world.partialLoads += fetched.cardinality() < world.reference.buckets ? 1 : 0;
         }
         for (int b : all) {
-            checkNotRepeated("load of bucket " + b + " from " + base + (states.contains(b) ? "" : ", weights alone"));
-            onDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {
-                if (states.contains(b)) {
+            checkNotRepeated(
+                    "load of bucket " + b + " from " + base + (fullStateBuckets.contains(b) ? "" : ", weights alone"));
+            submitToDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {
+                if (fullStateBuckets.contains(b)) {
                     state.set(b, source.weight(b), source.moment(b));
                 } else {
                     state.setWeight(b, source.weight(b));
                 }
-                machine.onLoaded(b, states.contains(b), world.now());
+                machine.onLoaded(b, fullStateBuckets.contains(b), world.now());
             });
         }
     }
 
     @Override
     public void retainState(BitSet kept) {
-        world.copies.retained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
-        for (int b = kept.nextClearBit(0); b < world.values.buckets; b = kept.nextClearBit(b + 1)) {
+        world.copies.recordRetained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
+        for (int b = kept.nextClearBit(0); b < world.reference.buckets; b = kept.nextClearBit(b + 1)) {
             state.set(b, state.weight(b), SimValues.mix(state.moment(b) + 1));
         }
     }
@@ -732,17 +739,18 @@ final class SimWorker implements StepPort {
         }
         Member expectedMember = member;
         // State is copied immediately, because training does not wait for its receiver.
-        long[] copy = item.kind() == ItemKind.STATE ? bytes(item) : null;
+        long[] copy = item.kind() == ItemKind.STATE ? payload(item) : null;
         world.schedule(world.random.nextInt(2_000_000), () -> {
             if (alive && expectedMember.equals(member) && machine.generation() == generation) {
-                long[] bytes = copy == null ? bytes(item) : copy;
+                long[] payload = copy == null ? payload(item) : copy;
                 // In some schedules a state transfer takes longer than a step.
-                long longerNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
-                Runnable arrive = () -> world.frame(slot, to.slot, () -> to.arrive(generation, from, item, bytes));
+                long extraDelayNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
+                Runnable arrive =
+                        () -> world.sendFrame(slot, to.slot, () -> to.arrive(generation, from, item, payload));
                 if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
-                    copy(to, generation + " " + peer + " " + item, longerNs, arrive);
+                    copy(to, generation + " " + peer + " " + item, extraDelayNs, arrive);
                 } else {
-                    world.schedule(longerNs, arrive);
+                    world.schedule(extraDelayNs, arrive);
                 }
             }
         });
@@ -752,12 +760,12 @@ final class SimWorker implements StepPort {
      * Transfers state to a member that is catching up. The receiver sees continuous progress, and repeated requests
      * during the transfer are ignored.
      */
-    private void copy(SimWorker to, String transferKey, long longerNs, Runnable arrive) {
-        long durationNs = world.durations.of(Operation.COPY) + longerNs;
-        if (copying.add(transferKey)) {
+    private void copy(SimWorker to, String transferKey, long extraDelayNs, Runnable arrive) {
+        long durationNs = world.durations.of(Operation.COPY) + extraDelayNs;
+        if (activeStateTransfers.add(transferKey)) {
             to.receivingUntilNs = Math.max(to.receivingUntilNs, world.now() + durationNs);
             world.schedule(durationNs, () -> {
-                copying.remove(transferKey);
+                activeStateTransfers.remove(transferKey);
                 arrive.run();
             });
         }
@@ -769,11 +777,11 @@ final class SimWorker implements StepPort {
      */
     private void sendReference(SimWorker to, long generation, int from, Item item) {
         if (item.kind() == ItemKind.GRADIENT) {
-            Remote root = new Remote(ownRoots, version, version[0]);
-            world.frame(slot, to.slot, () -> to.arriveRemote(generation, from, item, root));
+            RemotePartialSum root = new RemotePartialSum(localPartialSums, version, version[0]);
+            world.sendFrame(slot, to.slot, () -> to.arriveRemote(generation, from, item, root));
         } else {
-            RemoteReduced bucket = new RemoteReduced(shared, sharedVersions, sharedVersions[item.bucket()]);
-            world.frame(slot, to.slot, () -> to.arriveRemote(generation, from, item, bucket));
+            RemoteBucket bucket = new RemoteBucket(shared, sharedVersions, sharedVersions[item.bucket()]);
+            world.sendFrame(slot, to.slot, () -> to.arriveRemote(generation, from, item, bucket));
         }
     }
 
@@ -787,8 +795,8 @@ final class SimWorker implements StepPort {
             weightVersions[b]++;
             sharedWeights[b] = state.weight(b);
         }
-        RemoteReduced reference = new RemoteReduced(sharedWeights, weightVersions, weightVersions[b]);
-        world.frame(slot, to.slot, () -> {
+        RemoteBucket reference = new RemoteBucket(sharedWeights, weightVersions, weightVersions[b]);
+        world.sendFrame(slot, to.slot, () -> {
             if (reference.intact(b)) {
                 to.arrive(generation, from, item, new long[] {reference.memory[b]});
             } else if (to.machine.generation() == generation && to.machine.claim(from, item)) {
@@ -798,55 +806,55 @@ final class SimWorker implements StepPort {
         });
     }
 
-    private long[] bytes(Item item) {
+    private long[] payload(Item item) {
         int b = item.bucket();
         return switch (item.kind()) {
             case GRADIENT -> {
                 BucketNode key = new BucketNode(b, item.node());
-                yield new long[] {sums.containsKey(key) ? sums.get(key) : ownRoots.get(key)};
+                yield new long[] {relaySums.containsKey(key) ? relaySums.get(key) : localPartialSums.get(key)};
             }
-            case REDUCED -> new long[] {ownReduced(b)};
+            case REDUCED -> new long[] {localReducedGradient(b)};
             case WEIGHTS -> new long[] {state.weight(b)};
             case STATE -> new long[] {state.weight(b), state.moment(b)};
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
         };
     }
 
-    private void arriveRemote(long generation, int from, Item item, Remote root) {
+    private void arriveRemote(long generation, int from, Item item, RemotePartialSum root) {
         if (machine.generation() != generation) {
-            world.dropped++;
+            world.staleFramesDropped++;
         } else if (machine.claim(from, item)) {
             remote.put(new BucketNode(item.bucket(), item.node()), root);
             machine.onItem(from, item, world.now());
         }
     }
 
-    private void arriveRemote(long generation, int from, Item item, RemoteReduced bucket) {
+    private void arriveRemote(long generation, int from, Item item, RemoteBucket bucket) {
         if (machine.generation() != generation) {
-            world.dropped++;
+            world.staleFramesDropped++;
         } else if (machine.claim(from, item)) {
             if (!bucket.intact(item.bucket())) {
                 world.staleReads++;
                 return;
             }
-            sharing.clear(item.bucket());
+            bucketsInSharedMemory.clear(item.bucket());
             remoteReduced.put(item.bucket(), bucket);
             machine.onItem(from, item, world.now());
         }
     }
 
-    private void arrive(long generation, int from, Item item, long[] bytes) {
+    private void arrive(long generation, int from, Item item, long[] payload) {
         if (machine.generation() != generation) {
-            world.dropped++;
+            world.staleFramesDropped++;
             return;
         }
         if (!machine.claim(from, item)) {
             return;
         }
         if (item.kind() == ItemKind.WEIGHTS && world.slowCopies && world.chance(0.3)) {
-            arriveInParts(generation, from, item, bytes);
+            arriveInParts(generation, from, item, payload);
         } else {
-            store(generation, from, item, bytes);
+            store(generation, from, item, payload);
         }
     }
 
@@ -854,56 +862,56 @@ final class SimWorker implements StepPort {
      * Simulates a slow transfer, which writes to memory from the claim until the last part. Completing an item cancels
      * its other transfers.
      */
-    private void arriveInParts(long generation, int from, Item item, long[] bytes) {
+    private void arriveInParts(long generation, int from, Item item, long[] payload) {
         Member expectedMember = member;
         Object transfer = new Object();
-        partial.put(transfer, new Partial(generation, item));
-        state.setWeight(item.bucket(), SimValues.mix(bytes[0]));
+        partialTransfers.put(transfer, new PartialTransfer(generation, item));
+        state.setWeight(item.bucket(), SimValues.mix(payload[0]));
         if (item.step() > machine.plan().base().step()) {
             // Deliver a duplicate from the previous step, as if a stalled connection had delayed it.
-            long[] older = {world.valuesOf(generation).weight(item.step() - 1, item.bucket())};
+            long[] older = {world.referenceFor(generation).weight(item.step() - 1, item.bucket())};
             arrive(generation, from, Item.weights(item.step() - 1, item.bucket()), older);
         }
         world.schedule(
                 world.random.nextInt(200) * MS,
-                () -> whenAwake(() -> {
+                () -> runWhenUnpaused(() -> {
                     if (expectedMember.equals(member)
-                            && partial.remove(transfer) != null
+                            && partialTransfers.remove(transfer) != null
                             && machine.generation() == generation) {
-                        store(generation, from, item, bytes);
+                        store(generation, from, item, payload);
                     }
                 }));
     }
 
-    private void store(long generation, int from, Item item, long[] bytes) {
+    private void store(long generation, int from, Item item, long[] payload) {
         int b = item.bucket();
         if (item.kind() == ItemKind.WEIGHTS) {
-            partial.values().removeIf(other -> other.generation != generation || other.item.equals(item));
-            world.checkBits(
-                    partial.values().stream().noneMatch(other -> other.item.bucket() == b),
+            partialTransfers.values().removeIf(other -> other.generation != generation || other.item.equals(item));
+            world.checkUnlessCorrupted(
+                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b),
                     id + " receives weights of two steps into bucket " + b);
         }
         switch (item.kind()) {
             case GRADIENT -> {
                 remote.remove(new BucketNode(b, item.node()));
-                inbox.put(new BucketNode(b, item.node()), bytes[0]);
+                receivedPartialSums.put(new BucketNode(b, item.node()), payload[0]);
             }
             case REDUCED -> {
                 remoteReduced.remove(b);
-                keepReduced(b, bytes[0]);
+                storeReduced(b, payload[0]);
             }
             case WEIGHTS -> {
-                state.setWeight(b, bytes[0]);
-                world.checkBits(
-                        bytes[0] == world.valuesOf(generation).weight(item.step(), b),
+                state.setWeight(b, payload[0]);
+                world.checkUnlessCorrupted(
+                        payload[0] == world.referenceFor(generation).weight(item.step(), b),
                         id + " received other weights than those of step " + item.step());
             }
             case STATE -> {
                 world.backgroundCopies += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
-                state.set(b, bytes[0], bytes[1]);
-                world.copies.written(member, b, item.step());
-                world.checkBits(
-                        state.equals(world.valuesOf(generation).state(item.step()), b),
+                state.set(b, payload[0], payload[1]);
+                world.copies.recordWrite(member, b, item.step());
+                world.checkUnlessCorrupted(
+                        state.equals(world.referenceFor(generation).state(item.step()), b),
                         id + " received other state than that of step " + item.step());
             }
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
@@ -916,7 +924,7 @@ final class SimWorker implements StepPort {
         long generation = machine.generation();
         int from = machine.index();
         SimWorker to = peerOf(peer);
-        world.frame(slot, to.slot, () -> {
+        world.sendFrame(slot, to.slot, () -> {
             if (to.machine.generation() == generation) {
                 to.machine.onPrepared(from, prepared, world.now());
             }
@@ -928,7 +936,7 @@ final class SimWorker implements StepPort {
         long generation = machine.generation();
         int from = machine.index();
         SimWorker to = peerOf(peer);
-        world.frame(slot, to.slot, () -> {
+        world.sendFrame(slot, to.slot, () -> {
             if (to.machine.generation() == generation) {
                 to.machine.onResendRequest(from, missing);
             }
@@ -950,7 +958,7 @@ final class SimWorker implements StepPort {
                     Member expectedMember = member;
                     world.schedule(MS + world.random.nextInt(10) * MS, () -> {
                         if (alive && expectedMember.equals(member)) {
-                            whenAwake(() -> {
+                            runWhenUnpaused(() -> {
                                 if (machine.generation() == generation) {
                                     machine.onBlock(wantedStep, wantedLeaf, world.now());
                                 }
@@ -966,27 +974,27 @@ final class SimWorker implements StepPort {
     public void snapshot(long generation, long step, long appliedSteps, int[] buckets) {
         Map<Integer, long[]> saved = new HashMap<>();
         for (int b : buckets) {
-            world.checkBits(
-                    state.equals(world.valuesOf(generation).state(step), b),
+            world.checkUnlessCorrupted(
+                    state.equals(world.referenceFor(generation).state(step), b),
                     id + " saves other state than that of " + step);
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
-        world.check(endSnapshot == null, id + " starts a snapshot while it writes another");
+        world.check(snapshotCanceller == null, id + " starts a snapshot while it writes another");
         checkNotRepeated("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
         Member expectedMember = member;
         boolean[] ended = {false};
         Consumer<WorkerProtocol.PartReport> end = part -> {
             if (alive && expectedMember.equals(member) && !ended[0]) {
                 ended[0] = true;
-                whenAwake(() -> {
-                    endSnapshot = null;
+                runWhenUnpaused(() -> {
+                    snapshotCanceller = null;
                     world.message(slot, -1, () -> world.coordinator.part(part, saved));
                     machine.onSnapshotEnded(world.now());
                 });
             }
         };
         RunId run = new RunId("sim");
-        endSnapshot =
+        snapshotCanceller =
                 () -> end.accept(new WorkerProtocol.SaveFailed(run, expectedMember, generation, step, "cancelled"));
         world.schedule(
                 world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
@@ -996,8 +1004,8 @@ final class SimWorker implements StepPort {
 
     @Override
     public void cancelSnapshot() {
-        if (endSnapshot != null) {
-            world.schedule(MS, endSnapshot);
+        if (snapshotCanceller != null) {
+            world.schedule(MS, snapshotCanceller);
         }
     }
 

@@ -30,13 +30,13 @@ final class SimWorld {
     /** The number of steps between long leaves. It exceeds the number needed to estimate the normal step time. */
     private static final int LONG_LEAF_INTERVAL = 7;
 
-    private static final int LONG_LEAVES_EVERY = 50;
-    private static final int GROWING_EVERY = 5;
+    private static final int LONG_LEAF_SEED_INTERVAL = 50;
+    private static final int SCALE_UP_SEED_INTERVAL = 5;
     /**
      * One in this many schedules draws its durations from the full range, which takes about 100 times as long to
      * simulate.
      */
-    private static final int SLOW_EVERY = 250;
+    private static final int SLOW_SEED_INTERVAL = 250;
 
     /** A directed link. Each endpoint is a slot, or -1 for the coordinator. */
     private record Link(int from, int to) {}
@@ -45,14 +45,14 @@ final class SimWorld {
 
     final SplittableRandom random;
     /** The reference run, including all data changes that have been assigned a step. */
-    SimValues values;
+    SimValues reference;
 
     final int slots;
     final int replicas;
     final int minWorkers;
     final List<SimWorker> workers = new ArrayList<>();
     final SimCoordinator coordinator;
-    final SimCopies copies = new SimCopies(this);
+    final ReplicationChecker copies = new ReplicationChecker(this);
     /** The published checkpoints, which survive process crashes. */
     final Map<Long, SimState> checkpoints = new HashMap<>();
 
@@ -60,26 +60,26 @@ final class SimWorld {
     /** The number of data changes not yet assigned a step. */
     int pendingDataChanges;
 
-    DataPlace dataPlace = DataPlace.NONE;
+    DataPlace dataChangePoint = DataPlace.NONE;
     /** How many times all machines were replaced by ones with different numerics. */
     int hardwareVersion;
     /** The hardware version of the run's newest chapter. */
-    int chapter;
+    int chapterHardwareVersion;
     /** The last step before the newest chapter. */
     long chapterStartStep;
 
     /** The highest step that the ledger had reached when files were lost. */
-    long lostThrough;
+    long maxStepAtFileLoss;
 
     GenerationPlan journal;
     /** The journal database is unavailable until this time. */
-    long journalBackNs;
+    long journalDownUntilNs;
 
     boolean ended;
     /** Whether some worker's state contains a flipped bit or was derived from one. */
     boolean corrupted;
     /** The number of injected bit flips. */
-    int flips;
+    int bitFlips;
 
     int rollbacks;
     String failure;
@@ -87,7 +87,7 @@ final class SimWorld {
     int stops;
     int suspends;
     /** The number of frames dropped because their generation differed from the receiver's. */
-    int dropped;
+    int staleFramesDropped;
     /** Whether workers read gradients in one another's memory instead of sending them. */
     final boolean sharedMemory;
     /** The number of shared-memory reads that found their data invalidated. */
@@ -95,7 +95,7 @@ final class SimWorld {
     /** Whether bucket state transfers are slow. */
     final boolean slowCopies;
     /** The number of gradient reductions that finished during the backward pass. */
-    long earlySums;
+    long overlappedReductions;
     /** The last step of each finished chapter. A validation missed at such a step is never rerun. */
     private final Set<Long> chapterEnds = new HashSet<>();
     /** The number of bucket states received during training. */
@@ -103,10 +103,10 @@ final class SimWorld {
     /** The number of checkpoint loads on a machine that stores only part of the checkpoint. */
     int partialLoads;
     /** The number of gradient reductions done within a machine before sending to another machine. */
-    int sums;
+    int intraMachineReductions;
 
     /** The number of reports of an overdue step. */
-    int overdue;
+    int overdueReports;
     /** The worker whose device is ten times as slow as the others', or -1. */
     int slowSlot = -1;
     /** The workers reported as slow, each with the number of steps into its generation at which that happened. */
@@ -124,43 +124,43 @@ final class SimWorld {
     /** The number of validations that a stop interrupted and a later generation completed. */
     int resumedValidations;
     /** Whether it is an error when a worker does the same load, validation batch or snapshot twice. */
-    boolean forbidsRepeats;
+    boolean failOnRepeatedWork;
 
-    boolean endedAsNotFinite;
+    boolean endedOnNonFiniteStep;
     /** Whether {@code train.non_finite} is {@code skip}. */
     final boolean skipNonFinite;
 
-    final Map<String, Integer> faults = new TreeMap<>();
+    final Map<String, Integer> faultCounts = new TreeMap<>();
 
     /** The reference runs from before each data change, keyed by the last generation that used the old data. */
-    private final NavigableMap<Long, SimValues> valuesBefore = new TreeMap<>();
+    private final NavigableMap<Long, SimValues> referenceByLastGeneration = new TreeMap<>();
 
     private final PriorityQueue<Event> queue = new PriorityQueue<>(
             (a, b) -> a.atNs != b.atNs ? Long.compare(a.atNs, b.atNs) : Long.compare(a.order, b.order));
     private final Map<Link, Long> controlBusyUntil = new HashMap<>();
-    private final Set<Link> cut = new HashSet<>();
-    private final Map<Integer, Long> cutUntil = new HashMap<>();
+    private final Set<Link> blockedLinks = new HashSet<>();
+    private final Map<Integer, Long> blockedUntilNs = new HashMap<>();
     private final double lossRate;
     private final double duplicateRate;
     private final double faultRate;
     private final long faultsEndNs;
-    private int poisonings;
+    private int nonFiniteInjections;
     private long nowNs;
     private long order;
     long events;
 
     /** Creates a schedule with random faults. */
     SimWorld(long seed) {
-        this(seed, true, seed % SLOW_EVERY == 1, false);
+        this(seed, true, seed % SLOW_SEED_INTERVAL == 1, false);
     }
 
     /** Creates a fault-free schedule with early joins and very uneven leaves. No worker should be reported as slow. */
-    static SimWorld undisturbed(long seed) {
+    static SimWorld faultFree(long seed) {
         return new SimWorld(seed, false, false, false);
     }
 
     /** Creates a fault-free schedule in which training starts only when all workers have joined. */
-    static SimWorld steady(long seed, boolean slow) {
+    static SimWorld withFixedWorkers(long seed, boolean slow) {
         return new SimWorld(seed, false, slow, true);
     }
 
@@ -169,8 +169,8 @@ final class SimWorld {
      * times.
      */
     static SimWorld withNewGenerations(long seed) {
-        SimWorld world = steady(seed, true);
-        world.forbidsRepeats = true;
+        SimWorld world = withFixedWorkers(seed, true);
+        world.failOnRepeatedWork = true;
         for (int i = 0; i < 6; i++) {
             world.schedule(world.randomDelay(i < 2 ? 300 : 3000), world.coordinator::feedMoved);
         }
@@ -179,49 +179,49 @@ final class SimWorld {
 
     /** Returns a random delay below {@code withinMs}, scaled to this schedule's operation durations. */
     private long randomDelay(int withinMs) {
-        return random.nextInt(withinMs) * MS * durations.stretch();
+        return random.nextInt(withinMs) * MS * durations.faultIntervalScale();
     }
 
     /** Creates a fault-free schedule in which one worker is ten times slower. */
     static SimWorld withASlowWorker(long seed) {
-        SimWorld world = undisturbed(seed);
+        SimWorld world = faultFree(seed);
         world.slowSlot = 0;
         return world;
     }
 
     /** Creates a schedule whose only fault is a bit flip in one worker's memory. */
     static SimWorld withBitFlip(long seed) {
-        SimWorld world = undisturbed(seed);
-        world.schedule(world.random.nextInt(5000) * MS, world::flip);
+        SimWorld world = faultFree(seed);
+        world.schedule(world.random.nextInt(5000) * MS, world::injectBitFlip);
         return world;
     }
 
-    private SimWorld(long seed, boolean disturbed, boolean slow, boolean allAtOnce) {
+    private SimWorld(long seed, boolean injectFaults, boolean slow, boolean waitForAllWorkers) {
         durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
         // Force rebalancing with few replicas, more buckets than workers, and workers that join late.
-        boolean growing = disturbed && !slow && seed % GROWING_EVERY == 2;
+        boolean growing = injectFaults && !slow && seed % SCALE_UP_SEED_INTERVAL == 2;
         int maxCount = growing ? (slots + 1) / 2 : slots;
         replicas = 1 + random.nextInt(maxCount);
-        minWorkers = allAtOnce ? slots : 1 + random.nextInt(maxCount);
+        minWorkers = waitForAllWorkers ? slots : 1 + random.nextInt(maxCount);
         saveEveryNs = random.nextBoolean() ? 0 : (1 + randomDelay(1000));
-        int steps = 3 + random.nextInt(8) + ((disturbed && !growing) || slow ? 0 : LONG_LEAF_INTERVAL);
-        longLeaves = !slow && (!disturbed || seed % LONG_LEAVES_EVERY == 0);
+        int steps = 3 + random.nextInt(8) + ((injectFaults && !growing) || slow ? 0 : LONG_LEAF_INTERVAL);
+        longLeaves = !slow && (!injectFaults || seed % LONG_LEAF_SEED_INTERVAL == 0);
         skipNonFinite = random.nextInt(4) > 0;
-        values = new SimValues(
+        reference = new SimValues(
                 leaves,
                 1 + random.nextInt(4) + (growing ? slots : 0),
                 steps,
                 1 + random.nextInt(4),
                 1 + random.nextInt(5),
-                random.nextInt(10) == 0 && !allAtOnce ? 1 + random.nextInt(steps) : 0,
-                disturbed && seed % 7 == 3);
+                random.nextInt(10) == 0 && !waitForAllWorkers ? 1 + random.nextInt(steps) : 0,
+                injectFaults && seed % 7 == 3);
         lossRate = random.nextInt(3) * 0.02;
         duplicateRate = random.nextInt(3) * 0.02;
         faultRate = 0.5 + random.nextDouble() * 3;
-        faultsEndNs = disturbed ? (3 + random.nextInt(15)) * 1000L * MS * durations.stretch() : 0;
+        faultsEndNs = injectFaults ? (3 + random.nextInt(15)) * 1000L * MS * durations.faultIntervalScale() : 0;
         sharedMemory = seed % 2 == 1;
         slowCopies = random.nextInt(4) == 0;
         int hosts = 1 + random.nextInt(3);
@@ -232,14 +232,14 @@ final class SimWorld {
             schedule(random.nextInt(3000) * MS / (slot < minWorkers ? 10 : 1), worker::start);
         }
         coordinator.start();
-        if (disturbed) {
+        if (injectFaults) {
             scheduleFaults();
         }
     }
 
     /** Returns whether the range contains the step's long leaf. */
-    boolean isLong(long step, LeafRange leaves) {
-        int leaf = (int) (step * 31 % values.leaves);
+    boolean containsLongLeaf(long step, LeafRange leaves) {
+        int leaf = (int) (step * 31 % reference.leaves);
         return longLeaves && step % LONG_LEAF_INTERVAL == 0 && leaf >= leaves.from() && leaf < leaves.to();
     }
 
@@ -248,22 +248,22 @@ final class SimWorld {
         scheduleFault();
         if (random.nextInt(8) == 0) {
             schedule(randomDelay(3000), () -> {
-                count("stop");
+                countFault("stop");
                 coordinator.stop();
             });
         }
         if (random.nextInt(4) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
                 schedule(randomDelay(6000), () -> {
-                    count("suspend");
+                    countFault("suspend");
                     coordinator.suspend();
                 });
             }
         }
         if (random.nextInt(4) == 0) {
             schedule(randomDelay(6000), () -> {
-                count("database away");
-                journalBackNs = nowNs + random.nextInt(60_000) * MS;
+                countFault("database away");
+                journalDownUntilNs = nowNs + random.nextInt(60_000) * MS;
             });
         }
         if (random.nextInt(3) == 0) {
@@ -279,7 +279,7 @@ final class SimWorld {
         if (random.nextInt(3) == 0) {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
                 schedule(randomDelay(5000), () -> {
-                    count("feed moved");
+                    countFault("feed moved");
                     coordinator.feedMoved();
                 });
             }
@@ -289,7 +289,7 @@ final class SimWorld {
     /** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
         if (!ended) {
-            count("machines replaced");
+            countFault("machines replaced");
             hardwareVersion++;
             workers.forEach(SimWorker::kill);
         }
@@ -297,12 +297,12 @@ final class SimWorld {
 
     /** Durably starts a chapter at the newest checkpoint and discards later steps. */
     void beginChapter(int newHardwareVersion) {
-        chapter = newHardwareVersion;
+        chapterHardwareVersion = newHardwareVersion;
         chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         ledger.subList((int) chapterStartStep, ledger.size()).clear();
         chapterEnds.add(chapterStartStep);
-        values = values.withChapterAfter(chapterStartStep);
-        trace(() -> "chapter " + chapter + " begins behind step " + chapterStartStep);
+        reference = reference.withChapterAfter(chapterStartStep);
+        trace(() -> "chapter " + chapterHardwareVersion + " begins behind step " + chapterStartStep);
     }
 
     /**
@@ -310,8 +310,8 @@ final class SimWorld {
      * its new end, and some older ones.
      */
     void loseFiles() {
-        lostThrough = Math.max(lostThrough, ledger.size());
-        long minStep = Math.max(chapterStartStep, dataPlace.step());
+        maxStepAtFileLoss = Math.max(maxStepAtFileLoss, ledger.size());
+        long minStep = Math.max(chapterStartStep, dataChangePoint.step());
         long kept = Math.min(ledger.size(), minStep + random.nextLong(Math.max(1, ledger.size() + 1 - minStep)));
         ledger.subList((int) kept, ledger.size()).clear();
         checkpoints.keySet().removeIf(step -> step > kept || (step > chapterStartStep && random.nextInt(3) == 0));
@@ -320,9 +320,9 @@ final class SimWorld {
 
     /** Requests a data change in any phase of the run. The protocol treats added data and new mixture weights alike. */
     private void changeData() {
-        count("data changed");
+        countFault("data changed");
         pendingDataChanges++;
-        coordinator.dataWaits();
+        coordinator.onDataChanged();
     }
 
     /** Durably assigns the step after which all pending data changes take effect. */
@@ -331,21 +331,21 @@ final class SimWorld {
             return;
         }
         pendingDataChanges = 0;
-        long after = Math.max(Math.max(requested.step(), dataPlace.step()), ledger.size());
-        dataPlace = new DataPlace(after, requested.generation());
-        valuesBefore.putIfAbsent(requested.generation() - 1, values);
-        values = values.withDataAfter(after);
-        trace(() -> "data come in: " + dataPlace);
+        long after = Math.max(Math.max(requested.step(), dataChangePoint.step()), ledger.size());
+        dataChangePoint = new DataPlace(after, requested.generation());
+        referenceByLastGeneration.putIfAbsent(requested.generation() - 1, reference);
+        reference = reference.withDataChangeAfter(after);
+        trace(() -> "data come in: " + dataChangePoint);
     }
 
     /** Returns the reference values for a generation. */
-    SimValues valuesOf(long generation) {
-        Map.Entry<Long, SimValues> before = valuesBefore.ceilingEntry(generation);
-        return before == null ? values : before.getValue();
+    SimValues referenceFor(long generation) {
+        Map.Entry<Long, SimValues> before = referenceByLastGeneration.ceilingEntry(generation);
+        return before == null ? reference : before.getValue();
     }
 
-    private void count(String fault) {
-        faults.merge(fault, 1, Integer::sum);
+    private void countFault(String fault) {
+        faultCounts.merge(fault, 1, Integer::sum);
     }
 
     long now() {
@@ -354,7 +354,7 @@ final class SimWorld {
 
     /** Simulates until training ends. Throws if an invariant is violated. */
     void run() {
-        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.stretch());
+        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.faultIntervalScale());
         while (!ended) {
             Event event = queue.poll();
             if (event == null || event.atNs > limitNs) {
@@ -367,18 +367,20 @@ final class SimWorld {
                 throw new AssertionError(failure + " at " + nowNs / MS + " ms: " + describe());
             }
         }
-        if (endedAsNotFinite) {
+        if (endedOnNonFiniteStep) {
             return;
         }
-        check(ledger.size() == values.steps, "the ledger has " + ledger.size() + " of " + values.steps + " steps");
+        check(
+                ledger.size() == reference.steps,
+                "the ledger has " + ledger.size() + " of " + reference.steps + " steps");
         for (Decision recorded : ledger) {
-            boolean excused = lostThrough > 0 || chapterEnds.contains(recorded.step());
-            check(!lacksValidation(recorded) || excused, "step " + recorded.step() + " was never validated");
+            boolean maySkipValidation = maxStepAtFileLoss > 0 || chapterEnds.contains(recorded.step());
+            check(!lacksValidation(recorded) || maySkipValidation, "step " + recorded.step() + " was never validated");
         }
-        SimState last = checkpoints.get(values.steps);
+        SimState last = checkpoints.get(reference.steps);
         check(last != null, "no checkpoint of the last step");
-        for (int b = 0; b < values.buckets; b++) {
-            check(last.equals(values.state(values.steps), b), "the last checkpoint differs in bucket " + b);
+        for (int b = 0; b < reference.buckets; b++) {
+            check(last.equals(reference.state(reference.steps), b), "the last checkpoint differs in bucket " + b);
         }
     }
 
@@ -387,8 +389,8 @@ final class SimWorld {
     }
 
     String describe() {
-        StringBuilder text = new StringBuilder("V=" + values.leaves + " buckets=" + values.buckets + " steps="
-                + values.steps + " R=" + replicas + " ledger=" + ledger.size() + " " + coordinator.describe());
+        StringBuilder text = new StringBuilder("V=" + reference.leaves + " buckets=" + reference.buckets + " steps="
+                + reference.steps + " R=" + replicas + " ledger=" + ledger.size() + " " + coordinator.describe());
         for (SimWorker worker : workers) {
             text.append("\n  ").append(worker.describe());
         }
@@ -402,25 +404,25 @@ final class SimWorld {
     }
 
     /** Like {@link #check}, but tolerates a mismatch while an injected bit flip is in effect. */
-    void checkBits(boolean condition, String message) {
+    void checkUnlessCorrupted(boolean condition, String message) {
         check(condition || corrupted, message);
     }
 
     /** Injects a bit flip as soon as it would be detectable. */
-    private void flip() {
-        if (!ended && !workers.get(random.nextInt(slots)).flip()) {
-            schedule(20 * MS, this::flip);
+    private void injectBitFlip() {
+        if (!ended && !workers.get(random.nextInt(slots)).flipWeightBit()) {
+            schedule(20 * MS, this::injectBitFlip);
         } else if (!ended) {
             corrupted = true;
-            flips++;
+            bitFlips++;
         }
     }
 
     /** Rolls back to the newest checkpoint at or before the last trusted step. */
-    void rollBackTo(long trusted) {
+    void rollBackTo(long lastTrustedStep) {
         check(corrupted, "the state is doubted though nothing is wrong with it");
-        check(ledger.size() - trusted <= 2L * values.spec.weightsDigestEvery() + 1, "the doubt comes late");
-        checkpoints.keySet().removeIf(step -> step > trusted);
+        check(ledger.size() - lastTrustedStep <= 2L * reference.spec.weightsDigestEvery() + 1, "the doubt comes late");
+        checkpoints.keySet().removeIf(step -> step > lastTrustedStep);
         chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         ledger.subList((int) chapterStartStep, ledger.size()).clear();
         rollbacks++;
@@ -454,8 +456,8 @@ final class SimWorld {
     }
 
     /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
-    void frame(int from, int to, Runnable delivery) {
-        if (isCut(from, to) || chance(lossRate)) {
+    void sendFrame(int from, int to, Runnable delivery) {
+        if (isBlocked(from, to) || chance(lossRate)) {
             return;
         }
         schedule(frameDelay(), () -> deliver(to, delivery));
@@ -473,7 +475,7 @@ final class SimWorld {
      * link.
      */
     void message(int from, int to, Runnable delivery) {
-        if (isCut(from, to) || chance(lossRate)) {
+        if (isBlocked(from, to) || chance(lossRate)) {
             return;
         }
         Link link = new Link(from, to);
@@ -486,18 +488,18 @@ final class SimWorld {
         if (to < 0) {
             delivery.run();
         } else {
-            workers.get(to).whenAwake(delivery);
+            workers.get(to).runWhenUnpaused(delivery);
         }
     }
 
-    private boolean isCut(int from, int to) {
-        return cut.contains(new Link(from, to));
+    private boolean isBlocked(int from, int to) {
+        return blockedLinks.contains(new Link(from, to));
     }
 
     // ---- faults
 
     private void scheduleFault() {
-        schedule((long) (random.nextDouble() * 2000 * MS * durations.stretch() / faultRate) + MS, () -> {
+        schedule((long) (random.nextDouble() * 2000 * MS * durations.faultIntervalScale() / faultRate) + MS, () -> {
             if (!faultsEnded()) {
                 fault();
                 scheduleFault();
@@ -506,94 +508,94 @@ final class SimWorld {
     }
 
     private void fault() {
-        int slot = random.nextInt(slots);
+        int targetSlot = random.nextInt(slots);
         switch (random.nextInt(19)) {
             case 0, 1, 2 -> {
-                count("kill");
-                workers.get(slot).kill();
+                countFault("kill");
+                workers.get(targetSlot).kill();
             }
             case 3 -> {
-                count("hang");
-                workers.get(slot).hang(random.nextInt(12_000) * MS);
+                countFault("hang");
+                workers.get(targetSlot).pause(random.nextInt(12_000) * MS);
             }
             case 4 -> {
-                count("partition");
-                partition(slot);
+                countFault("partition");
+                partition(targetSlot);
             }
             case 5 -> {
-                count("one-way cut");
-                cutOneWay(slot);
+                countFault("one-way cut");
+                blockOneWay(targetSlot);
             }
             case 6 -> {
-                count("coordinator killed");
+                countFault("coordinator killed");
                 coordinator.kill();
             }
             case 7 -> {
-                count("coordinator held up");
-                coordinator.hang(random.nextInt(4000) * MS);
+                countFault("coordinator held up");
+                coordinator.pause(random.nextInt(4000) * MS);
             }
             case 8, 9 -> {
                 // A wrong gradient would go unnoticed in a step that is skipped anyway.
-                if (poisonings < 2 && values.nonFiniteStep == 0) {
-                    count("not finite once");
-                    poisonings++;
-                    workers.get(slot).poison();
+                if (nonFiniteInjections < 2 && reference.nonFiniteStep == 0) {
+                    countFault("not finite once");
+                    nonFiniteInjections++;
+                    workers.get(targetSlot).injectNanLoss();
                 }
             }
             case 10 -> {
-                count("all killed");
+                countFault("all killed");
                 workers.forEach(SimWorker::kill);
             }
             case 11 -> {
-                count("host killed");
-                hostOf(slot).forEach(SimWorker::kill);
+                countFault("host killed");
+                workersOnSameHost(targetSlot).forEach(SimWorker::kill);
             }
             case 12 -> {
-                count("host cut off");
-                cutOff(hostOf(slot), true);
+                countFault("host cut off");
+                isolateHost(workersOnSameHost(targetSlot), true);
             }
             case 13 -> {
-                count("host cut off one way");
-                cutOff(hostOf(slot), false);
+                countFault("host cut off one way");
+                isolateHost(workersOnSameHost(targetSlot), false);
             }
             case 14 -> {
-                count("coordinator lost with its disk");
-                coordinator.lose();
+                countFault("coordinator lost with its disk");
+                coordinator.killAndLoseDisk();
             }
             case 15 -> {
-                count("every host alone");
-                cutAllOff();
+                countFault("every host alone");
+                isolateAllHosts();
             }
             case 16 -> {
-                count("link on and off");
-                List<Link> links = linksOf(slot);
-                cutFor(links, FLAP_MS * MS);
-                schedule(2 * FLAP_MS * MS, () -> cutFor(links, FLAP_MS * MS));
+                countFault("link on and off");
+                List<Link> links = linksOf(targetSlot);
+                blockLinks(links, FLAP_MS * MS);
+                schedule(2 * FLAP_MS * MS, () -> blockLinks(links, FLAP_MS * MS));
             }
             case 17 -> {
                 // Inject at most one: detection can take minutes of virtual time, and the timeout doubles after each.
-                if (!faults.containsKey("device hangs") && random.nextInt(3) == 0) {
-                    count("device hangs");
-                    workers.get(slot).hangDevice(random.nextInt(10) == 0);
+                if (!faultCounts.containsKey("device hangs") && random.nextInt(3) == 0) {
+                    countFault("device hangs");
+                    workers.get(targetSlot).hangDevice(random.nextInt(10) == 0);
                 }
             }
             default -> {
-                count("two killed");
-                workers.get(slot).kill();
+                countFault("two killed");
+                workers.get(targetSlot).kill();
                 workers.get(random.nextInt(slots)).kill();
             }
         }
     }
 
     /** Returns all workers on the same host as this slot. */
-    private List<SimWorker> hostOf(int slot) {
+    private List<SimWorker> workersOnSameHost(int slot) {
         return workers.stream()
                 .filter(worker -> worker.host().equals(workers.get(slot).host()))
                 .toList();
     }
 
     /** Isolates a host in both directions, or drops only its outgoing traffic. */
-    private void cutOff(List<SimWorker> host, boolean bothWays) {
+    private void isolateHost(List<SimWorker> host, boolean bothWays) {
         List<Link> links = new ArrayList<>();
         for (int slot = 0; slot < slots; slot++) {
             if (host.contains(workers.get(slot))) {
@@ -607,27 +609,27 @@ final class SimWorld {
                 }
             }
         }
-        cutFor(links);
+        blockLinks(links);
     }
 
     /** Isolates every host from the other hosts and from the coordinator. */
-    private void cutAllOff() {
+    private void isolateAllHosts() {
         List<Link> links = new ArrayList<>();
         for (int from = -1; from < slots; from++) {
             for (int to = -1; to < slots; to++) {
-                boolean together = from >= 0
+                boolean sameHost = from >= 0
                         && to >= 0
                         && workers.get(from).host().equals(workers.get(to).host());
-                if (from != to && !together) {
+                if (from != to && !sameHost) {
                     links.add(new Link(from, to));
                 }
             }
         }
-        cutFor(links);
+        blockLinks(links);
     }
 
     private void partition(int slot) {
-        cutFor(linksOf(slot));
+        blockLinks(linksOf(slot));
     }
 
     private List<Link> linksOf(int slot) {
@@ -639,25 +641,25 @@ final class SimWorld {
         return links;
     }
 
-    private void cutOneWay(int slot) {
-        cutFor(List.of(new Link(slot, random.nextInt(slots))));
+    private void blockOneWay(int slot) {
+        blockLinks(List.of(new Link(slot, random.nextInt(slots))));
     }
 
-    private void cutFor(List<Link> links) {
-        cutFor(links, random.nextInt(8000) * MS);
+    private void blockLinks(List<Link> links) {
+        blockLinks(links, random.nextInt(8000) * MS);
     }
 
-    private void cutFor(List<Link> links, long forNs) {
-        cut.addAll(links);
+    private void blockLinks(List<Link> links, long durationNs) {
+        blockedLinks.addAll(links);
         for (Link link : links) {
-            cutUntil.merge(link.from, nowNs + forNs, Math::max);
-            cutUntil.merge(link.to, nowNs + forNs, Math::max);
+            blockedUntilNs.merge(link.from, nowNs + durationNs, Math::max);
+            blockedUntilNs.merge(link.to, nowNs + durationNs, Math::max);
         }
-        schedule(forNs, () -> links.forEach(cut::remove));
+        schedule(durationNs, () -> links.forEach(blockedLinks::remove));
     }
 
     /** Returns whether none of the worker's links was cut in the last {@code ns} nanoseconds. */
     boolean reachableFor(SimWorker worker, long ns) {
-        return nowNs - cutUntil.getOrDefault(worker.member().worker().slot(), Long.MIN_VALUE / 2) > ns;
+        return nowNs - blockedUntilNs.getOrDefault(worker.member().worker().slot(), Long.MIN_VALUE / 2) > ns;
     }
 }

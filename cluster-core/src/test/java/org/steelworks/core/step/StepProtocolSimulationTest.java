@@ -25,29 +25,31 @@ class StepProtocolSimulationTest {
     void shouldNotReportAWorkerAsSlowForOccasionalLongLeaves() {
         int multiWorkerSchedules = 0;
         for (long seed = 0; seed < 200; seed++) {
-            SimWorld world = SimWorld.undisturbed(seed);
+            SimWorld world = SimWorld.faultFree(seed);
             world.run();
             multiWorkerSchedules += world.slots > 1 ? 1 : 0;
-            assertThat(world.overdue).as("overdue reports with seed %s", seed).isZero();
-            assertThat(world.reportedSlow).as("workers reported as slow with seed %s", seed).isEmpty();
+            assertThat(world.overdueReports)
+                    .as("overdue reports with seed %s", seed)
+                    .isZero();
+            assertThat(world.reportedSlow)
+                    .as("workers reported as slow with seed %s", seed)
+                    .isEmpty();
         }
-        assertThat(multiWorkerSchedules)
-                .as("schedules with several workers")
-                .isGreaterThan(100);
+        assertThat(multiWorkerSchedules).as("schedules with several workers").isGreaterThan(100);
     }
 
     @Test
     void shouldFormOneGenerationWithoutFaultsHoweverLongOperationsTake() {
-        int timed = 0;
+        int timedCheckpoints = 0;
         long longestNs = 0;
         for (long seed = 0; seed < 330; seed++) {
-            SimWorld world = SimWorld.steady(seed, seed < SLOW_SCHEDULES);
+            SimWorld world = SimWorld.withFixedWorkers(seed, seed < SLOW_SCHEDULES);
             run(world, seed);
             assertThat(world.generations).as("generations with seed %s", seed).isOne();
-            timed += world.timedCheckpoints.size();
+            timedCheckpoints += world.timedCheckpoints.size();
             longestNs = Math.max(longestNs, world.now());
         }
-        assertThat(timed).as("timed checkpoints").isGreaterThan(100);
+        assertThat(timedCheckpoints).as("timed checkpoints").isGreaterThan(100);
         assertThat(Duration.ofNanos(longestNs)).isGreaterThan(Duration.ofHours(2));
     }
 
@@ -64,32 +66,32 @@ class StepProtocolSimulationTest {
 
     @Test
     @Faults(18)
-    void shouldFindAHungWorkerWithinSixSecondsWhenStepsAreShort() {
-        int found = 0;
+    void shouldDetectAHungWorkerWithinSixSecondsWhenStepsAreShort() {
+        int detectedHangs = 0;
         for (long seed = 0; seed < 200; seed++) {
-            SimWorld world = SimWorld.steady(seed, false);
-            long[] hungNs = {-1};
-            hangAfterSecondStep(world, seed % 2 == 0 && world.slots > 1, hungNs);
+            SimWorld world = SimWorld.withFixedWorkers(seed, false);
+            long[] hangStartNs = {-1};
+            hangAfterSecondStep(world, seed % 2 == 0 && world.slots > 1, hangStartNs);
             run(world, seed);
-            if (hungNs[0] >= 0) {
-                assertThat(Duration.ofNanos(world.coordinator.firstExpelledNs - hungNs[0]))
+            if (hangStartNs[0] >= 0) {
+                assertThat(Duration.ofNanos(world.coordinator.firstExpelledNs - hangStartNs[0]))
                         .as("seed %s", seed)
                         .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(6));
-                found++;
+                detectedHangs++;
             }
         }
-        assertThat(found).isGreaterThan(150);
+        assertThat(detectedHangs).isGreaterThan(150);
     }
 
-    private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hungNs) {
+    private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hangStartNs) {
         world.schedule(10_000_000, () -> {
             if (world.ledger.size() < 2) {
-                hangAfterSecondStep(world, wholeProcess, hungNs);
+                hangAfterSecondStep(world, wholeProcess, hangStartNs);
                 return;
             }
-            hungNs[0] = world.now();
+            hangStartNs[0] = world.now();
             if (wholeProcess) {
-                world.workers.get(0).hang(Duration.ofHours(1).toNanos());
+                world.workers.get(0).pause(Duration.ofHours(1).toNanos());
             } else {
                 world.workers.get(0).hangDevice(false);
             }
@@ -128,7 +130,7 @@ class StepProtocolSimulationTest {
         int flips = 0;
         for (long seed = fixedSeed == null ? 0 : fixedSeed; seed < (fixedSeed == null ? 400 : fixedSeed + 1); seed++) {
             SimWorld world = SimWorld.withBitFlip(seed);
-            if (world.values.nonFiniteStep > 0) {
+            if (world.reference.nonFiniteStep > 0) {
                 // A step that is always non-finite is retried on each worker, and a bit flip would make their results
                 // disagree.
                 continue;
@@ -138,8 +140,8 @@ class StepProtocolSimulationTest {
             } catch (AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
-            assertThat(world.rollbacks).as("seed %s", seed).isEqualTo(world.flips);
-            flips += world.flips;
+            assertThat(world.rollbacks).as("seed %s", seed).isEqualTo(world.bitFlips);
+            flips += world.bitFlips;
         }
         assertThat(fixedSeed != null || flips > 100)
                 .as("%s bit flips injected", flips)
@@ -152,19 +154,19 @@ class StepProtocolSimulationTest {
         Long fixedSeed = Long.getLong("steel.seed");
         long events = 0;
         long checkpointFallbacks = 0;
-        long dropped = 0;
+        long staleFramesDropped = 0;
         long staleReads = 0;
-        long sums = 0;
-        long bf16Sums = 0;
-        long earlySums = 0;
+        long intraMachineReductions = 0;
+        long bf16Reductions = 0;
+        long overlappedReductions = 0;
         long backgroundCopies = 0;
         long movedBuckets = 0;
         long partialLoads = 0;
         long stops = 0;
         long resumedValidations = 0;
         long suspends = 0;
-        long notFinite = 0;
-        int undisturbed = 0;
+        long nonFiniteRuns = 0;
+        int faultFreeSchedules = 0;
         Map<String, Integer> faults = new TreeMap<>();
         for (long seed = fixedSeed == null ? 0 : fixedSeed;
                 seed < (fixedSeed == null ? SCHEDULES : fixedSeed + 1);
@@ -174,30 +176,34 @@ class StepProtocolSimulationTest {
             resumedValidations += world.resumedValidations;
             events += world.events;
             checkpointFallbacks += world.checkpointFallbacks;
-            dropped += world.dropped;
+            staleFramesDropped += world.staleFramesDropped;
             staleReads += world.staleReads;
-            sums += world.sums;
-            bf16Sums += world.values.bf16 && !world.faults.isEmpty() ? world.sums : 0;
-            earlySums += world.earlySums;
+            intraMachineReductions += world.intraMachineReductions;
+            bf16Reductions += world.reference.bf16 && !world.faultCounts.isEmpty() ? world.intraMachineReductions : 0;
+            overlappedReductions += world.overlappedReductions;
             backgroundCopies += world.backgroundCopies;
-            movedBuckets += world.copies.moved;
+            movedBuckets += world.copies.migratedCopyCount;
             partialLoads += world.partialLoads;
             stops += world.stops;
             suspends += world.suspends;
-            notFinite += world.endedAsNotFinite ? 1 : 0;
-            undisturbed += world.faults.isEmpty() ? 1 : 0;
-            world.faults.forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
+            nonFiniteRuns += world.endedOnNonFiniteStep ? 1 : 0;
+            faultFreeSchedules += world.faultCounts.isEmpty() ? 1 : 0;
+            world.faultCounts.forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
         }
         if (fixedSeed == null) {
             assertThat(events).as("events simulated").isGreaterThan(SCHEDULES * 100L);
             assertThat(checkpointFallbacks)
                     .as("schedules that lost every holder of a bucket")
                     .isPositive();
-            assertThat(dropped).as("frames of other generations").isPositive();
+            assertThat(staleFramesDropped).as("frames of other generations").isPositive();
             assertThat(staleReads).as("stale shared-memory reads").isPositive();
-            assertThat(bf16Sums).as("intra-machine bf16 reductions under faults").isPositive();
-            assertThat(earlySums).as("reductions overlapped with the backward pass").isPositive();
-            assertThat(sums).as("intra-machine reductions").isPositive();
+            assertThat(bf16Reductions)
+                    .as("intra-machine bf16 reductions under faults")
+                    .isPositive();
+            assertThat(overlappedReductions)
+                    .as("reductions overlapped with the backward pass")
+                    .isPositive();
+            assertThat(intraMachineReductions).as("intra-machine reductions").isPositive();
             assertThat(backgroundCopies)
                     .as("bucket states copied during training")
                     .isGreaterThan(SCHEDULES / 2);
@@ -212,10 +218,10 @@ class StepProtocolSimulationTest {
             assertThat(suspends)
                     .as("resumes after a shutdown of the coordinator's node")
                     .isPositive();
-            assertThat(notFinite)
+            assertThat(nonFiniteRuns)
                     .as("runs ended by a step that is never finite")
                     .isPositive();
-            assertThat(undisturbed).as("schedules without a fault").isLessThan(SCHEDULES / 10);
+            assertThat(faultFreeSchedules).as("schedules without a fault").isLessThan(SCHEDULES / 10);
             assertThat(faults)
                     .containsOnlyKeys(
                             "kill",

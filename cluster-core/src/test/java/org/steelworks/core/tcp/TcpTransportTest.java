@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.tcp.FaultyWire.Fault;
+import org.steelworks.core.tcp.FaultInjectingProxy.Fault;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 
@@ -38,36 +38,36 @@ class TcpTransportTest {
     /** An item size that spans two full records and part of a third. */
     private static final int ITEM_BYTES = 600_001;
 
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final List<TcpLink> links = new ArrayList<>();
-    private final List<Boolean> delivered = new ArrayList<>();
-    private long skippedNs;
+    private final List<Boolean> deliveryResults = new ArrayList<>();
+    private long clockOffsetNs;
 
     @AfterEach
     void closeAll() throws Exception {
-        for (AutoCloseable resource : open) {
+        for (AutoCloseable resource : resources) {
             resource.close();
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a"})
-    void shouldCarryItemsOfAnyLengthOnSeveralThreadsAndSkipUnwantedOnes(String secret) throws IOException {
+    void shouldDeliverItemsOfAnyLengthOnSeveralThreadsAndDiscardUnexpectedOnes(String secret) throws IOException {
         Endpoint receiver = new Endpoint(secret, 3);
-        TcpLink link = opened(new Endpoint(secret, 3), receiver.port);
+        TcpLink link = openLink(new Endpoint(secret, 3), receiver.port);
         int[] lengths = {0, 1, RecordCipher.TAG_BYTES, RecordHeader.MAX_BODY, RecordHeader.MAX_BODY + 1, ITEM_BYTES};
 
         for (int i = 0; i < lengths.length; i++) {
-            send(link, key(-1 - i), bytes(lengths[i], 99));
-            send(link, key(i), bytes(lengths[i], i));
+            send(link, key(-1 - i), payload(lengths[i], 99));
+            send(link, key(i), payload(lengths[i], i));
         }
-        await(() -> delivered.size() == 2 * lengths.length && receiver.complete.size() == lengths.length);
+        await(() -> deliveryResults.size() == 2 * lengths.length && receiver.receivedItems.size() == lengths.length);
 
         for (int i = 0; i < lengths.length; i++) {
-            assertThat(receiver.complete.get(key(i))).isEqualTo(bytes(lengths[i], i));
+            assertThat(receiver.receivedItems.get(key(i))).isEqualTo(payload(lengths[i], i));
         }
-        assertThat(delivered).containsOnly(true);
+        assertThat(deliveryResults).containsOnly(true);
         assertThat(link.queued()).isZero();
     }
 
@@ -85,128 +85,128 @@ class TcpTransportTest {
         "a, REPEAT, 262400",
         "a, STALL, 300000"
     })
-    void shouldCompleteNothingOnABrokenConnectionAndThenConnectAgain(String secret, Fault fault, int faultOffset)
+    void shouldDiscardThePartialItemAndReconnectAfterAFault(String secret, Fault fault, int faultOffset)
             throws IOException {
         Endpoint receiver = new Endpoint(secret, 1);
-        TcpLink link = opened(
-                new Endpoint(secret, 1), wire(receiver, fault, faultOffset).port());
+        TcpLink link = openLink(
+                new Endpoint(secret, 1), proxy(receiver, fault, faultOffset).port());
 
-        send(link, key(1), bytes(ITEM_BYTES, 1));
-        await(() -> !delivered.isEmpty() && !receiver.transport.isReceiving(key(1)));
+        send(link, key(1), payload(ITEM_BYTES, 1));
+        await(() -> !deliveryResults.isEmpty() && !receiver.transport.isReceiving(key(1)));
 
-        assertThat(delivered).containsExactly(false);
-        assertThat(receiver.complete).isEmpty();
+        assertThat(deliveryResults).containsExactly(false);
+        assertThat(receiver.receivedItems).isEmpty();
         await(link::isOpen);
-        send(link, key(1), bytes(ITEM_BYTES, 1));
-        await(() -> !receiver.complete.isEmpty());
-        assertThat(receiver.complete).containsExactly(Map.entry(key(1), bytes(ITEM_BYTES, 1)));
+        send(link, key(1), payload(ITEM_BYTES, 1));
+        await(() -> !receiver.receivedItems.isEmpty());
+        assertThat(receiver.receivedItems).containsExactly(Map.entry(key(1), payload(ITEM_BYTES, 1)));
     }
 
     @Test
     void shouldKeepASlowConnectionAndCountItsItemAsQueuedUntilItIsRead() throws IOException {
         Endpoint receiver = new Endpoint("", 1);
         TcpLink link =
-                opened(new Endpoint("", 1), wire(receiver, Fault.SLOW, 1000).port());
+                openLink(new Endpoint("", 1), proxy(receiver, Fault.SLOW, 1000).port());
 
         // One record fits in the socket buffers, but takes longer than the stall timeout to arrive.
-        send(link, key(1), bytes(RecordHeader.MAX_BODY, 1));
+        send(link, key(1), payload(RecordHeader.MAX_BODY, 1));
         await(() -> !link.isInFlight(key(1)));
 
-        assertThat(delivered).containsExactly(true);
-        assertThat(receiver.complete).containsOnlyKeys(key(1));
+        assertThat(deliveryResults).containsExactly(true);
+        assertThat(receiver.receivedItems).containsOnlyKeys(key(1));
         assertThat(receiver.transport.takeReadCount()).isGreaterThan(1);
     }
 
     @Test
-    void shouldRefuseARecordedConnectionAndShowNoPlainText() throws IOException {
+    void shouldRejectAReplayedConnectionAndSendNoPlaintext() throws IOException {
         Endpoint receiver = new Endpoint("a", 1);
-        FaultyWire wire = wire(receiver, Fault.NONE, 0);
-        TcpLink link = opened(new Endpoint("a", 1), wire.port());
+        FaultInjectingProxy proxy = proxy(receiver, Fault.NONE, 0);
+        TcpLink link = openLink(new Endpoint("a", 1), proxy.port());
         send(link, key(1), ByteBuffer.wrap("gradient".repeat(100).getBytes(StandardCharsets.US_ASCII)));
-        await(() -> !receiver.complete.isEmpty());
-        receiver.complete.clear();
+        await(() -> !receiver.receivedItems.isEmpty());
+        receiver.receivedItems.clear();
 
-        socket(receiver).getOutputStream().write(wire.captured());
-        await(() -> receiver.refusals() == 1);
+        socket(receiver).getOutputStream().write(proxy.captured());
+        await(() -> receiver.rejectionCount() == 1);
 
-        assertThat(receiver.complete).isEmpty();
-        assertThat(new String(wire.captured(), StandardCharsets.ISO_8859_1)).doesNotContain("gradient");
+        assertThat(receiver.receivedItems).isEmpty();
+        assertThat(new String(proxy.captured(), StandardCharsets.ISO_8859_1)).doesNotContain("gradient");
     }
 
     @ParameterizedTest
     @CsvSource({"a, b, 7", "a, '', 7", "'', a, 7", "a, a, 8"})
-    void shouldRefuseAnotherKeyOrWorkerAndSayWhy(String receiverSecret, String senderSecret, int stream)
+    void shouldRejectAWrongSecretOrStreamWithAReason(String receiverSecret, String senderSecret, int stream)
             throws IOException {
         Endpoint receiver = new Endpoint(receiverSecret, 1);
         TcpLink link = new Endpoint(senderSecret, 1).transport.link("127.0.0.1:" + receiver.port, stream, 1);
         links.add(link);
-        skippedNs += TimeUnit.SECONDS.toNanos(3);
+        clockOffsetNs += TimeUnit.SECONDS.toNanos(3);
 
-        await(() -> receiver.refusals() > 0 && !link.outageReason().isEmpty());
+        await(() -> receiver.rejectionCount() > 0 && !link.outageReason().isEmpty());
 
         assertThat(link.isOpen()).isFalse();
         assertThat(link.outageReason()).contains("has another data key, or is another worker");
     }
 
     @Test
-    void shouldServeAPeerWhileSilentConnectionsExceedTheLimit() throws IOException {
+    void shouldServeAPeerWhileUnauthenticatedConnectionsExceedTheLimit() throws IOException {
         Endpoint receiver = new Endpoint("a", 1);
         int extra = 20;
         for (int i = 0; i < Listener.MAX_UNAUTHENTICATED + extra; i++) {
             socket(receiver);
         }
-        await(() -> receiver.refusals() >= extra);
+        await(() -> receiver.rejectionCount() >= extra);
 
-        send(opened(new Endpoint("a", 1), receiver.port), key(1), bytes(1000, 1));
-        await(() -> !receiver.complete.isEmpty());
+        send(openLink(new Endpoint("a", 1), receiver.port), key(1), payload(1000, 1));
+        await(() -> !receiver.receivedItems.isEmpty());
 
-        assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(1000, 1));
+        assertThat(receiver.receivedItems.get(key(1))).isEqualTo(payload(1000, 1));
     }
 
     @Test
-    void shouldFollowARotationWithoutLossAndRefuseTheRetiredSecret() throws IOException {
+    void shouldRotateSecretsWithoutLossAndRejectTheRetiredSecret() throws IOException {
         Endpoint receiver = new Endpoint("a", 1);
         Endpoint sender = new Endpoint("a", 1);
-        TcpLink link = opened(sender, receiver.port);
+        TcpLink link = openLink(sender, receiver.port);
         int bucket = 0;
         for (String phase : List.of("ab", "ba", "b")) {
-            for (Endpoint end : List.of(sender, receiver)) {
-                end.secrets = secrets(phase);
-                send(link, key(++bucket), bytes(1000, bucket));
+            for (Endpoint endpoint : List.of(sender, receiver)) {
+                endpoint.secrets = secrets(phase);
+                send(link, key(++bucket), payload(1000, bucket));
                 await(() -> link.queued() == 0);
             }
         }
-        assertThat(delivered).hasSize(6).containsOnly(true);
+        assertThat(deliveryResults).hasSize(6).containsOnly(true);
 
         sender.secrets = secrets("a");
-        send(link, key(7), bytes(1000, 7));
+        send(link, key(7), payload(1000, 7));
         await(() -> link.queued() == 0);
 
-        assertThat(delivered).endsWith(false);
-        assertThat(receiver.complete).hasSize(6);
+        assertThat(deliveryResults).endsWith(false);
+        assertThat(receiver.receivedItems).hasSize(6);
     }
 
     @Test
-    void shouldChangeTheKeyAfterItsRecordsAndRejectAMovedRecord() throws IOException {
+    void shouldRekeyAtTheRecordLimitAndRejectAReorderedRecord() throws IOException {
         List<SecretKeySpec> secrets = secrets("a");
         List<Long> epochs = new ArrayList<>();
         RecordCipher.KeyDeriver keys = (secret, epoch) -> {
             epochs.add(epoch);
             return new SecretKeySpec(ByteBuffer.allocate(32).putLong(epoch).array(), "AES");
         };
-        RecordCipher seal = new RecordCipher(() -> secrets, keys);
+        RecordCipher cipher = new RecordCipher(() -> secrets, keys);
         RecordHeader header = new RecordHeader(key(1), 0, 0, 0, 0);
         long last = RecordCipher.RECORDS_PER_KEY - 1;
         byte[] encoded = {};
         for (long number = last - 1; number <= last + 2; number++) {
-            seal.encryptBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));
-            encoded = header.encode(number, seal);
+            cipher.encryptBody(number, ByteBuffer.allocate(0), ByteBuffer.allocate(0));
+            encoded = header.encode(number, cipher);
         }
         byte[] newest = encoded;
 
         assertThat(epochs).containsExactly(0L, 1L);
-        assertThat(RecordHeader.decode(newest, last + 2, seal)).isEqualTo(header);
-        assertThatThrownBy(() -> RecordHeader.decode(newest, last + 1, seal)).hasMessageContaining("out of order");
+        assertThat(RecordHeader.decode(newest, last + 2, cipher)).isEqualTo(header);
+        assertThatThrownBy(() -> RecordHeader.decode(newest, last + 1, cipher)).hasMessageContaining("out of order");
     }
 
     @ParameterizedTest
@@ -218,66 +218,67 @@ class TcpTransportTest {
     }
 
     @Test
-    void shouldWriteNothingOnceAnItemIsAbandonedAndLetOnlyOneSenderWriteIt() throws IOException {
+    void shouldAllowOneSenderPerItemAndStopWritingOnceItIsAbandoned() throws IOException {
         Endpoint receiver = new Endpoint("", 1);
         TcpLink slow =
-                opened(new Endpoint("", 1), wire(receiver, Fault.SLOW, 1000).port());
-        TcpLink fast = opened(new Endpoint("", 1), receiver.port);
+                openLink(new Endpoint("", 1), proxy(receiver, Fault.SLOW, 1000).port());
+        TcpLink fast = openLink(new Endpoint("", 1), receiver.port);
         FrameKey otherSenderKey = FrameKey.weights(1, 1, 1, 5, 1);
-        send(slow, key(1), bytes(100_000, 1));
+        send(slow, key(1), payload(100_000, 1));
         await(() -> receiver.transport.isReceiving(key(1)));
-        send(fast, otherSenderKey, bytes(100_000, 1));
+        send(fast, otherSenderKey, payload(100_000, 1));
         await(() -> fast.queued() == 0);
-        assertThat(receiver.granted).containsOnlyKeys(key(1));
+        assertThat(receiver.allocatedBuffers).containsOnlyKeys(key(1));
 
         receiver.transport.abandon(key -> true);
-        ByteBuffer memory = receiver.granted.get(key(1)).put(0, new byte[100_000]);
+        ByteBuffer memory = receiver.allocatedBuffers.get(key(1)).put(0, new byte[100_000]);
         await(() -> slow.queued() == 0);
 
         assertThat(memory).isEqualTo(ByteBuffer.allocate(100_000));
-        assertThat(receiver.complete).isEmpty();
+        assertThat(receiver.receivedItems).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a"})
-    void shouldNeverDeliverWhatWasOverwrittenAfterCancelling(String secret) throws IOException {
+    void shouldNotDeliverCorruptDataIfABufferIsReusedAfterCancel(String secret) throws IOException {
         Endpoint receiver = new Endpoint(secret, 1);
-        TcpLink link = opened(new Endpoint(secret, 1), receiver.port);
+        TcpLink link = openLink(new Endpoint(secret, 1), receiver.port);
         Random random = new Random(3);
         byte[] zeros = new byte[ITEM_BYTES];
         for (int bucket = 0; bucket < 30; bucket++) {
             await(link::isOpen);
-            ByteBuffer memory = bytes(ITEM_BYTES, bucket);
+            ByteBuffer memory = payload(ITEM_BYTES, bucket);
             send(link, key(bucket), memory);
             LockSupport.parkNanos(random.nextInt(400_000));
             link.cancel(key -> true);
             memory.put(0, zeros);
-            skippedNs += TimeUnit.MINUTES.toNanos(1);
+            clockOffsetNs += TimeUnit.MINUTES.toNanos(1);
         }
         await(() -> {
-            skippedNs += TimeUnit.MINUTES.toNanos(1);
+            clockOffsetNs += TimeUnit.MINUTES.toNanos(1);
             if (link.isOpen() && !link.isInFlight(key(30))) {
-                send(link, key(30), bytes(ITEM_BYTES, 30));
+                send(link, key(30), payload(ITEM_BYTES, 30));
             }
-            return receiver.complete.containsKey(key(30));
+            return receiver.receivedItems.containsKey(key(30));
         });
 
-        receiver.complete.forEach((key, memory) -> assertThat(memory).isEqualTo(bytes(ITEM_BYTES, key.bucket())));
+        receiver.receivedItems.forEach(
+                (key, memory) -> assertThat(memory).isEqualTo(payload(ITEM_BYTES, key.bucket())));
     }
 
     @Test
-    void shouldLetAStepsItemOvertakeOptimizerState() throws IOException {
+    void shouldPrioritizeStepTrafficOverOptimizerState() throws IOException {
         Endpoint receiver = new Endpoint("", 1);
-        TcpLink link = opened(new Endpoint("", 1), receiver.port);
+        TcpLink link = openLink(new Endpoint("", 1), receiver.port);
         FrameKey state = FrameKey.state(1, 1, 1, 0, 1);
 
         // The state exceeds the socket buffers, which fill up until this thread polls the receiver and allocates a
         // destination.
         send(link, state, ByteBuffer.allocateDirect(48 << 20));
-        send(link, key(2), bytes(ITEM_BYTES, 2));
-        await(() -> receiver.complete.size() == 2);
+        send(link, key(2), payload(ITEM_BYTES, 2));
+        await(() -> receiver.receivedItems.size() == 2);
 
-        assertThat(receiver.complete.keySet()).containsExactly(key(2), state);
+        assertThat(receiver.receivedItems.keySet()).containsExactly(key(2), state);
     }
 
     @Test
@@ -287,47 +288,49 @@ class TcpTransportTest {
             receiver = new Endpoint("", 1, predecessor.getLocalPort());
         }
 
-        send(opened(new Endpoint("", 1), receiver.port), key(1), bytes(10, 1));
-        await(() -> !receiver.complete.isEmpty());
+        send(openLink(new Endpoint("", 1), receiver.port), key(1), payload(10, 1));
+        await(() -> !receiver.receivedItems.isEmpty());
 
-        assertThat(receiver.complete.get(key(1))).isEqualTo(bytes(10, 1));
+        assertThat(receiver.receivedItems.get(key(1))).isEqualTo(payload(10, 1));
     }
 
-    private FaultyWire wire(Endpoint to, Fault fault, int faultOffset) throws IOException {
-        FaultyWire wire = new FaultyWire(to.port, fault, faultOffset);
-        open.add(wire);
-        return wire;
+    private FaultInjectingProxy proxy(Endpoint to, Fault fault, int faultOffset) throws IOException {
+        FaultInjectingProxy proxy = new FaultInjectingProxy(to.port, fault, faultOffset);
+        resources.add(proxy);
+        return proxy;
     }
 
-    private Socket socket(Endpoint to) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), to.port);
-        open.add(socket);
+    private Socket socket(Endpoint target) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), target.port);
+        resources.add(socket);
         return socket;
     }
 
-    private TcpLink opened(Endpoint from, int port) {
+    private TcpLink openLink(Endpoint from, int port) {
         TcpLink link = from.transport.link("127.0.0.1:" + port, STREAM, 1);
         links.add(link);
         await(link::isOpen);
         return link;
     }
 
-    private void send(TcpLink link, FrameKey key, ByteBuffer bytes) {
-        link.send(key, bytes, delivered::add);
+    private void send(TcpLink link, FrameKey key, ByteBuffer payload) {
+        link.send(key, payload, deliveryResults::add);
     }
 
     private void await(BooleanSupplier condition) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).as("condition met within 30 s").isNegative();
+            assertThat(System.nanoTime() - deadlineNs)
+                    .as("condition met within 30 s")
+                    .isNegative();
             LockSupport.parkNanos(1_000_000);
-            endpoints.forEach(end -> end.transport.doWork());
+            endpoints.forEach(endpoint -> endpoint.transport.doWork());
             links.forEach(link -> link.doWork(nowNs()));
         }
     }
 
     private long nowNs() {
-        return System.nanoTime() + skippedNs;
+        return System.nanoTime() + clockOffsetNs;
     }
 
     /** Returns the frame key of a bucket. The test receiver discards items with a negative bucket index. */
@@ -335,10 +338,10 @@ class TcpTransportTest {
         return FrameKey.weights(1, 1, 1, 0, bucket);
     }
 
-    private static ByteBuffer bytes(int length, long seed) {
-        byte[] bytes = new byte[length];
-        new Random(seed).nextBytes(bytes);
-        return ByteBuffer.allocateDirect(length).put(bytes).flip();
+    private static ByteBuffer payload(int length, long seed) {
+        byte[] payload = new byte[length];
+        new Random(seed).nextBytes(payload);
+        return ByteBuffer.allocateDirect(length).put(payload).flip();
     }
 
     /** Returns one 32-byte secret per letter. An empty string disables encryption. */
@@ -359,12 +362,12 @@ class TcpTransportTest {
     }
 
     private final class Endpoint implements TcpSink {
-        final Map<FrameKey, ByteBuffer> granted = new HashMap<>();
-        final Map<FrameKey, ByteBuffer> complete = new LinkedHashMap<>();
+        final Map<FrameKey, ByteBuffer> allocatedBuffers = new HashMap<>();
+        final Map<FrameKey, ByteBuffer> receivedItems = new LinkedHashMap<>();
         final int port;
         final TcpTransport transport;
         volatile List<SecretKeySpec> secrets;
-        private long refusals;
+        private long rejectionCount;
 
         Endpoint(String letters, int threads) throws IOException {
             this(letters, threads, freePort());
@@ -377,25 +380,25 @@ class TcpTransportTest {
                     new TcpTransport.Settings(
                             "127.0.0.1:" + port, STREAM, threads, 64, () -> secrets, TcpTransportTest.this::nowNs),
                     this);
-            open.add(transport);
+            resources.add(transport);
             endpoints.add(this);
         }
 
-        long refusals() {
-            refusals += transport.takeRejectionCount();
-            return refusals;
+        long rejectionCount() {
+            rejectionCount += transport.takeRejectionCount();
+            return rejectionCount;
         }
 
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
             return key.bucket() < 0
                     ? null
-                    : granted.compute(key, (same, before) -> ByteBuffer.allocateDirect(totalLength));
+                    : allocatedBuffers.compute(key, (same, before) -> ByteBuffer.allocateDirect(totalLength));
         }
 
         @Override
         public void onComplete(FrameKey key, ByteBuffer memory) {
-            complete.put(key, memory);
+            receivedItems.put(key, memory);
         }
 
         @Override

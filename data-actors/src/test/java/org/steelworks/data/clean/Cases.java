@@ -19,23 +19,23 @@ final class Cases {
 
     private Cases() {}
 
-    static List<JsonNode> resource(String name) {
+    static List<JsonNode> readJsonlResource(String name) {
         try (InputStream in = Cases.class.getResourceAsStream(name)) {
-            return lines(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+            return parseJsonl(new String(in.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(name, e);
         }
     }
 
-    static List<JsonNode> file(Path path) {
+    static List<JsonNode> readJsonlFile(Path path) {
         try {
-            return lines(Files.readString(path));
+            return parseJsonl(Files.readString(path));
         } catch (IOException e) {
             throw new UncheckedIOException(path.toString(), e);
         }
     }
 
-    static JsonNode json(Path path) {
+    static JsonNode readJson(Path path) {
         try {
             return JSON.readTree(Files.readString(path));
         } catch (IOException e) {
@@ -43,7 +43,7 @@ final class Cases {
         }
     }
 
-    private static List<JsonNode> lines(String text) throws IOException {
+    private static List<JsonNode> parseJsonl(String text) throws IOException {
         List<JsonNode> nodes = new ArrayList<>();
         for (String line : text.split("\n")) {
             nodes.add(JSON.readTree(line));

@@ -75,11 +75,11 @@ final class EveryOperatorTest {
                                     + "', num_permutations: 20, num_bands: 5, num_rows_per_band: 4}")));
 
     /** Operators whose defaults are unsupported or need a user-supplied file. */
-    private static final List<String> WITHOUT_DEFAULTS =
+    private static final List<String> REQUIRE_PARAMETERS =
             List.of("chinese_convert_mapper", "perplexity_filter", "language_id_score_filter");
 
     /** Texts on which Data-Juicer's mapper is not idempotent. */
-    private static final Map<String, String> CHANGED_TWICE = Map.ofEntries(
+    private static final Map<String, String> NON_IDEMPOTENT_INPUTS = Map.ofEntries(
             entry("clean_html_mapper", "&amp;lt;"),
             entry("clean_copyright_mapper", "/* copyright */ /* copyright */"),
             entry("clean_ip_mapper", "1:2:3:4:1.2.3.4a:6:7:8"),
@@ -93,7 +93,7 @@ final class EveryOperatorTest {
 
     private static List<Operator> operators(OperatorEntry entry) {
         List<Operator> operators = new ArrayList<>();
-        if (!WITHOUT_DEFAULTS.contains(entry.name())) {
+        if (!REQUIRE_PARAMETERS.contains(entry.name())) {
             operators.add(Cases.operator(entry.name(), ""));
         }
         PARAMETERS.getOrDefault(entry.name(), List.of()).forEach(p -> operators.add(Cases.operator(entry.name(), p)));
@@ -101,14 +101,14 @@ final class EveryOperatorTest {
     }
 
     @Test
-    void shouldNameOperatorsOfTheRegistryOnly() {
+    void shouldListOnlyRegisteredOperatorsInTheFixtures() {
         List<String> names = entries().map(OperatorEntry::name).toList();
-        assertThat(names).containsAll(PARAMETERS.keySet()).containsAll(CHANGED_TWICE.keySet());
+        assertThat(names).containsAll(PARAMETERS.keySet()).containsAll(NON_IDEMPOTENT_INPUTS.keySet());
     }
 
     @ParameterizedTest
     @MethodSource("entries")
-    void shouldDescribeItself(OperatorEntry entry) {
+    void shouldHaveAMatchingNameAndParameterDescriptions(OperatorEntry entry) {
         assertThat(operators(entry)).isNotEmpty().allMatch(operator -> operator.name()
                 .equals(entry.name()));
         assertThat(entry.parameters())
@@ -138,16 +138,16 @@ final class EveryOperatorTest {
 
     private static void check(Operator operator, String text, String context) {
         // An equal but distinct String object.
-        String same = String.valueOf(text.toCharArray());
+        String copy = String.valueOf(text.toCharArray());
         if (operator instanceof Mapper mapper) {
             String mapped = mapper.map(text);
-            assertThat(mapper.map(same)).as(context).isEqualTo(mapped);
+            assertThat(mapper.map(copy)).as(context).isEqualTo(mapped);
             if (mapped.equals(text)) {
                 assertThat(mapped).as(context).isSameAs(text);
             }
         } else if (operator instanceof Filter filter) {
             Verdict verdict = filter.evaluate(text);
-            assertThat(verdict).as(context).isEqualTo(filter.evaluate(same)).isEqualTo(filter.evaluateUncounted(text));
+            assertThat(verdict).as(context).isEqualTo(filter.evaluate(copy)).isEqualTo(filter.evaluateUncounted(text));
             assertThat(verdict.value())
                     .as(context)
                     .isEqualTo(filter.measure(text))
@@ -164,7 +164,7 @@ final class EveryOperatorTest {
             assertThat(signature)
                     .as(context)
                     .hasSize(deduplicator.signatureLongs(signature[0]))
-                    .isEqualTo(deduplicator.signature(same));
+                    .isEqualTo(deduplicator.signature(copy));
         }
     }
 
@@ -175,9 +175,9 @@ final class EveryOperatorTest {
             if (!(operator instanceof Mapper mapper)) {
                 continue;
             }
-            String witness = CHANGED_TWICE.get(entry.name());
-            if (witness != null) {
-                String once = ((Mapper) operators(entry).get(0)).map(witness);
+            String counterexample = NON_IDEMPOTENT_INPUTS.get(entry.name());
+            if (counterexample != null) {
+                String once = ((Mapper) operators(entry).get(0)).map(counterexample);
                 assertThat(((Mapper) operators(entry).get(0)).map(once)).isNotEqualTo(once);
                 continue;
             }

@@ -24,7 +24,7 @@ final class HostileTextTest {
 
     private final OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
     private final OperatorRecipe text = reader.bundled("steel-text");
-    private final OperatorRecipe corrected = reader.bundled("steel-text-corrected");
+    private final OperatorRecipe correctedRecipe = reader.bundled("steel-text-corrected");
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
@@ -36,7 +36,7 @@ final class HostileTextTest {
                 () -> {
                     for (int round = 0; round < 400; round++) {
                         String input = randomText(random, random.nextInt(200));
-                        for (Operator operator : Stream.of(text, corrected)
+                        for (Operator operator : Stream.of(text, correctedRecipe)
                                 .flatMap(recipe -> recipe.operators().stream())
                                 .toList()) {
                             context.set(operator.name() + ", seed " + seed + ", round " + round);
@@ -54,7 +54,7 @@ final class HostileTextTest {
     void shouldHandleLongRandomTextsInTime(long seed) {
         String input = randomText(new Random(seed), 300_000);
         // Milliseconds when linear; anything quadratic takes minutes.
-        for (OperatorRecipe recipe : List.of(text, corrected)) {
+        for (OperatorRecipe recipe : List.of(text, correctedRecipe)) {
             assertTimeoutPreemptively(
                     Duration.ofSeconds(20), () -> recipe.run(new Document("x", 0, input)), "seed " + seed);
         }
@@ -65,7 +65,7 @@ final class HostileTextTest {
     void shouldBeIdempotentIfDataJuicerIs(long seed) {
         Random random = new Random(seed);
         Mapper punctuation = (Mapper) Cases.operator("punctuation_normalization_mapper", "");
-        Mapper repair = (Mapper) Cases.operator("fix_unicode_mapper", "");
+        Mapper fixUnicode = (Mapper) Cases.operator("fix_unicode_mapper", "");
         for (int round = 0; round < 400; round++) {
             String input = randomText(random, random.nextInt(60));
             String once = punctuation.map(input);
@@ -73,9 +73,11 @@ final class HostileTextTest {
                     .as("seed %d round %d", seed, round)
                     .isSameAs(once);
             // The mapper repairs a single line without carriage returns until it reaches a fixed point.
-            String line = repair.map(input.replaceAll("[\r\n\u2028\u2029<]", ""));
+            String line = fixUnicode.map(input.replaceAll("[\r\n\u2028\u2029<]", ""));
             if (line.indexOf('\n') < 0 && line.indexOf('<') < 0) {
-                assertThat(repair.map(line)).as("seed %d round %d", seed, round).isSameAs(line);
+                assertThat(fixUnicode.map(line))
+                        .as("seed %d round %d", seed, round)
+                        .isSameAs(line);
             }
         }
     }

@@ -63,9 +63,9 @@ final class OperatorParityTest {
     void shouldMatchDataJuicerOnEveryText(String recipe, String file, String parameters) {
         Path folder = goldens.resolve("data/step2/open").resolve(recipe);
         Map<String, String> texts = new HashMap<>();
-        Cases.file(folder.resolve("inputs.jsonl"))
+        Cases.readJsonlFile(folder.resolve("inputs.jsonl"))
                 .forEach(n -> texts.put(n.get("id").asText(), n.get("text").asText()));
-        List<JsonNode> expected = Cases.file(folder.resolve("ops/" + file + ".jsonl"));
+        List<JsonNode> expected = Cases.readJsonlFile(folder.resolve("ops/" + file + ".jsonl"));
         String name = file.substring(3);
         Operator operator =
                 name.equals("perplexity_filter") ? perplexityFilter(parameters) : Cases.operator(name, parameters);
@@ -88,22 +88,22 @@ final class OperatorParityTest {
     }
 
     @Test
-    void shouldGiveTheWholeRecipesPerplexities() {
+    void shouldMatchThePerplexitiesOfTheFullRecipe() {
         Path folder = goldens.resolve("data/step2/open/text");
         Map<String, String> mapped = new HashMap<>();
-        Cases.file(folder.resolve("inputs.jsonl"))
+        Cases.readJsonlFile(folder.resolve("inputs.jsonl"))
                 .forEach(n -> mapped.put(n.get("id").asText(), n.get("text").asText()));
-        Cases.file(folder.resolve("chain_no_ppl.jsonl")).stream()
+        Cases.readJsonlFile(folder.resolve("chain_no_ppl.jsonl")).stream()
                 .filter(n -> n.has("text"))
                 .forEach(n -> mapped.put(n.get("id").asText(), n.get("text").asText()));
         Filter filter = perplexityFilter("{lang: zh, max_ppl: 1500}");
 
-        for (JsonNode line : Cases.file(folder.resolve("chain_toy_ppl.jsonl"))) {
+        for (JsonNode line : Cases.readJsonlFile(folder.resolve("chain_toy_ppl.jsonl"))) {
             String id = line.get("id").asText();
             Verdict verdict = filter.evaluate(mapped.get(id));
             boolean dropped = false;
-            for (JsonNode by : line.get("dropped_by")) {
-                dropped |= by.asText().equals(filter.name());
+            for (JsonNode operatorName : line.get("dropped_by")) {
+                dropped |= operatorName.asText().equals(filter.name());
             }
             assertThat(verdict.value()).as(id).isEqualTo(line.get("perplexity").asDouble());
             assertThat(verdict.keep()).as(id).isEqualTo(!dropped);
@@ -145,7 +145,7 @@ final class OperatorParityTest {
         "text_length_filter, 1",
     })
     void shouldPassDataJuicersOwnTests(String name, int minCases) {
-        JsonNode file = Cases.json(goldens.resolve("dj_unit_tests/test_" + name + ".json"));
+        JsonNode file = Cases.readJson(goldens.resolve("dj_unit_tests/test_" + name + ".json"));
         int passed = 0;
         for (JsonNode testCase : file.get("cases")) {
             JsonNode arguments = testCase.get("op_args");
@@ -154,7 +154,7 @@ final class OperatorParityTest {
             boolean needsModel = arguments.path("lang").asText().equals("zh");
             if (mode.equals("t2s") && !needsModel) {
                 Operator operator = Cases.operator(name, parameters(name, arguments));
-                check(operator, testCase);
+                assertCase(operator, testCase);
                 passed++;
             }
         }
@@ -162,13 +162,13 @@ final class OperatorParityTest {
     }
 
     @Test
-    void shouldReadHtmlAsSelectolax() {
-        JsonNode units = Cases.json(goldens.resolve("data/step2/assets/html_units.json"));
-        assertThat(units.size()).isPositive();
-        for (JsonNode unit : units) {
-            assertThat(HtmlText.body(unit.get("html").asText()))
-                    .as("%s", unit)
-                    .isEqualTo(unit.get("text").asText());
+    void shouldExtractHtmlTextLikeSelectolax() {
+        JsonNode cases = Cases.readJson(goldens.resolve("data/step2/assets/html_units.json"));
+        assertThat(cases.size()).isPositive();
+        for (JsonNode testCase : cases) {
+            assertThat(HtmlText.body(testCase.get("html").asText()))
+                    .as("%s", testCase)
+                    .isEqualTo(testCase.get("text").asText());
         }
     }
 
@@ -190,7 +190,7 @@ final class OperatorParityTest {
         return "{" + String.join(", ", parameters) + "}";
     }
 
-    private static void check(Operator operator, JsonNode testCase) {
+    private static void assertCase(Operator operator, JsonNode testCase) {
         if (operator instanceof Mapper mapper) {
             for (JsonNode sample : testCase.get("samples")) {
                 assertThat(mapper.map(sample.get("text").asText()))

@@ -23,7 +23,7 @@ final class OperatorRecipeTest {
                     new CleanEmailMapper("never reached when dropped")));
 
     @Test
-    void shouldKeepADocumentAndSayWhatChangedIt() {
+    void shouldKeepADocumentAndListTheMappersThatChangedIt() {
         OperatorRecipe.Outcome outcome = recipe.run(new Document("a.jsonl", 3, "mail a@b.cn，please"));
 
         OperatorRecipe.Kept kept = (OperatorRecipe.Kept) outcome;
@@ -40,7 +40,7 @@ final class OperatorRecipeTest {
     }
 
     @Test
-    void shouldDropWithOperatorVerdictAndTheStatisticsUpToThere() {
+    void shouldReportTheOperatorVerdictAndStatisticsOfADroppedDocument() {
         OperatorRecipe.Outcome outcome = recipe.run(new Document("a.jsonl", 4, "x，"));
 
         OperatorRecipe.Dropped dropped = (OperatorRecipe.Dropped) outcome;
@@ -59,7 +59,7 @@ final class OperatorRecipeTest {
     }
 
     @Test
-    void shouldNotLetOutcomesBeChanged() {
+    void shouldReturnImmutableStatistics() {
         OperatorRecipe.Outcome outcome = recipe.run(new Document("a.jsonl", 3, "unchanged"));
 
         assertThatThrownBy(() -> outcome.stats().put("x", 1.0)).isInstanceOf(UnsupportedOperationException.class);

@@ -18,12 +18,12 @@ import org.steelworks.data.clean.recipe.OperatorRecipeException;
 final class OperatorVectorsTest {
 
     static Stream<JsonNode> vectors() {
-        return Cases.resource("/clean/operator-vectors.jsonl").stream();
+        return Cases.readJsonlResource("/clean/operator-vectors.jsonl").stream();
     }
 
     @ParameterizedTest
     @MethodSource("vectors")
-    void shouldRewriteOrMeasureAsDataJuicer(JsonNode testCase) {
+    void shouldMatchDataJuicerMapperOutputsAndFilterStatistics(JsonNode testCase) {
         Operator operator = Cases.operator(
                 testCase.get("op").asText(), testCase.get("parameters").asText());
         String text = testCase.get("text").asText();
@@ -46,12 +46,12 @@ final class OperatorVectorsTest {
                 "the quick brown fox jumps over the lazy dog again | true | '' | 12449647804912897989",
                 "The quick, brown fox jumps over the lazy dog. | true | \\p{P} | 12431624588156076741",
             })
-    void shouldHashAsDataJuicer(String text, boolean lastShingle, String ignored, String hash) {
+    void shouldMatchDataJuicerSimHashes(String text, boolean includeLastShingle, String ignorePattern, String hash) {
         SimHashDeduplicator deduplicator = new SimHashDeduplicator(
                 "space",
                 6,
-                lastShingle,
-                new TextNormalizer(true, ignored),
+                includeLastShingle,
+                new TextNormalizer(true, ignorePattern),
                 new MatchCriterion.WithinHammingDistance(6, 4));
         assertThat(Long.toUnsignedString(deduplicator.signature(text)[0])).isEqualTo(hash);
     }
@@ -59,7 +59,7 @@ final class OperatorVectorsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"{}", "{num_bands: null, num_rows_per_band: null}", "{num_bands: 25, num_rows_per_band: 10}"})
-    void shouldChooseTheBandsOfDataJuicer(String parameters) {
+    void shouldChooseTheSameMinHashBandsAsDataJuicer(String parameters) {
         MinHashDeduplicator minHash = (MinHashDeduplicator) Cases.operator("document_minhash_deduplicator", parameters);
         assertThat(minHash.bands().bandCount()).isEqualTo(25);
         assertThat(minHash.bands().rowsPerBand()).isEqualTo(10);

@@ -53,9 +53,9 @@ class DataSerializationTest {
         ListedShard shard = new ListedShard("shards/a.bin", new ShardEntry("ab".repeat(32), 9));
         PackedWith packed = new PackedWith("/shards", 2049, 151_936, "cd");
         ShardRequest.Added added = new ShardRequest.Added(0, List.of("/more", "/evenmore/a.bin"));
-        DataLedger begun = DataLedger.empty(List.of(1L, 2L))
+        DataLedger initialLedger = DataLedger.empty(List.of(1L, 2L))
                 .with(0, new Segment(0, 0, 0, List.of(new ShardEntry("ab".repeat(32), 9))));
-        DataLedger ledger = ((AppendRule.Accept) MixtureRule.decide(begun, List.of(3L, 0L), 40)).ledger();
+        DataLedger ledger = ((AppendRule.Accept) MixtureRule.decide(initialLedger, List.of(3L, 0L), 40)).ledger();
         Endpoint endpoint = new Endpoint("machine-1", 7, "10.0.0.1:40100");
         List<WireMessage> messages = new ArrayList<>();
         for (DataSpec.Order order : DataSpec.Order.values()) {
@@ -108,12 +108,12 @@ class DataSerializationTest {
 
     @Test
     void shouldHaveAnExampleOfEveryMessage() {
-        Stream<Class<?>> wire = Stream.of(
+        Stream<Class<?>> wireTypes = Stream.of(
                         ShardSupervisor.Command.class, ShardSupervisor.Answer.class, FeedHost.Command.class)
                 .flatMap(type -> Stream.<Class<?>>of(type.getPermittedSubclasses()))
                 .filter(WireMessage.class::isAssignableFrom);
         assertThat(messages().stream().map(Object::getClass).distinct())
                 .containsExactlyInAnyOrderElementsOf(
-                        wire.<Class<?>>map(type -> type).toList());
+                        wireTypes.<Class<?>>map(type -> type).toList());
     }
 }

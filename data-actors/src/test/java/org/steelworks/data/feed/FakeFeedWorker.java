@@ -48,11 +48,11 @@ final class FakeFeedWorker implements ChunkSink, AutoCloseable {
         this.plane = plane(machine, settings, driver, 10 + slot, this);
     }
 
-    static AeronSettings settings(Path folder, String... keys) {
+    static AeronSettings settings(Path folder, String... overrides) {
         String common = "ipc-term = 64 KiB, udp-term = 64 KiB, ipc-mtu = 4096, driver-timeout = 3 s, folder = \""
                 + folder + "\"";
         return AeronSettings.from(
-                ConfigFactory.parseString("steel.aeron { " + common + ", " + String.join(", ", keys) + " }")
+                ConfigFactory.parseString("steel.aeron { " + common + ", " + String.join(", ", overrides) + " }")
                         .withFallback(ConfigFactory.load()));
     }
 
@@ -80,7 +80,7 @@ final class FakeFeedWorker implements ChunkSink, AutoCloseable {
     }
 
     /** Enters a generation and opens the stream to the feed. */
-    void enter(RunId run, long generation, Endpoint feed) {
+    void joinGeneration(RunId run, long generation, Endpoint feed) {
         plane.accept(run.tag(), generation);
         plane.connect(FEED, feed);
     }
@@ -103,18 +103,18 @@ final class FakeFeedWorker implements ChunkSink, AutoCloseable {
     }
 
     /** Polls the workers on this thread until the condition holds. */
-    static void await(String description, BooleanSupplier condition, FakeFeedWorker... stations) {
+    static void await(String description, BooleanSupplier condition, FakeFeedWorker... workers) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         IdleStrategy idle = new org.agrona.concurrent.BackoffIdleStrategy(1, 1, 1_000, 100_000);
         while (!condition.getAsBoolean()) {
-            int done = 0;
-            for (FakeFeedWorker station : stations) {
-                done += station.plane.doWork();
+            int workCount = 0;
+            for (FakeFeedWorker worker : workers) {
+                workCount += worker.plane.doWork();
             }
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new AssertionError("not within 30 s: " + description);
             }
-            idle.idle(done);
+            idle.idle(workCount);
         }
     }
 

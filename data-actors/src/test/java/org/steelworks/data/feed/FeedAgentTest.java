@@ -51,7 +51,7 @@ import org.steelworks.data.shard.format.TokenType;
 @ExtendWith(SeedExtension.class)
 class FeedAgentTest {
     private static final RunId RUN = new RunId("run-1");
-    private static final int BLOCK = 5;
+    private static final int BLOCK_LENGTH = 5;
 
     /** 8 sequences per step, split into 4 leaves of 2 sequences. */
     private static final FeedPlan PLAN = new FeedPlan(8, 2, 1);
@@ -79,8 +79,8 @@ class FeedAgentTest {
         return opened;
     }
 
-    private void start(FeedLimits limits, String... keys) throws IOException {
-        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")), keys);
+    private void start(FeedLimits limits, String... overrides) throws IOException {
+        settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")), overrides);
         driver = closeLater(MediaDriverOwner.start(settings, "node-1", 1));
         agent = closeLater(FeedAgent.start(
                 sink -> FakeFeedWorker.plane(settings, driver.driverFolder(), 1, sink),
@@ -88,7 +88,7 @@ class FeedAgentTest {
                 limits));
     }
 
-    private FakeFeedWorker station(int slot) {
+    private FakeFeedWorker worker(int slot) {
         return closeLater(new FakeFeedWorker(slot, settings, driver.driverFolder()));
     }
 
@@ -96,9 +96,9 @@ class FeedAgentTest {
     private RunShards shards(RunId run, FeedPlan plan, int block, int samples) throws IOException {
         Path data = folder.resolve(run.value());
         int half = samples / 2 * block;
-        TokenType small = half <= 1 << 16 ? TokenType.UINT16 : TokenType.INT32;
-        ShardFiles.counting(data.resolve("a.bin"), small, 0, half);
-        ShardFiles.counting(data.resolve("b.bin"), TokenType.INT32, half, samples * block - half);
+        TokenType tokenType = half <= 1 << 16 ? TokenType.UINT16 : TokenType.INT32;
+        ShardFiles.writeConsecutive(data.resolve("a.bin"), tokenType, 0, half);
+        ShardFiles.writeConsecutive(data.resolve("b.bin"), TokenType.INT32, half, samples * block - half);
         return closeLater(RunShards.open(
                 new ShardRequest(
                         run,
@@ -116,7 +116,8 @@ class FeedAgentTest {
                 ShardCopies.NONE));
     }
 
-    private FeedAssignment order(RunShards shards, long generation, List<Member> members, List<Endpoint> endpoints) {
+    private FeedAssignment assignment(
+            RunShards shards, long generation, List<Member> members, List<Endpoint> endpoints) {
         BlockSource source = sources.computeIfAbsent(shards, opened -> {
             try {
                 return opened.source(ledger(opened));
@@ -135,40 +136,41 @@ class FeedAgentTest {
     private void serve(RunShards shards, long generation, FakeFeedWorker... members) {
         List<Endpoint> endpoints =
                 Arrays.stream(members).map(FakeFeedWorker::endpoint).toList();
-        FeedAssignment order = order(
+        FeedAssignment assignment = assignment(
                 shards,
                 generation,
                 Arrays.stream(members).map(FakeFeedWorker::member).toList(),
                 endpoints);
-        assertThat(agent.serve(order, failures::add)).isTrue();
+        assertThat(agent.serve(assignment, failures::add)).isTrue();
         for (FakeFeedWorker member : members) {
-            member.enter(shards.request().run(), generation, agent.endpoint());
+            member.joinGeneration(shards.request().run(), generation, agent.endpoint());
         }
     }
 
     /** Repeats requests, like a worker, until all leaves of steps [first, end) have arrived. */
-    private void fetch(FakeFeedWorker station, long generation, int sender, LeafRange leaves, long first, long end) {
-        long[] nextNs = {System.nanoTime()};
+    private void fetch(FakeFeedWorker worker, long generation, int sender, LeafRange leaves, long first, long end) {
+        long[] nextRequestNs = {System.nanoTime()};
         FakeFeedWorker.await(
                 "leaves " + leaves + " of steps " + first + " to " + end,
                 () -> {
-                    if (System.nanoTime() - nextNs[0] >= 0) {
+                    if (System.nanoTime() - nextRequestNs[0] >= 0) {
                         for (long step = first; step < end; step++) {
-                            if (!has(station, generation, leaves, step, step + 1)) {
-                                station.request(RUN, generation, sender, leaves, step, step + 1);
+                            if (!hasAllLeaves(worker, generation, leaves, step, step + 1)) {
+                                worker.request(RUN, generation, sender, leaves, step, step + 1);
                             }
                         }
-                        nextNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
+                        nextRequestNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
                     }
-                    return has(station, generation, leaves, first, end);
+                    return hasAllLeaves(worker, generation, leaves, first, end);
                 },
-                station);
+                worker);
     }
 
-    private static boolean has(FakeFeedWorker station, long generation, LeafRange leaves, long first, long end) {
+    private static boolean hasAllLeaves(
+            FakeFeedWorker worker, long generation, LeafRange leaves, long first, long end) {
         for (long step = first; step < end; step++) {
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-                if (station.tokens(RUN, generation, step, leaf) == null) {
+                if (worker.tokens(RUN, generation, step, leaf) == null) {
                     return false;
                 }
             }
@@ -176,33 +178,33 @@ class FeedAgentTest {
         return true;
     }
 
-    private static int[] counting(int first, int count) {
+    private static int[] tokenRange(int first, int count) {
         return IntStream.range(first, first + count).toArray();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void shouldSendTheTokensThatEveryMemberAsksFor(boolean udp) throws IOException {
+    void shouldSendEachMemberItsRequestedTokens(boolean udp) throws IOException {
         start(FeedLimits.STANDARD, "force-udp = " + udp);
-        RunShards shards = shards(RUN, PLAN, BLOCK, 40);
-        FakeFeedWorker one = station(0);
-        FakeFeedWorker other = station(1);
+        RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 40);
+        FakeFeedWorker workerA = worker(0);
+        FakeFeedWorker workerB = worker(1);
 
-        serve(shards, 1, one, other);
-        fetch(one, 1, 0, new LeafRange(0, 1), 1, 4);
-        fetch(other, 1, 1, new LeafRange(1, 4), 1, 4);
-        serve(shards, 2, other, one);
-        fetch(other, 2, 0, new LeafRange(0, 4), 3, 6);
-        fetch(one, 2, 1, new LeafRange(0, 4), 6, 7);
+        serve(shards, 1, workerA, workerB);
+        fetch(workerA, 1, 0, new LeafRange(0, 1), 1, 4);
+        fetch(workerB, 1, 1, new LeafRange(1, 4), 1, 4);
+        serve(shards, 2, workerB, workerA);
+        fetch(workerB, 2, 0, new LeafRange(0, 4), 3, 6);
+        fetch(workerA, 2, 1, new LeafRange(0, 4), 6, 7);
 
-        assertThat(one.tokens(RUN, 1, 1, 0)).isEqualTo(counting(0, 10));
-        assertThat(one.tokens(RUN, 1, 3, 0)).isEqualTo(counting(80, 10));
-        assertThat(other.tokens(RUN, 1, 1, 1)).isEqualTo(counting(10, 10));
-        assertThat(other.tokens(RUN, 1, 3, 2)).isEqualTo(counting(100, 10));
-        assertThat(other.tokens(RUN, 2, 3, 2)).isEqualTo(counting(100, 10));
-        assertThat(other.tokens(RUN, 2, 5, 3)).isEqualTo(counting(190, 10));
-        assertThat(one.tokens(RUN, 2, 6, 0)).as("the second epoch").isEqualTo(counting(0, 10));
-        assertThat(one.arrivals()).filteredOn(key -> key.generation() == 1).allMatch(key -> key.leaf() == 0);
+        assertThat(workerA.tokens(RUN, 1, 1, 0)).isEqualTo(tokenRange(0, 10));
+        assertThat(workerA.tokens(RUN, 1, 3, 0)).isEqualTo(tokenRange(80, 10));
+        assertThat(workerB.tokens(RUN, 1, 1, 1)).isEqualTo(tokenRange(10, 10));
+        assertThat(workerB.tokens(RUN, 1, 3, 2)).isEqualTo(tokenRange(100, 10));
+        assertThat(workerB.tokens(RUN, 2, 3, 2)).isEqualTo(tokenRange(100, 10));
+        assertThat(workerB.tokens(RUN, 2, 5, 3)).isEqualTo(tokenRange(190, 10));
+        assertThat(workerA.tokens(RUN, 2, 6, 0)).as("the second epoch").isEqualTo(tokenRange(0, 10));
+        assertThat(workerA.arrivals()).filteredOn(key -> key.generation() == 1).allMatch(key -> key.leaf() == 0);
         assertThat(failures).isEmpty();
     }
 
@@ -210,14 +212,14 @@ class FeedAgentTest {
     void shouldFeedTwoRunsToOneMember() throws IOException {
         start(FeedLimits.STANDARD);
         RunId second = new RunId("run-2");
-        FakeFeedWorker worker = station(0);
-        serve(shards(RUN, PLAN, BLOCK, 8), 1, worker);
+        FakeFeedWorker worker = worker(0);
+        serve(shards(RUN, PLAN, BLOCK_LENGTH, 8), 1, worker);
         serve(shards(second, new FeedPlan(4, 1, 1), 3, 8), 7, worker);
 
         fetch(worker, 1, 0, new LeafRange(0, 4), 1, 2);
         assertThat(worker.request(second, 7, 0, new LeafRange(3, 4), 2, 3)).isTrue();
         FakeFeedWorker.await("the second run", () -> worker.tokens(second, 7, 2, 3) != null, worker);
-        assertThat(worker.tokens(second, 7, 2, 3)).isEqualTo(counting(21, 3));
+        assertThat(worker.tokens(second, 7, 2, 3)).isEqualTo(tokenRange(21, 3));
 
         assertThat(agent.stopServing(second).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
         worker.arrivals().clear();
@@ -233,38 +235,38 @@ class FeedAgentTest {
     @Test
     void shouldNotServeAnOlderGenerationOrANonMember() throws IOException {
         start(FeedLimits.STANDARD);
-        RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FakeFeedWorker one = station(0);
-        FakeFeedWorker other = station(1);
-        serve(shards, 1, one, other);
-        fetch(one, 1, 0, new LeafRange(0, 1), 1, 2);
-        serve(shards, 2, other);
-        fetch(other, 2, 0, new LeafRange(0, 4), 1, 2);
-        serve(shards, 1, one);
+        RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 8);
+        FakeFeedWorker workerA = worker(0);
+        FakeFeedWorker workerB = worker(1);
+        serve(shards, 1, workerA, workerB);
+        fetch(workerA, 1, 0, new LeafRange(0, 1), 1, 2);
+        serve(shards, 2, workerB);
+        fetch(workerB, 2, 0, new LeafRange(0, 4), 1, 2);
+        serve(shards, 1, workerA);
 
-        long asked = agent.counters().get(Counter.ASKED);
-        one.arrivals().clear();
-        assertThat(one.request(RUN, 1, 0, new LeafRange(0, 4), 1, 2)).isTrue();
-        assertThat(one.request(RUN, 2, 1, new LeafRange(0, 4), 1, 2)).isTrue();
-        assertThat(one.request(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
+        long requestCount = agent.counters().get(Counter.ASKED);
+        workerA.arrivals().clear();
+        assertThat(workerA.request(RUN, 1, 0, new LeafRange(0, 4), 1, 2)).isTrue();
+        assertThat(workerA.request(RUN, 2, 1, new LeafRange(0, 4), 1, 2)).isTrue();
+        assertThat(workerA.request(RUN, 3, 0, new LeafRange(0, 4), 1, 2)).isTrue();
         FakeFeedWorker.await(
                 "three refusals",
                 () -> agent.dataPlaneCounters().refused(FrameRejection.STALE) == 1
                         && agent.dataPlaneCounters().refused(FrameRejection.UNWANTED) == 2,
-                one,
-                other);
+                workerA,
+                workerB);
 
-        assertThat(agent.counters().get(Counter.ASKED)).isEqualTo(asked);
-        assertThat(one.arrivals()).isEmpty();
+        assertThat(agent.counters().get(Counter.ASKED)).isEqualTo(requestCount);
+        assertThat(workerA.arrivals()).isEmpty();
     }
 
     @Test
-    void shouldStayBoundedWhileAMemberDoesNotRead() throws IOException {
+    void shouldBoundBufferingForAStalledMember() throws IOException {
         int block = 1025;
         start(new FeedLimits(4, 1 << 20, 1, 8, 2));
         RunShards shards = shards(RUN, new FeedPlan(64, 1, 1), block, 256);
-        FakeFeedWorker slow = station(0);
-        FakeFeedWorker quick = station(1);
+        FakeFeedWorker slow = worker(0);
+        FakeFeedWorker quick = worker(1);
         serve(shards, 1, slow, quick);
         fetch(slow, 1, 0, new LeafRange(0, 1), 1, 2);
 
@@ -273,7 +275,7 @@ class FeedAgentTest {
         assertThat(slow.request(RUN, 1, 0, new LeafRange(0, 64), 3, 4)).isTrue();
         fetch(quick, 1, 1, new LeafRange(0, 64), 1, 3);
         for (int leaf = 0; leaf < 64; leaf++) {
-            assertThat(quick.tokens(RUN, 1, 2, leaf)).isEqualTo(counting((64 + leaf) * block, block));
+            assertThat(quick.tokens(RUN, 1, 2, leaf)).isEqualTo(tokenRange((64 + leaf) * block, block));
         }
         FeedCounters counters = agent.counters();
         assertThat(counters.get(Counter.TURNED_AWAY))
@@ -282,18 +284,18 @@ class FeedAgentTest {
         long logged = counters.get(Counter.LOGGED);
         assertThat(counters.get(Counter.READ) - logged).as("leaves in buffers").isLessThanOrEqualTo(4);
 
-        FakeFeedWorker.await("step 2", () -> has(slow, 1, new LeafRange(0, 64), 2, 3), slow);
+        FakeFeedWorker.await("step 2", () -> hasAllLeaves(slow, 1, new LeafRange(0, 64), 2, 3), slow);
         fetch(slow, 1, 0, new LeafRange(0, 64), 3, 4);
-        assertThat(slow.tokens(RUN, 1, 2, 63)).isEqualTo(counting(127 * block, block));
-        assertThat(slow.tokens(RUN, 1, 3, 63)).isEqualTo(counting(191 * block, block));
+        assertThat(slow.tokens(RUN, 1, 2, 63)).isEqualTo(tokenRange(127 * block, block));
+        assertThat(slow.tokens(RUN, 1, 3, 63)).isEqualTo(tokenRange(191 * block, block));
         assertThat(failures).isEmpty();
     }
 
     @Test
-    void shouldRefuseRequestsForWhatDoesNotExist() throws IOException {
+    void shouldRejectOutOfRangeRequests() throws IOException {
         start(FeedLimits.STANDARD);
-        FakeFeedWorker worker = station(0);
-        serve(shards(RUN, PLAN, BLOCK, 8), 1, worker);
+        FakeFeedWorker worker = worker(0);
+        serve(shards(RUN, PLAN, BLOCK_LENGTH, 8), 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
 
         worker.arrivals().clear();
@@ -310,20 +312,20 @@ class FeedAgentTest {
     @Faults(54)
     void shouldReportAChangedShardAndSendNothingMore() throws IOException {
         start(FeedLimits.STANDARD);
-        RunShards shards = shards(RUN, PLAN, BLOCK, 16);
-        FakeFeedWorker worker = station(0);
+        RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 16);
+        FakeFeedWorker worker = worker(0);
         serve(shards, 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 4), 1, 2);
 
         Path second = folder.resolve("run-1/b.bin");
-        ShardFiles.counting(second, TokenType.INT32, 7, 41);
-        long[] nextNs = {System.nanoTime()};
+        ShardFiles.writeConsecutive(second, TokenType.INT32, 7, 41);
+        long[] nextRequestNs = {System.nanoTime()};
         FakeFeedWorker.await(
                 "the report",
                 () -> {
-                    if (System.nanoTime() - nextNs[0] >= 0) {
+                    if (System.nanoTime() - nextRequestNs[0] >= 0) {
                         worker.request(RUN, 1, 0, new LeafRange(0, 4), 2, 3);
-                        nextNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
+                        nextRequestNs[0] = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100);
                     }
                     return !failures.isEmpty();
                 },
@@ -341,11 +343,11 @@ class FeedAgentTest {
     }
 
     @Test
-    void shouldNotReadShardsOnceStoppingIsDone() throws IOException {
+    void shouldNotReadShardsAfterStopCompletes() throws IOException {
         start(FeedLimits.STANDARD);
-        FakeFeedWorker worker = station(0);
+        FakeFeedWorker worker = worker(0);
         for (int round = 1; round <= 20; round++) {
-            RunShards shards = shards(RUN, PLAN, BLOCK, 8);
+            RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 8);
             serve(shards, round, worker);
             fetch(worker, round, 0, new LeafRange(0, 1), 1, 2);
             for (int i = 0; i < 50; i++) {
@@ -362,10 +364,11 @@ class FeedAgentTest {
     @Test
     void shouldReportAMemberThatCannotBeReached() throws IOException {
         start(FeedLimits.STANDARD);
-        RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FakeFeedWorker worker = station(0);
-        FeedAssignment order = order(shards, 1, List.of(worker.member()), List.of(new Endpoint("machine-2", 9, "")));
-        assertThat(agent.serve(order, failures::add)).isTrue();
+        RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 8);
+        FakeFeedWorker worker = worker(0);
+        FeedAssignment assignment =
+                assignment(shards, 1, List.of(worker.member()), List.of(new Endpoint("machine-2", 9, "")));
+        assertThat(agent.serve(assignment, failures::add)).isTrue();
         FakeFeedWorker.await("the report", () -> !failures.isEmpty(), worker);
         assertThat(failures).singleElement().asString().contains("machine-2").contains("has no udp address");
     }
@@ -373,8 +376,8 @@ class FeedAgentTest {
     @Test
     void shouldReportDriverLossToCurrentAndFutureRuns() throws IOException {
         start(FeedLimits.STANDARD);
-        RunShards shards = shards(RUN, PLAN, BLOCK, 8);
-        FakeFeedWorker worker = station(0);
+        RunShards shards = shards(RUN, PLAN, BLOCK_LENGTH, 8);
+        FakeFeedWorker worker = worker(0);
         serve(shards, 1, worker);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
         worker.close();
@@ -388,7 +391,7 @@ class FeedAgentTest {
                 .asString()
                 .contains("the media driver")
                 .contains("is lost");
-        FeedAssignment later = order(shards, 2, List.of(), List.of());
+        FeedAssignment later = assignment(shards, 2, List.of(), List.of());
         assertThat(agent.serve(later, failures::add)).isTrue();
         await().atMost(30, TimeUnit.SECONDS).until(() -> failures.size() == 2);
         assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);

@@ -11,7 +11,7 @@ class FeedMemberTest {
     private final FeedMember member = new FeedMember(new PeerId("a/w0#1"), 3);
 
     @Test
-    void shouldServeTheNearestStepFirst() {
+    void shouldServeTheEarliestStepFirst() {
         member.request(new LeafRequest(3, 0));
         member.request(new LeafRequest(2, 5));
         member.request(new LeafRequest(2, 4));
@@ -49,7 +49,7 @@ class FeedMemberTest {
     }
 
     @Test
-    void shouldRespectItsBufferShareAndBackPressure() {
+    void shouldRespectItsBufferQuotaAndBackPressure() {
         assertThat(member.hasCapacity(4, 5)).isTrue();
         assertThat(member.hasCapacity(5, 5)).isFalse();
         member.onBackPressure(2);

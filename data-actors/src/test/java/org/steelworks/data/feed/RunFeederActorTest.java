@@ -48,7 +48,7 @@ import org.steelworks.data.shard.format.TokenType;
 class RunFeederActorTest {
     private static final RunId RUN = new RunId("run-1");
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
-    private static final int BLOCK = 3;
+    private static final int BLOCK_TOKENS = 3;
     private static final int STEPS = 5;
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -76,7 +76,7 @@ class RunFeederActorTest {
                     sink -> FakeFeedWorker.plane(name, settings, driver.driverFolder(), 1, sink),
                     settings.idleStrategy(),
                     FeedLimits.STANDARD);
-            ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), copy())));
+            ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), localCopyDir())));
             host = kit.spawn(FeedHost.create(agent, copies, name, register));
             nodes.add(this);
             if (register) {
@@ -84,7 +84,7 @@ class RunFeederActorTest {
             }
         }
 
-        Path copy() {
+        Path localCopyDir() {
             return folder.resolve(name);
         }
 
@@ -93,12 +93,12 @@ class RunFeederActorTest {
             return this;
         }
 
-        Node withMore() throws IOException {
-            writeMore(name);
+        Node withAddedShards() throws IOException {
+            writeAddedShards(name);
             return this;
         }
 
-        void lose() {
+        void stopHost() {
             kit.stop(host, TIMEOUT);
         }
 
@@ -110,17 +110,18 @@ class RunFeederActorTest {
     }
 
     private void writeShards(String node) throws IOException {
-        ShardFiles.counting(folder.resolve(node).resolve("data/a.bin"), TokenType.UINT16, 0, 20 * BLOCK);
+        ShardFiles.writeConsecutive(folder.resolve(node).resolve("data/a.bin"), TokenType.UINT16, 0, 20 * BLOCK_TOKENS);
     }
 
-    private void writeMore(String node) throws IOException {
-        ShardFiles.counting(folder.resolve(node).resolve("more/b.bin"), TokenType.UINT16, 500, 12 * BLOCK);
+    private void writeAddedShards(String node) throws IOException {
+        ShardFiles.writeConsecutive(
+                folder.resolve(node).resolve("more/b.bin"), TokenType.UINT16, 500, 12 * BLOCK_TOKENS);
     }
 
     /** Adds a data node to a running feeder. The shards are written first, because the node is queried immediately. */
     private Node addDataNode(String name) throws IOException {
         writeShards(name);
-        writeMore(name);
+        writeAddedShards(name);
         return new Node(name, true);
     }
 
@@ -164,7 +165,7 @@ class RunFeederActorTest {
                 List.of(),
                 List.of(),
                 "data.json",
-                BLOCK - 1,
+                BLOCK_TOKENS - 1,
                 -1,
                 DataSpec.Order.PERMUTED,
                 7,
@@ -177,26 +178,26 @@ class RunFeederActorTest {
     void shouldRetryANodeThatLackedTheShardsBeforeFailing() throws IOException {
         Node coordinatorNode = new Node("control", false);
         Node first = new Node("data-1", true).withShards();
-        Node later = new Node("data-2", true);
+        Node lateNode = new Node("data-2", true);
         feeder(coordinatorNode, request());
-        assertThat(nodeOf(next(RunFeeder.Ready.class).source()))
+        assertThat(nodeOf(expectReport(RunFeeder.Ready.class).source()))
                 .as("the only node with shards is selected")
                 .isSameAs(first);
 
-        later.withShards();
-        first.lose();
+        lateNode.withShards();
+        first.stopHost();
 
-        RunFeeder.Source second = next(RunFeeder.FailedOver.class).source();
-        assertThat(nodeOf(second)).isSameAs(later);
+        RunFeeder.Source second = expectReport(RunFeeder.FailedOver.class).source();
+        assertThat(nodeOf(second)).isSameAs(lateNode);
         assertThat(second.reason().english()).startsWith("data-1 left the cluster; training data comes from data-2");
-        later.lose();
-        assertThat(next(RunFeeder.Failed.class).reason()).contains("there is no such file");
+        lateNode.stopHost();
+        assertThat(expectReport(RunFeeder.Failed.class).reason()).contains("there is no such file");
     }
 
     @Test
-    void shouldAskAgainWhileItWaits() throws IOException {
+    void shouldRetryNodesWhileWaitingForShards() throws IOException {
         Node coordinatorNode = new Node("control", false);
-        Node later = new Node("data-1", true);
+        Node lateNode = new Node("data-1", true);
         AtomicLong clock = new AtomicLong();
         kit.spawn(RunFeeder.create(
                 request(),
@@ -204,19 +205,19 @@ class RunFeederActorTest {
                 new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, true),
                 reports.ref(),
                 clock::get));
-        String reason = next(RunFeeder.Waiting.class).reason().english();
+        String reason = expectReport(RunFeeder.Waiting.class).reason().english();
         while (!reason.contains("has read its shards")) {
-            reason = next(RunFeeder.Waiting.class).reason().english();
+            reason = expectReport(RunFeeder.Waiting.class).reason().english();
         }
-        assertThat(next(RunFeeder.Waiting.class).reason()).hasToString("the run waits for data nodes to join");
+        assertThat(expectReport(RunFeeder.Waiting.class).reason()).hasToString("the run waits for data nodes to join");
 
         clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
         reports.expectNoMessage(Duration.ofMillis(2500));
-        later.withShards();
+        lateNode.withShards();
         clock.addAndGet(RunFeeder.RETRY_INTERVAL_NS);
 
-        assertThat(next(RunFeeder.Waiting.class).reason().english()).isEmpty();
-        assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(later);
+        assertThat(expectReport(RunFeeder.Waiting.class).reason().english()).isEmpty();
+        assertThat(nodeOf(expectReport(RunFeeder.Ready.class).source())).isSameAs(lateNode);
     }
 
     private ActorRef<RunFeeder.Command> feeder(Node coordinatorNode, ShardRequest request) {
@@ -224,7 +225,7 @@ class RunFeederActorTest {
                 request, 1, new RunFeeder.LocalNode(coordinatorNode.host, coordinatorNode.name, false), reports.ref()));
     }
 
-    private <T extends RunFeeder.Report> T next(Class<T> type) {
+    private <T extends RunFeeder.Report> T expectReport(Class<T> type) {
         RunFeeder.Report report = reports.receiveMessage(TIMEOUT);
         while (report instanceof RunFeeder.Waiting && type != RunFeeder.Waiting.class) {
             report = reports.receiveMessage(TIMEOUT);
@@ -240,7 +241,7 @@ class RunFeederActorTest {
     private void serve(ActorRef<RunFeeder.Command> feeder, long generation, Endpoint feed, DataLedger ledger) {
         feeder.tell(new RunFeeder.Serve(
                 new ShardSupervisor.Serve(generation, List.of(worker.member()), List.of(worker.endpoint()), ledger)));
-        worker.enter(RUN, generation, feed);
+        worker.joinGeneration(RUN, generation, feed);
     }
 
     /** Fetches a step, and identifies its blocks by their first tokens. */
@@ -253,14 +254,14 @@ class RunFeederActorTest {
                             && worker.tokens(RUN, generation, step, 1) != null;
                 },
                 worker);
-        List<Integer> found = new ArrayList<>();
+        List<Integer> firstTokens = new ArrayList<>();
         for (int leaf = 0; leaf < PLAN.leaves(); leaf++) {
             int[] tokens = worker.tokens(RUN, generation, step, leaf);
-            for (int at = 0; at < tokens.length; at += BLOCK) {
-                found.add(tokens[at]);
+            for (int offset = 0; offset < tokens.length; offset += BLOCK_TOKENS) {
+                firstTokens.add(tokens[offset]);
             }
         }
-        return found;
+        return firstTokens;
     }
 
     private Node nodeOf(RunFeeder.Source source) {
@@ -271,38 +272,39 @@ class RunFeederActorTest {
     }
 
     /** Returns the blocks that a run without faults would read. */
-    private List<Integer> undisturbed(Node node, DataLedger ledger, int steps, ShardRequest.Added... added)
+    private List<Integer> expectedBlocks(Node node, DataLedger ledger, int steps, ShardRequest.Added... added)
             throws IOException {
-        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
-        List<Integer> first = new ArrayList<>();
+        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.localCopyDir())));
+        List<Integer> firstTokens = new ArrayList<>();
         RunShards reference = RunShards.open(request(), copies);
-        for (ShardRequest.Added more : added) {
-            reference = reference.with(more.set(), reference.candidateShards(more));
+        for (ShardRequest.Added addition : added) {
+            reference = reference.with(addition.set(), reference.candidateShards(addition));
         }
         try (RunShards opened = reference) {
             BlockSource source = opened.source(ledger);
-            int[] ids = new int[BLOCK];
+            int[] ids = new int[BLOCK_TOKENS];
             for (long sample = 0; sample < (long) steps * PLAN.globalBatch(); sample++) {
                 source.read(sample, ids, 0);
-                first.add(ids[0]);
+                firstTokens.add(ids[0]);
             }
         }
-        return first;
+        return firstTokens;
     }
 
     @Test
-    void shouldReportSilentDamageOnlyOfACopyThatTheRunHasRead() throws IOException {
+    void shouldReportCorruptionOnlyInCopiesTheRunHasRead() throws IOException {
         Node coordinatorNode = new Node("control", false);
         new Node("data-1", true).withShards();
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
-        String sha256 = next(RunFeeder.Ready.class)
+        String sha256 = expectReport(RunFeeder.Ready.class)
                 .listing()
                 .sets()
                 .get(0)
                 .get(0)
                 .entry()
                 .sha256();
-        Path corrupt = ShardFiles.counting(folder.resolve("data-2/data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
+        Path corrupt = ShardFiles.writeConsecutive(
+                folder.resolve("data-2/data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK_TOKENS);
         DigestCache.ofUser().record(corrupt, sha256);
         new Node("data-2", true);
         TestProbe<RunFeeder.Intact> intact = kit.createTestProbe(RunFeeder.Intact.class);
@@ -310,10 +312,10 @@ class RunFeederActorTest {
         feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
         intact.expectMessage(TIMEOUT, new RunFeeder.Intact(sha256));
 
-        nodes.get(1).lose();
-        assertThat(next(RunFeeder.FailedOver.class).source().node()).isEqualTo("data-2");
+        nodes.get(1).stopHost();
+        assertThat(expectReport(RunFeeder.FailedOver.class).source().node()).isEqualTo("data-2");
         feeder.tell(new RunFeeder.Check(sha256, Set.of("data-1"), 1 << 30, intact.ref()));
-        RunFeeder.Damaged damaged = next(RunFeeder.Damaged.class);
+        RunFeeder.Damaged damaged = expectReport(RunFeeder.Damaged.class);
         assertThat(damaged.node()).isEqualTo("data-2");
         assertThat(damaged.damage().file()).isEqualTo(corrupt.toString());
     }
@@ -325,25 +327,25 @@ class RunFeederActorTest {
         new Node("data-2", true).withShards();
         new Node("data-3", true).withShards();
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
-        RunFeeder.Ready ready = next(RunFeeder.Ready.class);
+        RunFeeder.Ready ready = expectReport(RunFeeder.Ready.class);
         DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
-        List<Integer> trained = new ArrayList<>();
+        List<Integer> trainedBlocks = new ArrayList<>();
         Endpoint feed = ready.source().endpoint();
         assertThat(ready.source().local()).isFalse();
 
         serve(feeder, 1, feed, ledger);
-        trained.addAll(step(1, 1));
-        trained.addAll(step(1, 2));
+        trainedBlocks.addAll(step(1, 1));
+        trainedBlocks.addAll(step(1, 2));
         Node lost = nodeOf(ready.source());
-        lost.lose();
-        RunFeeder.Source second = next(RunFeeder.FailedOver.class).source();
+        lost.stopHost();
+        RunFeeder.Source second = expectReport(RunFeeder.FailedOver.class).source();
         assertThat(second.reason().english())
                 .startsWith(lost.name + " left the cluster; training data comes from data-");
         serve(feeder, 2, second.endpoint(), ledger);
-        assertThat(step(2, 2)).as("the interrupted step gets the same samples").isEqualTo(trained.subList(4, 8));
-        trained.addAll(step(2, 3));
+        assertThat(step(2, 2)).as("the interrupted step gets the same samples").isEqualTo(trainedBlocks.subList(4, 8));
+        trainedBlocks.addAll(step(2, 3));
         Node broken = nodeOf(second);
-        Files.delete(broken.copy().resolve("data/a.bin"));
+        Files.delete(broken.localCopyDir().resolve("data/a.bin"));
         worker.request(RUN, 2, 0, new LeafRange(0, PLAN.leaves()), 4, 5);
         FakeFeedWorker.await(
                 "the failure",
@@ -352,20 +354,23 @@ class RunFeederActorTest {
                     return broken.agent.dataPlaneCounters().refused() > 0;
                 },
                 worker);
-        RunFeeder.Source third = next(RunFeeder.FailedOver.class).source();
+        RunFeeder.Source third = expectReport(RunFeeder.FailedOver.class).source();
         assertThat(third.reason().english()).contains(broken.name + " no longer feeds the run", "a.bin", "is gone now");
         serve(feeder, 3, third.endpoint(), ledger);
-        trained.addAll(step(3, 4));
-        trained.addAll(step(3, 5));
+        trainedBlocks.addAll(step(3, 4));
+        trainedBlocks.addAll(step(3, 5));
 
-        assertThat(trained).as("one epoch over all blocks").doesNotHaveDuplicates().hasSize(STEPS * PLAN.globalBatch());
-        Node whole = nodeOf(third);
-        assertThat(trained).isEqualTo(undisturbed(whole, ledger, STEPS));
+        assertThat(trainedBlocks)
+                .as("one epoch over all blocks")
+                .doesNotHaveDuplicates()
+                .hasSize(STEPS * PLAN.globalBatch());
+        Node healthyNode = nodeOf(third);
+        assertThat(trainedBlocks).isEqualTo(expectedBlocks(healthyNode, ledger, STEPS));
 
-        whole.lose();
-        assertThat(next(RunFeeder.Failed.class).reason())
+        healthyNode.stopHost();
+        assertThat(expectReport(RunFeeder.Failed.class).reason())
                 .as("the coordinator's node was tried last")
-                .contains("control: " + coordinatorNode.copy().resolve("data"));
+                .contains("control: " + coordinatorNode.localCopyDir().resolve("data"));
     }
 
     @Test
@@ -373,21 +378,21 @@ class RunFeederActorTest {
         Node coordinatorNode = new Node("control", false).withShards();
         new Node("data-1", true);
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
-        RunFeeder.Ready ready = next(RunFeeder.Ready.class);
+        RunFeeder.Ready ready = expectReport(RunFeeder.Ready.class);
         assertThat(ready.source().local()).isTrue();
         assertThat(nodeOf(ready.source())).isSameAs(coordinatorNode);
         DataLedger ledger = record(ready.listing()).initialLedger(List.of(1.0));
         serve(feeder, 1, ready.source().endpoint(), ledger);
-        assertThat(step(1, 1)).isEqualTo(undisturbed(coordinatorNode, ledger, 1));
+        assertThat(step(1, 1)).isEqualTo(expectedBlocks(coordinatorNode, ledger, 1));
     }
 
     @Test
-    void shouldNameWhatIsMissing() throws IOException {
+    void shouldReportTheMissingShardPath() throws IOException {
         Node coordinatorNode = new Node("control", false);
         feeder(coordinatorNode, request());
-        assertThat(next(RunFeeder.Failed.class).reason())
+        assertThat(expectReport(RunFeeder.Failed.class).reason())
                 .as("the error omits the node name if there is only one node")
-                .startsWith(coordinatorNode.copy().resolve("data").toString());
+                .startsWith(coordinatorNode.localCopyDir().resolve("data").toString());
     }
 
     @Test
@@ -395,69 +400,73 @@ class RunFeederActorTest {
         Node coordinatorNode = new Node("control", false).withShards();
         new Node("data-1", true).withShards();
         Node other = new Node("data-2", true);
-        ShardFiles.counting(other.copy().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
+        ShardFiles.writeConsecutive(other.localCopyDir().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK_TOKENS);
         feeder(coordinatorNode, request());
-        assertThat(next(RunFeeder.Failed.class).reason())
+        assertThat(expectReport(RunFeeder.Failed.class).reason())
                 .contains("different shards", "data-1", "data-2", "data/a.bin with sha256");
     }
 
     @Test
-    void shouldNotTakeANodeWhoseShardsAreNotTheRuns() throws IOException {
+    void shouldRejectANodeWithMismatchedShards() throws IOException {
         Node coordinatorNode = new Node("control", false);
-        Node right = new Node("data-1", true).withShards();
-        Node wrong = new Node("data-2", true);
-        ShardFiles.counting(wrong.copy().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK);
-        feeder(coordinatorNode, request().withListed(listing(right).sets()));
-        assertThat(nodeOf(next(RunFeeder.Ready.class).source())).isSameAs(right);
-        right.lose();
-        assertThat(next(RunFeeder.Failed.class).reason())
+        Node matchingNode = new Node("data-1", true).withShards();
+        Node mismatchedNode = new Node("data-2", true);
+        ShardFiles.writeConsecutive(
+                mismatchedNode.localCopyDir().resolve("data/a.bin"), TokenType.UINT16, 1, 20 * BLOCK_TOKENS);
+        feeder(coordinatorNode, request().withListed(listing(matchingNode).sets()));
+        assertThat(nodeOf(expectReport(RunFeeder.Ready.class).source())).isSameAs(matchingNode);
+        matchingNode.stopHost();
+        assertThat(expectReport(RunFeeder.Failed.class).reason())
                 .contains("data-2: data/a.bin was changed", "data.json", "control: ");
     }
 
     @Test
-    void shouldSwitchToTheNodeThatHasAnAddition() throws IOException {
+    void shouldSwitchToTheNodeThatHasTheAddedShards() throws IOException {
         Node coordinatorNode = new Node("control", false);
         new Node("data-1", true).withShards();
         new Node("data-2", true).withShards();
         ActorRef<RunFeeder.Command> feeder = feeder(coordinatorNode, request());
-        RunFeeder.Ready ready = next(RunFeeder.Ready.class);
-        ShardRequest.Added more =
+        RunFeeder.Ready ready = expectReport(RunFeeder.Ready.class);
+        ShardRequest.Added addition =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
-        feeder.tell(new RunFeeder.Offer(more));
-        assertThat(next(RunFeeder.OfferRejected.class).reason())
+        feeder.tell(new RunFeeder.Offer(addition));
+        assertThat(expectReport(RunFeeder.OfferRejected.class).reason())
                 .contains("data-1: ", "data-2: ", "more: there is no such file");
 
-        Node feeding = nodeOf(ready.source());
+        Node activeNode = nodeOf(ready.source());
         Node other = nodes.stream()
-                .filter(node -> node != feeding && node != coordinatorNode)
+                .filter(node -> node != activeNode && node != coordinatorNode)
                 .findFirst()
                 .orElseThrow();
-        other.withMore();
-        feeder.tell(new RunFeeder.Offer(more));
-        RunFeeder.OfferAccepted offered = next(RunFeeder.OfferAccepted.class);
+        other.withAddedShards();
+        feeder.tell(new RunFeeder.Offer(addition));
+        RunFeeder.OfferAccepted offered = expectReport(RunFeeder.OfferAccepted.class);
         assertThat(offered.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
-        feeder.tell(new RunFeeder.CommitAddition(more, offered.shards()));
-        RunFeeder.Source moved = next(RunFeeder.FailedOver.class).source();
-        assertThat(nodeOf(moved)).as("the node with the added shards").isSameAs(other);
+        feeder.tell(new RunFeeder.CommitAddition(addition, offered.shards()));
+        RunFeeder.Source newSource = expectReport(RunFeeder.FailedOver.class).source();
+        assertThat(nodeOf(newSource)).as("the node with the added shards").isSameAs(other);
 
-        DataRecord grown = record(ready.listing())
-                .with(new Addition(0, more.paths(), offered.shards(), null))
+        DataRecord extendedRecord = record(ready.listing())
+                .with(new Addition(0, addition.paths(), offered.shards(), null))
                 .scheduledAt(new DataPlace(2, 3));
-        DataLedger ledger = grown.ledger(List.of(1.0), PLAN.globalBatch());
-        serve(feeder, 3, moved.endpoint(), ledger);
-        List<Integer> trained = new ArrayList<>();
+        DataLedger ledger = extendedRecord.ledger(List.of(1.0), PLAN.globalBatch());
+        serve(feeder, 3, newSource.endpoint(), ledger);
+        List<Integer> trainedBlocks = new ArrayList<>();
         for (long step = 1; step <= 8; step++) {
-            trained.addAll(step(3, step));
+            trainedBlocks.addAll(step(3, step));
         }
-        assertThat(trained).doesNotHaveDuplicates().hasSize(32).isEqualTo(undisturbed(other, ledger, 8, more));
+        assertThat(trainedBlocks)
+                .doesNotHaveDuplicates()
+                .hasSize(32)
+                .isEqualTo(expectedBlocks(other, ledger, 8, addition));
 
         Node late = addDataNode("data-9");
-        other.lose();
-        assertThat(nodeOf(next(RunFeeder.FailedOver.class).source())).isSameAs(late);
+        other.stopHost();
+        assertThat(nodeOf(expectReport(RunFeeder.FailedOver.class).source())).isSameAs(late);
     }
 
     @Test
-    void shouldFailOverFromASilentNode() throws IOException {
+    void shouldFailOverFromAnUnresponsiveNode() throws IOException {
         Node coordinatorNode = new Node("control", false);
         Node withShards = new Node("aside", false).withShards();
         AtomicLong nowNs = new AtomicLong();
@@ -476,7 +485,7 @@ class RunFeederActorTest {
                 .replyTo()
                 .tell(new ShardSupervisor.Opened(
                         RUN, "data-0", listing(withShards), paused, supervisor.ref(), List.of()));
-        assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
+        assertThat(expectReport(RunFeeder.Ready.class).source().endpoint()).isEqualTo(paused);
         Node data = addDataNode("data-1");
 
         for (int ping = 0; ping < 4; ping++) {
@@ -489,15 +498,15 @@ class RunFeederActorTest {
             supervisor.expectMessageClass(ShardSupervisor.Ping.class, TIMEOUT);
             nowNs.addAndGet(1_000_000_000L);
         }
-        RunFeeder.Source source = next(RunFeeder.FailedOver.class).source();
+        RunFeeder.Source source = expectReport(RunFeeder.FailedOver.class).source();
         assertThat(nodeOf(source)).isSameAs(data);
         assertThat(source.reason().english()).startsWith("data-0 does not answer; training data comes from data-1 now");
     }
 
     @Test
-    void shouldStayWithItsNodeWhenShardsAreOfferedThatTheRunHas() throws IOException {
+    void shouldNotFailOverWhenAddedShardsAreOfferedAgain() throws IOException {
         Node coordinatorNode = new Node("control", false);
-        Node unregistered = new Node("aside", false).withShards().withMore();
+        Node unregistered = new Node("aside", false).withShards().withAddedShards();
         TestProbe<FeedHost.Command> host = kit.createTestProbe(FeedHost.Command.class);
         TestProbe<ShardSupervisor.Command> supervisor = kit.createTestProbe(ShardSupervisor.Command.class);
         kit.system().receptionist().tell(Receptionist.register(FeedHost.KEY, host.ref()));
@@ -508,46 +517,46 @@ class RunFeederActorTest {
                 reports.ref(),
                 () -> 0));
         FeedHost.Feed feedRequest = host.expectMessageClass(FeedHost.Feed.class, TIMEOUT);
-        Endpoint feeds = new Endpoint("data-0", 3, "127.0.0.1:9");
+        Endpoint activeEndpoint = new Endpoint("data-0", 3, "127.0.0.1:9");
         feedRequest
                 .replyTo()
                 .tell(new ShardSupervisor.Opened(
-                        RUN, "data-0", listing(unregistered), feeds, supervisor.ref(), List.of()));
-        assertThat(next(RunFeeder.Ready.class).source().endpoint()).isEqualTo(feeds);
+                        RUN, "data-0", listing(unregistered), activeEndpoint, supervisor.ref(), List.of()));
+        assertThat(expectReport(RunFeeder.Ready.class).source().endpoint()).isEqualTo(activeEndpoint);
         addDataNode("data-1");
-        ShardRequest.Added more =
+        ShardRequest.Added addition =
                 new ShardRequest.Added(0, List.of(corpus().resolve("more").toString()));
 
-        feeder.tell(new RunFeeder.Offer(more));
+        feeder.tell(new RunFeeder.Offer(addition));
         supervisor.fishForMessage(
                 TIMEOUT,
                 command -> command instanceof ShardSupervisor.Add
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
-        List<ListedShard> shards = offered(unregistered, more);
-        feedRequest.replyTo().tell(new ShardSupervisor.Added(RUN, more, shards, List.of()));
-        assertThat(next(RunFeeder.OfferAccepted.class).shards()).isEqualTo(shards);
-        feeder.tell(new RunFeeder.CommitAddition(more, shards));
+        List<ListedShard> shards = offered(unregistered, addition);
+        feedRequest.replyTo().tell(new ShardSupervisor.Added(RUN, addition, shards, List.of()));
+        assertThat(expectReport(RunFeeder.OfferAccepted.class).shards()).isEqualTo(shards);
+        feeder.tell(new RunFeeder.CommitAddition(addition, shards));
 
-        feeder.tell(new RunFeeder.Offer(more));
+        feeder.tell(new RunFeeder.Offer(addition));
 
-        assertThat(next(RunFeeder.OfferAccepted.class).shards())
+        assertThat(expectReport(RunFeeder.OfferAccepted.class).shards())
                 .as("accepted without a second reply from the active node")
                 .isEqualTo(shards);
         // The other node replies again during this wait, which must not trigger a failover.
         reports.expectNoMessage(Duration.ofMillis(2500));
     }
 
-    private List<ListedShard> offered(Node node, ShardRequest.Added more) throws IOException {
-        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
+    private List<ListedShard> offered(Node node, ShardRequest.Added addition) throws IOException {
+        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.localCopyDir())));
         try (RunShards opened = RunShards.open(request(), copies);
-                CandidateShards offer = opened.candidateShards(more)) {
+                CandidateShards offer = opened.candidateShards(addition)) {
             return offer.listShards();
         }
     }
 
     private ShardListing listing(Node node) throws IOException {
-        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.copy())));
+        ShardCopies copies = new ShardCopies(List.of(new ShardCopies.Copy(corpus(), node.localCopyDir())));
         try (RunShards opened = RunShards.open(request(), copies)) {
             return opened.listing();
         }

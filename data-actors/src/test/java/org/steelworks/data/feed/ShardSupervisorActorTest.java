@@ -61,7 +61,7 @@ class ShardSupervisorActorTest {
                 FeedLimits.STANDARD);
         worker = new FakeFeedWorker(0, settings, driver.driverFolder());
         supervisor = spawn();
-        ShardFiles.counting(folder.resolve("data/a.bin"), TokenType.UINT16, 100, 24);
+        ShardFiles.writeConsecutive(folder.resolve("data/a.bin"), TokenType.UINT16, 100, 24);
     }
 
     @AfterEach
@@ -76,13 +76,13 @@ class ShardSupervisorActorTest {
         return kit.spawn(ShardSupervisor.create(agent, ShardCopies.NONE, "data-1"));
     }
 
-    private ShardRequest request(List<List<ListedShard>> listed) {
+    private ShardRequest request(List<List<ListedShard>> listedShards) {
         String data = folder.resolve("data").toString();
         return new ShardRequest(
                 RUN,
                 List.of(new DataSpec.ShardSource(data, 1)),
                 List.of(),
-                listed,
+                listedShards,
                 "data.json",
                 2,
                 -1,
@@ -112,7 +112,7 @@ class ShardSupervisorActorTest {
     }
 
     private void fetch(long generation, long step, int leaf) {
-        worker.enter(RUN, generation, agent.endpoint());
+        worker.joinGeneration(RUN, generation, agent.endpoint());
         FakeFeedWorker.await(
                 "leaf " + leaf + " of step " + step,
                 () -> {
@@ -138,7 +138,7 @@ class ShardSupervisorActorTest {
     }
 
     @Test
-    void shouldOpenServeAndCloseWhenNobodyReads() throws IOException {
+    void shouldServeShardsAndCloseTheirFilesWhenIdle() throws IOException {
         ShardSupervisor.Opened opened = open();
         assertThat(opened.run()).isEqualTo(RUN);
         assertThat(opened.node()).isEqualTo("data-1");
@@ -172,25 +172,27 @@ class ShardSupervisorActorTest {
     }
 
     @Test
-    void shouldFeedWhatWasAddedOnceTheLedgerHasIt() throws IOException {
+    void shouldServeAddedShardsOnceTheyAreInTheLedger() throws IOException {
         ShardSupervisor.Opened opened = open();
-        ShardFiles.counting(folder.resolve("more/b.bin"), TokenType.UINT16, 300, 12);
-        ShardRequest.Added nowhere =
+        ShardFiles.writeConsecutive(folder.resolve("more/b.bin"), TokenType.UINT16, 300, 12);
+        ShardRequest.Added missingAddition =
                 new ShardRequest.Added(0, List.of(folder.resolve("nowhere").toString()));
-        ShardRequest.Added more =
+        ShardRequest.Added addition =
                 new ShardRequest.Added(0, List.of(folder.resolve("more").toString()));
-        supervisor.tell(new ShardSupervisor.Add(nowhere));
-        supervisor.tell(new ShardSupervisor.Add(more));
+        supervisor.tell(new ShardSupervisor.Add(missingAddition));
+        supervisor.tell(new ShardSupervisor.Add(addition));
         assertThat(probe.expectMessageClass(ShardSupervisor.AddFailed.class, TIMEOUT)
                         .reason())
                 .contains(folder.resolve("nowhere").toString());
         ShardSupervisor.Added added = probe.expectMessageClass(ShardSupervisor.Added.class, TIMEOUT);
         assertThat(added.shards()).extracting(ListedShard::name).containsExactly("more/b.bin");
-        supervisor.tell(new ShardSupervisor.Add(more));
-        assertThat(probe.receiveMessage(TIMEOUT)).as("a repeated request gets the same reply").isEqualTo(added);
+        supervisor.tell(new ShardSupervisor.Add(addition));
+        assertThat(probe.receiveMessage(TIMEOUT))
+                .as("a repeated request gets the same reply")
+                .isEqualTo(added);
 
-        DataRecord grown = record(opened).with(new Addition(0, more.paths(), added.shards(), null));
-        DataLedger ledger = grown.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4);
+        DataRecord extendedRecord = record(opened).with(new Addition(0, addition.paths(), added.shards(), null));
+        DataLedger ledger = extendedRecord.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4);
         supervisor.tell(serve(3, ledger));
         fetch(3, 3, 0);
         assertThat(worker.tokens(RUN, 3, 3, 0))
@@ -205,15 +207,15 @@ class ShardSupervisorActorTest {
     void shouldNameAMissingLedgerShard() throws IOException {
         ShardSupervisor.Opened opened = open();
         ListedShard other = new ListedShard("more/b.bin", new ShardEntry("ab".repeat(32), 4));
-        DataRecord grown = record(opened).with(new Addition(0, List.of("/more"), List.of(other), null));
-        supervisor.tell(serve(1, grown.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4)));
+        DataRecord extendedRecord = record(opened).with(new Addition(0, List.of("/more"), List.of(other), null));
+        supervisor.tell(serve(1, extendedRecord.scheduledAt(new DataPlace(2, 3)).ledger(List.of(1.0), 4)));
         assertThat(probe.expectMessageClass(ShardSupervisor.FeedFailed.class, TIMEOUT)
                         .reason())
                 .contains("ab".repeat(32));
     }
 
     @Test
-    void shouldCloseWhenItIsEndedFromOutside() throws IOException {
+    void shouldCloseShardsWhenTheActorIsStoppedExternally() throws IOException {
         DataLedger ledger = ledger(open());
         supervisor.tell(serve(1, ledger));
         fetch(1, 1, 0);
@@ -234,10 +236,10 @@ class ShardSupervisorActorTest {
 
     @Test
     void shouldCheckTheShardsAgainstTheListOfAResumedRun() throws IOException {
-        List<List<ListedShard>> listed = open().listing().sets();
-        ShardFiles.counting(folder.resolve("data/new.bin"), TokenType.UINT16, 1, 3);
+        List<List<ListedShard>> listedShards = open().listing().sets();
+        ShardFiles.writeConsecutive(folder.resolve("data/new.bin"), TokenType.UINT16, 1, 3);
         ActorRef<ShardSupervisor.Command> resumed = spawn();
-        resumed.tell(new ShardSupervisor.Open(request(listed), probe.ref()));
+        resumed.tell(new ShardSupervisor.Open(request(listedShards), probe.ref()));
         ShardSupervisor.Opened opened = probe.expectMessageClass(ShardSupervisor.Opened.class, TIMEOUT);
         assertThat(opened.listing().notes())
                 .singleElement()
@@ -247,7 +249,7 @@ class ShardSupervisorActorTest {
 
         Files.delete(folder.resolve("data/a.bin"));
         ActorRef<ShardSupervisor.Command> third = spawn();
-        third.tell(new ShardSupervisor.Open(request(listed), probe.ref()));
+        third.tell(new ShardSupervisor.Open(request(listedShards), probe.ref()));
         assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT)
                         .reason())
                 .contains("data/a.bin is missing")
@@ -257,14 +259,14 @@ class ShardSupervisorActorTest {
     }
 
     @Test
-    void shouldOpenAtTheSecondTry() throws IOException {
+    void shouldAllowRetryingAFailedOpenAndRejectDuplicateShards() throws IOException {
         Path shard = folder.resolve("data/a.bin");
-        Path aside = Files.move(shard, folder.resolve("aside.bin"));
+        Path movedShard = Files.move(shard, folder.resolve("aside.bin"));
         supervisor.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
         probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT);
-        Files.move(aside, shard);
+        Files.move(movedShard, shard);
         assertThat(ledger(open()).blocks()).isEqualTo(8);
-        ShardFiles.counting(folder.resolve("data/b.bin"), TokenType.UINT16, 100, 24);
+        ShardFiles.writeConsecutive(folder.resolve("data/b.bin"), TokenType.UINT16, 100, 24);
         ActorRef<ShardSupervisor.Command> other = spawn();
         other.tell(new ShardSupervisor.Open(request(List.of()), probe.ref()));
         assertThat(probe.expectMessageClass(ShardSupervisor.OpenFailed.class, TIMEOUT)

@@ -40,7 +40,7 @@ class KeyedPermutationTest {
     }
 
     @Test
-    void shouldDependOnSeedKeyAndPass() {
+    void shouldDependOnSeedKeyAndEpoch() {
         long[] base = table(1000, 1, 0, 0);
         assertThat(table(1000, 2, 0, 0)).isNotEqualTo(base);
         assertThat(table(1000, 1, 1, 0)).isNotEqualTo(base);
@@ -50,7 +50,7 @@ class KeyedPermutationTest {
     }
 
     @Test
-    void shouldKeepItsDocumentedValues() {
+    void shouldMatchTheDocumentedTestVectors() {
         // Computed with the Python transcription in docs/internals/sample-order.md.
         assertThat(table(16, 3407, 0, 0)).containsExactly(EXPECTED_16);
         assertThat(new KeyedPermutation(217_500_000_000L, 3407, 1, 2).at(123_456_789_012L))
@@ -100,8 +100,8 @@ class KeyedPermutationTest {
         }
     }
 
-    private static long[] table(int n, long seed, long key, long pass) {
-        KeyedPermutation permutation = new KeyedPermutation(n, seed, key, pass);
+    private static long[] table(int n, long seed, long key, long epoch) {
+        KeyedPermutation permutation = new KeyedPermutation(n, seed, key, epoch);
         long[] table = new long[n];
         for (int i = 0; i < n; i++) {
             table[i] = permutation.at(i);

@@ -28,18 +28,18 @@ class MixtureOrderTest {
     private int shardNumber;
 
     @Test
-    void shouldKeepTheOrderOfOneSet() {
-        DataLedger one = ledger(List.of(1L), 16);
-        assertThat(samples(SampleOrder.permuted(SEED, one), 0, 16))
+    void shouldMatchTheReferenceOrderForASingleDataset() {
+        DataLedger singleDataset = ledger(List.of(1L), 16);
+        assertThat(samples(SampleOrder.permuted(SEED, singleDataset), 0, 16))
                 .as("the test vector in docs/internals/sample-order.md")
                 .containsExactly(9L, 5L, 3L, 7L, 6L, 4L, 8L, 12L, 15L, 10L, 13L, 14L, 11L, 2L, 0L, 1L);
-        assertThat(samples(SampleOrder.steelLlm(SEED, one), 0, 16))
+        assertThat(samples(SampleOrder.steelLlm(SEED, singleDataset), 0, 16))
                 .as("NumPy's permutation")
                 .containsExactly(7L, 0L, 2L, 5L, 13L, 14L, 4L, 9L, 15L, 3L, 11L, 8L, 12L, 1L, 10L, 6L);
     }
 
     @Test
-    void shouldTakeBlocksInOrderFromTheSetsInTurn() {
+    void shouldInterleaveDatasetsByWeightInSequentialOrder() {
         SampleOrder order = SampleOrder.sequential(ledger(List.of(1L, 2L), 5, 3));
         assertThat(samples(order, 0, 15))
                 .as("pattern a b b: dataset a cycles through blocks 0 to 4, dataset b through 5 to 7")
@@ -47,23 +47,23 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldFindTheSameRepeatsAsReadingForwards() {
+    void shouldFindTheSameOccurrencesOfABlockAsALinearScan() {
         DataLedger ledger = ledger(List.of(3L, 2L), 11, 7);
-        for (long at : new long[] {9, 9, 12, 70, 71}) {
+        for (long sampleIndex : new long[] {9, 9, 12, 70, 71}) {
             ShardEntry added = new ShardEntry(Sha256.of("added " + ledger.segmentCount()), 4);
-            var shards = List.of(new AppendRule.Candidate((int) (at % 3 % 2), "added", added));
-            ledger = ((AppendRule.Accept) AppendRule.decide(ledger, shards, at)).ledger();
+            var shards = List.of(new AppendRule.Candidate((int) (sampleIndex % 3 % 2), "added", added));
+            ledger = ((AppendRule.Accept) AppendRule.decide(ledger, shards, sampleIndex)).ledger();
         }
-        for (Function<DataLedger, SampleOrder> kind : exact()) {
-            SampleOrder order = kind.apply(ledger);
+        for (Function<DataLedger, SampleOrder> orderFactory : exactProportionOrders()) {
+            SampleOrder order = orderFactory.apply(ledger);
             for (long block = 0; block < ledger.blocks(); block++) {
                 for (long first : new long[] {0, 10, 133}) {
-                    long wanted = block;
+                    long targetBlock = block;
                     assertThat(order.samplesOf(Set.of(block), first, 300)
                                     .sorted()
                                     .toArray())
                             .isEqualTo(LongStream.range(first, 300)
-                                    .filter(sample -> order.blockOf(sample) == wanted)
+                                    .filter(sample -> order.blockOf(sample) == targetBlock)
                                     .toArray());
                 }
             }
@@ -71,7 +71,7 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldFindOneRepeatInEachEpochOfALargeCorpus() {
+    void shouldFindABlockOncePerEpochInALargeCorpus() {
         SampleOrder order = SampleOrder.permuted(SEED, ledger(List.of(1L, 1L), 100_000_000, 100_000_000));
         long block = order.blockOf(5);
         assertThat(order.samplesOf(Set.of(block), 0, 600_000_000))
@@ -82,11 +82,11 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldOrderEachSetByItself() {
+    void shouldShuffleEachDatasetIndependently() {
         DataLedger ledger = ledger(List.of(3L, 2L), 20, 20);
         SampleOrder order = SampleOrder.permuted(SEED, ledger);
-        List<Long> first = of(samples(order, 0, 100), 0, 20);
-        List<Long> second = of(samples(order, 0, 100), 20, 40);
+        List<Long> first = blocksInRange(samples(order, 0, 100), 0, 20);
+        List<Long> second = blocksInRange(samples(order, 0, 100), 20, 40);
 
         assertThat(first).hasSize(60).isEqualTo(samples(SampleOrder.permuted(SEED, ledger(List.of(1L), 20)), 0, 60));
         assertThat(second).hasSize(40);
@@ -98,7 +98,7 @@ class MixtureOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void shouldUseEveryBlockOfASetOnceAPassInExactProportion(long seed) {
+    void shouldUseEveryBlockOncePerEpochAndMatchTheWeightsExactly(long seed) {
         Random random = new Random(seed);
         List<Long> weights = new ArrayList<>();
         int[] blocks = new int[2 + random.nextInt(3)];
@@ -106,13 +106,13 @@ class MixtureOrderTest {
             weights.add(1L + random.nextInt(9));
             blocks[set] = 1 + random.nextInt(30);
         }
-        int window = (int) weights.stream().mapToLong(w -> w).sum();
+        int totalWeight = (int) weights.stream().mapToLong(w -> w).sum();
         DataLedger ledger = ledger(weights, blocks);
-        for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> all = samples(kind.apply(ledger), 0, 40L * window);
+        for (Function<DataLedger, SampleOrder> orderFactory : exactProportionOrders()) {
+            List<Long> sampledBlocks = samples(orderFactory.apply(ledger), 0, 40L * totalWeight);
             long first = 0;
             for (int set = 0; set < blocks.length; set++) {
-                List<Long> setBlocks = of(all, first, first + blocks[set]);
+                List<Long> setBlocks = blocksInRange(sampledBlocks, first, first + blocks[set]);
                 assertThat(setBlocks).as("weights %s, set %d", weights, set).hasSize((int) (40 * weights.get(set)));
                 for (int from = 0; from + blocks[set] <= setBlocks.size(); from += blocks[set]) {
                     assertThat(setBlocks.subList(from, from + blocks[set]))
@@ -129,16 +129,16 @@ class MixtureOrderTest {
     void shouldNotDependOnAccessOrder(long seed) {
         Random random = new Random(seed);
         DataLedger ledger = ledger(List.of(7L, 3L, 5L), 11, 4, 25);
-        List<Function<DataLedger, SampleOrder>> kinds = new ArrayList<>(exact());
-        kinds.add(l -> SampleOrder.steelLlm(SEED, l));
-        for (Function<DataLedger, SampleOrder> kind : kinds) {
-            List<Long> forward = samples(kind.apply(ledger), 0, 300);
+        List<Function<DataLedger, SampleOrder>> orderFactories = new ArrayList<>(exactProportionOrders());
+        orderFactories.add(l -> SampleOrder.steelLlm(SEED, l));
+        for (Function<DataLedger, SampleOrder> orderFactory : orderFactories) {
+            List<Long> forward = samples(orderFactory.apply(ledger), 0, 300);
             List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < 300; i++) {
                 positions.add(i);
             }
             Collections.shuffle(positions, random);
-            SampleOrder randomAccess = kind.apply(ledger);
+            SampleOrder randomAccess = orderFactory.apply(ledger);
             for (int position : positions) {
                 assertThat(randomAccess.blockOf(position))
                         .as("sample %d", position)
@@ -150,43 +150,47 @@ class MixtureOrderTest {
     }
 
     @Test
-    void shouldKeepWhatWasTrainedWhenDataAreAddedToASet() {
+    void shouldPreserveConsumedSamplesWhenADatasetGrows() {
         DataLedger before = ledger(List.of(1L, 2L), 6, 10);
         DataLedger after = ((AppendRule.Accept) AppendRule.decide(before, List.of(shard(1, 4)), 9)).ledger();
-        for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> oldOrder = samples(kind.apply(before), 0, 15);
-            List<Long> newOrder = samples(kind.apply(after), 0, 21);
+        for (Function<DataLedger, SampleOrder> orderFactory : exactProportionOrders()) {
+            List<Long> oldOrder = samples(orderFactory.apply(before), 0, 15);
+            List<Long> newOrder = samples(orderFactory.apply(after), 0, 21);
             assertThat(newOrder.subList(0, 9)).isEqualTo(oldOrder.subList(0, 9));
-            List<Long> expected = new ArrayList<>(of(oldOrder.subList(9, 15), 6, 16));
+            List<Long> expected = new ArrayList<>(blocksInRange(oldOrder.subList(9, 15), 6, 16));
             LongStream.range(16, 20).forEach(expected::add);
-            assertThat(of(newOrder.subList(9, 21), 6, 20))
+            assertThat(blocksInRange(newOrder.subList(9, 21), 6, 20))
                     .as("set 1: four blocks not trained yet and the four added")
                     .containsExactlyInAnyOrderElementsOf(expected);
         }
     }
 
     @Test
-    void shouldKeepEachSetsPositionWhenWeightsChange() {
+    void shouldKeepEachDatasetsPositionWhenWeightsChange() {
         DataLedger before = ledger(List.of(1L, 2L), 6, 10);
-        DataLedger paused = mixed(before, 7, 0, 1);
-        DataLedger after = mixed(paused, 12, 3, 1);
-        for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> oldOrder = samples(kind.apply(before), 0, 60);
-            List<Long> newOrder = samples(kind.apply(after), 0, 60);
+        DataLedger paused = withWeights(before, 7, 0, 1);
+        DataLedger after = withWeights(paused, 12, 3, 1);
+        for (Function<DataLedger, SampleOrder> orderFactory : exactProportionOrders()) {
+            List<Long> oldOrder = samples(orderFactory.apply(before), 0, 60);
+            List<Long> newOrder = samples(orderFactory.apply(after), 0, 60);
             assertThat(newOrder.subList(0, 7)).isEqualTo(oldOrder.subList(0, 7));
             assertThat(newOrder.subList(7, 12)).as("dataset 0 has weight 0").allMatch(block -> block >= 6);
             for (long[] set : new long[][] {{0, 6}, {6, 16}}) {
-                List<Long> setBlocks = of(newOrder, set[0], set[1]);
-                List<Long> same = of(samples(kind.apply(before), 0, 300), set[0], set[1]);
-                assertThat(setBlocks).as("the order within the dataset is unchanged").isEqualTo(same.subList(0, setBlocks.size()));
+                List<Long> setBlocks = blocksInRange(newOrder, set[0], set[1]);
+                List<Long> baselineBlocks = blocksInRange(samples(orderFactory.apply(before), 0, 300), set[0], set[1]);
+                assertThat(setBlocks)
+                        .as("the order within the dataset is unchanged")
+                        .isEqualTo(baselineBlocks.subList(0, setBlocks.size()));
             }
-            assertThat(of(newOrder.subList(12, 60), 0, 6)).as("dataset 0 supplies 3/4 of the samples").hasSize(36);
+            assertThat(blocksInRange(newOrder.subList(12, 60), 0, 6))
+                    .as("dataset 0 supplies 3/4 of the samples")
+                    .hasSize(36);
         }
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-    void shouldUseEveryBlockOnceAPassThroughChangesOfWeightsAndAdditions(long seed) {
+    void shouldUseEveryBlockOncePerEpochAcrossReweightingAndAppends(long seed) {
         Random random = new Random(seed);
         int sets = 2 + random.nextInt(3);
         List<Long> weights = new ArrayList<>();
@@ -196,41 +200,42 @@ class MixtureOrderTest {
             blocks[set] = 1 + random.nextInt(20);
         }
         DataLedger ledger = ledger(weights, blocks);
-        List<DataLedger> grown = new ArrayList<>(List.of(ledger));
+        List<DataLedger> ledgerVersions = new ArrayList<>(List.of(ledger));
         List<Long> positions = new ArrayList<>(List.of(0L));
-        long at = 0;
+        long sampleIndex = 0;
         for (int change = 0; change < 12; change++) {
-            at += random.nextInt(60);
+            sampleIndex += random.nextInt(60);
             if (random.nextBoolean()) {
-                List<AppendRule.Candidate> more = List.of(shard(random.nextInt(sets), 1 + random.nextInt(15)));
-                ledger = ((AppendRule.Accept) AppendRule.decide(ledger, more, at)).ledger();
+                List<AppendRule.Candidate> addedShards = List.of(shard(random.nextInt(sets), 1 + random.nextInt(15)));
+                ledger = ((AppendRule.Accept) AppendRule.decide(ledger, addedShards, sampleIndex)).ledger();
             } else {
-                long[] other = new long[sets];
+                long[] newWeights = new long[sets];
                 for (int set = 0; set < sets; set++) {
-                    other[set] = random.nextInt(10);
+                    newWeights[set] = random.nextInt(10);
                 }
-                other[random.nextInt(sets)] = 11L + change;
-                ledger = mixed(ledger, at, other);
+                newWeights[random.nextInt(sets)] = 11L + change;
+                ledger = withWeights(ledger, sampleIndex, newWeights);
             }
-            grown.add(ledger);
-            positions.add(at);
+            ledgerVersions.add(ledger);
+            positions.add(sampleIndex);
         }
-        long end = at + 200;
-        for (Function<DataLedger, SampleOrder> kind : exact()) {
-            List<Long> all = byContent(kind.apply(ledger), ledger, end);
-            for (int i = 0; i < grown.size(); i++) {
+        long end = sampleIndex + 200;
+        for (Function<DataLedger, SampleOrder> orderFactory : exactProportionOrders()) {
+            List<Long> sampledBlocks = sampledBlockIds(orderFactory.apply(ledger), ledger, end);
+            for (int i = 0; i < ledgerVersions.size(); i++) {
                 int until = Math.toIntExact(i + 1 < positions.size() ? positions.get(i + 1) : end);
-                assertThat(byContent(kind.apply(grown.get(i)), grown.get(i), until))
+                assertThat(sampledBlockIds(orderFactory.apply(ledgerVersions.get(i)), ledgerVersions.get(i), until))
                         .as("seed %d: changes after change %d do not alter earlier samples", seed, i)
-                        .isEqualTo(all.subList(0, until));
+                        .isEqualTo(sampledBlocks.subList(0, until));
             }
-            requirePasses(seed, grown, positions, all);
+            assertNoRepeatsWithinEpochs(seed, ledgerVersions, positions, sampledBlocks);
         }
     }
 
     /** Checks that each dataset is sampled without replacement until it is exhausted. */
-    private static void requirePasses(long seed, List<DataLedger> grown, List<Long> positions, List<Long> all) {
-        int sets = grown.get(0).sets().size();
+    private static void assertNoRepeatsWithinEpochs(
+            long seed, List<DataLedger> ledgerVersions, List<Long> positions, List<Long> sampledBlocks) {
+        int sets = ledgerVersions.get(0).sets().size();
         List<List<Long>> known = new ArrayList<>();
         List<List<Long>> unread = new ArrayList<>();
         for (int set = 0; set < sets; set++) {
@@ -238,17 +243,17 @@ class MixtureOrderTest {
             unread.add(new ArrayList<>());
         }
         int next = 0;
-        for (int n = 0; n < all.size(); n++) {
-            while (next < grown.size() && positions.get(next) <= n) {
+        for (int n = 0; n < sampledBlocks.size(); n++) {
+            while (next < ledgerVersions.size() && positions.get(next) <= n) {
                 for (int set = 0; set < sets; set++) {
-                    List<Long> fresh = contents(grown.get(next), set);
-                    fresh.removeAll(known.get(set));
-                    known.get(set).addAll(fresh);
-                    unread.get(set).addAll(fresh);
+                    List<Long> addedBlocks = blockIds(ledgerVersions.get(next), set);
+                    addedBlocks.removeAll(known.get(set));
+                    known.get(set).addAll(addedBlocks);
+                    unread.get(set).addAll(addedBlocks);
                 }
                 next++;
             }
-            long block = all.get(n);
+            long block = sampledBlocks.get(n);
             int set = 0;
             while (!known.get(set).contains(block)) {
                 set++;
@@ -263,79 +268,79 @@ class MixtureOrderTest {
     }
 
     /** Identifies blocks by shard and offset, because ledger-wide indexes shift when data is added. */
-    private static List<Long> byContent(SampleOrder order, DataLedger ledger, long end) {
+    private static List<Long> sampledBlockIds(SampleOrder order, DataLedger ledger, long end) {
         BlockTable table = new BlockTable(ledger);
         return samples(order, 0, end).stream()
                 .map(block -> {
                     BlockAddress address = table.locate(block);
-                    return content(table.shards().get(address.shard()), address.block());
+                    return blockId(table.shards().get(address.shard()), address.block());
                 })
                 .toList();
     }
 
-    private static List<Long> contents(DataLedger ledger, int set) {
-        List<Long> contents = new ArrayList<>();
+    private static List<Long> blockIds(DataLedger ledger, int set) {
+        List<Long> blockIds = new ArrayList<>();
         for (Segment segment : ledger.sets().get(set).segments()) {
             for (ShardEntry shard : segment.shards()) {
-                LongStream.range(0, shard.blocks()).forEach(block -> contents.add(content(shard, block)));
+                LongStream.range(0, shard.blocks()).forEach(block -> blockIds.add(blockId(shard, block)));
             }
         }
-        return contents;
+        return blockIds;
     }
 
-    private static long content(ShardEntry shard, long block) {
+    private static long blockId(ShardEntry shard, long block) {
         return Long.parseLong(shard.sha256(), 16) * 1000 + block;
     }
 
     @Test
     void shouldRejectWeightChangesInSteelLlmsOrder() {
-        assertThatThrownBy(() -> SampleOrder.steelLlm(SEED, mixed(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
+        assertThatThrownBy(() -> SampleOrder.steelLlm(SEED, withWeights(ledger(List.of(1L, 2L), 6, 10), 7, 1, 1)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("changed after sample 7");
     }
 
     @Test
-    void shouldSelectSetsLikeSteelLlm() {
+    void shouldSelectDatasetsLikeSteelLlm() {
         // Python 3: r = random.Random(seed); [r.choices(sets, weights)[0] for _ in range(40)]
-        assertThat(drawn(3407, List.of(7L, 3L))).isEqualTo("aaaababbaaaababaaaabbabbaabbbaaaaaaaaaab");
-        assertThat(drawn(7, List.of(2L, 1L, 1L))).isEqualTo("aababaabaaaaacaabcbacacaaaacabbabaaabaab");
+        assertThat(sampleDatasetLetters(3407, List.of(7L, 3L))).isEqualTo("aaaababbaaaababaaaabbabbaabbbaaaaaaaaaab");
+        assertThat(sampleDatasetLetters(7, List.of(2L, 1L, 1L))).isEqualTo("aababaabaaaaacaabcbacacaaaacabbabaaabaab");
         PythonRandom random = new PythonRandom(3407);
         assertThat(List.of(random.random(), random.random(), random.random()))
                 .containsExactly(0.056836637998436745, 0.13270277776504658, 0.21491599383387472);
     }
 
     @Test
-    void shouldOrderEachSetLikeSteelLlm() {
+    void shouldShuffleEachDatasetLikeSteelLlm() {
         DataLedger ledger = ledger(List.of(7L, 3L), 16, 8);
-        List<Long> all = samples(SampleOrder.steelLlm(SEED, ledger), 0, 200);
-        assertThat(of(all, 0, 16).subList(0, 16))
+        List<Long> sampledBlocks = samples(SampleOrder.steelLlm(SEED, ledger), 0, 200);
+        assertThat(blocksInRange(sampledBlocks, 0, 16).subList(0, 16))
                 .isEqualTo(samples(SampleOrder.steelLlm(SEED, ledger(List.of(1L), 16)), 0, 16));
-        assertThat(of(all, 16, 24).subList(0, 16))
+        assertThat(blocksInRange(sampledBlocks, 16, 24).subList(0, 16))
                 .as("NumPy's two permutations of 8 from one generator")
                 .containsExactly(23L, 21L, 19L, 16L, 20L, 17L, 18L, 22L, 21L, 18L, 17L, 16L, 20L, 23L, 22L, 19L);
-        SampleOrder far = SampleOrder.steelLlm(SEED, ledger);
-        long later = far.blockOf(200_000);
-        assertThat(samples(far, 0, 200)).isEqualTo(all);
-        assertThat(far.blockOf(200_000)).isEqualTo(later);
+        SampleOrder order = SampleOrder.steelLlm(SEED, ledger);
+        long distantBlock = order.blockOf(200_000);
+        assertThat(samples(order, 0, 200)).isEqualTo(sampledBlocks);
+        assertThat(order.blockOf(200_000)).isEqualTo(distantBlock);
     }
 
-    private static DataLedger mixed(DataLedger ledger, long at, long... weights) {
+    private static DataLedger withWeights(DataLedger ledger, long sampleIndex, long... weights) {
         AppendRule.Decision decision =
-                MixtureRule.decide(ledger, LongStream.of(weights).boxed().toList(), at);
+                MixtureRule.decide(ledger, LongStream.of(weights).boxed().toList(), sampleIndex);
         assertThat(decision).as(decision.reason()).isInstanceOf(AppendRule.Accept.class);
         return ((AppendRule.Accept) decision).ledger();
     }
 
-    private static String drawn(long seed, List<Long> weights) {
-        SteelLlmMixtureSampler draws = new SteelLlmMixtureSampler(seed, DataLedger.empty(weights));
+    private static String sampleDatasetLetters(long seed, List<Long> weights) {
+        SteelLlmMixtureSampler sampler = new SteelLlmMixtureSampler(seed, DataLedger.empty(weights));
         StringBuilder sets = new StringBuilder();
         for (int n = 0; n < 40; n++) {
-            sets.append((char) ('a' + draws.at(n).set()));
+            sets.append((char) ('a' + sampler.at(n).set()));
         }
         return sets.toString();
     }
 
-    private static List<Function<DataLedger, SampleOrder>> exact() {
+    private static List<Function<DataLedger, SampleOrder>> exactProportionOrders() {
         return List.of(ledger -> SampleOrder.permuted(SEED, ledger), SampleOrder::sequential);
     }
 
@@ -354,7 +359,7 @@ class MixtureOrderTest {
     }
 
     /** Returns the blocks whose index is in {@code [first, end)}, preserving their order. */
-    private static List<Long> of(List<Long> blocks, long first, long end) {
+    private static List<Long> blocksInRange(List<Long> blocks, long first, long end) {
         return blocks.stream().filter(block -> block >= first && block < end).toList();
     }
 

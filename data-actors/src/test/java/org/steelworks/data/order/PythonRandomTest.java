@@ -35,16 +35,20 @@ class PythonRandomTest {
      */
     @Test
     void shouldMatchPythonAtSteelLlmsDatasetSizes() throws NoSuchAlgorithmException {
-        int[] code = sample(66_383, 13_667);
-        assertThat(code).startsWith(59_784, 49_417, 56_934, 37_158, 65_618).endsWith(60_245);
-        assertThat(digest(code)).isEqualTo("500380425b11b7872b213817ead7172124c8b8d4ae694eb4c96cd803d50d4078");
-        int[] pairs = sample(60_917, 13_600);
-        assertThat(pairs).startsWith(29_892, 59_200, 24_708, 28_467, 18_579).endsWith(1_048);
-        assertThat(digest(pairs)).isEqualTo("4e6e245ee52eea72318dfaa8a94470b17a7ff5461f9e10cce995bb434c7d9227");
+        int[] codeFeedback = sample(66_383, 13_667);
+        assertThat(codeFeedback)
+                .startsWith(59_784, 49_417, 56_934, 37_158, 65_618)
+                .endsWith(60_245);
+        assertThat(digest(codeFeedback)).isEqualTo("500380425b11b7872b213817ead7172124c8b8d4ae694eb4c96cd803d50d4078");
+        int[] ultraFeedback = sample(60_917, 13_600);
+        assertThat(ultraFeedback)
+                .startsWith(29_892, 59_200, 24_708, 28_467, 18_579)
+                .endsWith(1_048);
+        assertThat(digest(ultraFeedback)).isEqualTo("4e6e245ee52eea72318dfaa8a94470b17a7ff5461f9e10cce995bb434c7d9227");
     }
 
     @Test
-    void shouldRefuseMoreThanThereAre() {
+    void shouldRejectASampleLargerThanThePopulation() {
         assertThatThrownBy(() -> sample(3, 4)).hasMessageContaining("4 of 3");
     }
 

@@ -21,7 +21,7 @@ class SampleOrderTest {
     private int shardNumber;
 
     @Test
-    void shouldRunThroughAllBlocksOnceAPass() {
+    void shouldUseEveryBlockOncePerEpoch() {
         DataLedger ledger = append(DataLedger.empty(), 0, 7, 5);
         for (SampleOrder order : orders(ledger)) {
             assertThat(samples(order, 0, 12))
@@ -34,7 +34,7 @@ class SampleOrderTest {
     }
 
     @Test
-    void shouldOrderEachPassAnew() {
+    void shouldReshuffleEachEpoch() {
         DataLedger ledger = append(DataLedger.empty(), 0, 50);
         SampleOrder order = SampleOrder.permuted(3407, ledger);
         assertThat(samples(order, 0, 50)).isNotEqualTo(samples(order, 50, 100));
@@ -46,14 +46,14 @@ class SampleOrderTest {
     void shouldNotDependOnAccessOrder(long seed) {
         Random random = new Random(seed);
         DataLedger ledger = randomLedger(random);
-        for (Function<DataLedger, SampleOrder> kind : kinds()) {
-            List<Long> forward = samples(kind.apply(ledger), 0, 300);
+        for (Function<DataLedger, SampleOrder> orderFactory : orderFactories()) {
+            List<Long> forward = samples(orderFactory.apply(ledger), 0, 300);
             List<Integer> positions = new ArrayList<>();
             for (int i = 0; i < 300; i++) {
                 positions.add(i);
             }
             Collections.shuffle(positions, random);
-            SampleOrder randomAccess = kind.apply(ledger);
+            SampleOrder randomAccess = orderFactory.apply(ledger);
             for (int position : positions) {
                 assertThat(randomAccess.blockOf(position))
                         .as("seed %d, sample %d", seed, position)
@@ -64,28 +64,31 @@ class SampleOrderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15, 16, 17, 18})
-    void shouldKeepWhatWasTrainedAndMixTheRestWithTheNew(long seed) {
+    void shouldPreserveConsumedSamplesAndMixRemainingWithAppendedBlocks(long seed) {
         Random random = new Random(seed);
-        for (Function<DataLedger, SampleOrder> kind : kinds()) {
+        for (Function<DataLedger, SampleOrder> orderFactory : orderFactories()) {
             DataLedger before = append(DataLedger.empty(), 0, 5 + random.nextInt(20), 1 + random.nextInt(9));
-            long old = before.blocks();
-            long at = random.nextInt((int) (3 * old));
-            DataLedger after = append(before, at, 1 + random.nextInt(12));
-            SampleOrder oldOrder = kind.apply(before);
-            SampleOrder newOrder = kind.apply(after);
+            long oldBlockCount = before.blocks();
+            long appendAtSample = random.nextInt((int) (3 * oldBlockCount));
+            DataLedger after = append(before, appendAtSample, 1 + random.nextInt(12));
+            SampleOrder oldOrder = orderFactory.apply(before);
+            SampleOrder newOrder = orderFactory.apply(after);
 
-            assertThat(samples(newOrder, 0, at)).isEqualTo(samples(oldOrder, 0, at));
+            assertThat(samples(newOrder, 0, appendAtSample)).isEqualTo(samples(oldOrder, 0, appendAtSample));
 
-            long rest = before.sets().get(0).remainingInEpoch(at);
-            long added = after.blocks() - old;
-            List<Long> expected = new ArrayList<>(samples(oldOrder, at, at + rest));
-            LongStream.range(old, old + added).forEach(expected::add);
-            assertThat(samples(newOrder, at, at + rest + added))
-                    .as("seed %d: add %d blocks to %d at sample %d", seed, added, old, at)
+            long remainingInEpoch = before.sets().get(0).remainingInEpoch(appendAtSample);
+            long addedBlockCount = after.blocks() - oldBlockCount;
+            List<Long> expected = new ArrayList<>(samples(oldOrder, appendAtSample, appendAtSample + remainingInEpoch));
+            LongStream.range(oldBlockCount, oldBlockCount + addedBlockCount).forEach(expected::add);
+            assertThat(samples(newOrder, appendAtSample, appendAtSample + remainingInEpoch + addedBlockCount))
+                    .as(
+                            "seed %d: add %d blocks to %d at sample %d",
+                            seed, addedBlockCount, oldBlockCount, appendAtSample)
                     .containsExactlyInAnyOrderElementsOf(expected);
 
-            long next = at + rest + added;
-            assertThat(samples(newOrder, next, next + after.blocks())).doesNotHaveDuplicates();
+            long nextEpochStart = appendAtSample + remainingInEpoch + addedBlockCount;
+            assertThat(samples(newOrder, nextEpochStart, nextEpochStart + after.blocks()))
+                    .doesNotHaveDuplicates();
         }
     }
 
@@ -93,10 +96,10 @@ class SampleOrderTest {
     void shouldDeliverEveryBlockEquallyOftenThroughManyAppends() {
         Random random = new Random(5);
         DataLedger ledger = append(DataLedger.empty(), 0, 10);
-        long at = 0;
+        long appendAtSample = 0;
         for (int i = 0; i < 6; i++) {
-            at += random.nextInt(4);
-            ledger = append(ledger, at, 1 + random.nextInt(6));
+            appendAtSample += random.nextInt(4);
+            ledger = append(ledger, appendAtSample, 1 + random.nextInt(6));
         }
         long end = ledger.sets().get(0).segments().get(6).firstSample()
                 + ledger.sets().get(0).segments().get(6).firstEpochSamples();
@@ -111,10 +114,12 @@ class SampleOrderTest {
     }
 
     private List<SampleOrder> orders(DataLedger ledger) {
-        return kinds().stream().map(kind -> kind.apply(ledger)).toList();
+        return orderFactories().stream()
+                .map(orderFactory -> orderFactory.apply(ledger))
+                .toList();
     }
 
-    private static List<Function<DataLedger, SampleOrder>> kinds() {
+    private static List<Function<DataLedger, SampleOrder>> orderFactories() {
         return List.of(
                 ledger -> SampleOrder.permuted(3407, ledger),
                 SampleOrder::sequential,
@@ -123,21 +128,21 @@ class SampleOrderTest {
 
     private DataLedger randomLedger(Random random) {
         DataLedger ledger = append(DataLedger.empty(), 0, 3 + random.nextInt(30));
-        long at = 0;
+        long appendAtSample = 0;
         for (int i = 0; i < 4; i++) {
-            at += random.nextInt(60);
-            ledger = append(ledger, at, 1 + random.nextInt(20), 1 + random.nextInt(20));
+            appendAtSample += random.nextInt(60);
+            ledger = append(ledger, appendAtSample, 1 + random.nextInt(20), 1 + random.nextInt(20));
         }
         return ledger;
     }
 
-    private DataLedger append(DataLedger ledger, long at, int... blocks) {
+    private DataLedger append(DataLedger ledger, long appendAtSample, int... blocks) {
         List<AppendRule.Candidate> shards = new ArrayList<>();
         for (int count : blocks) {
             String hash = String.format("%064x", ++shardNumber);
             shards.add(new AppendRule.Candidate(0, "s" + shardNumber, new ShardEntry(hash, count)));
         }
-        return ((AppendRule.Accept) AppendRule.decide(ledger, shards, at)).ledger();
+        return ((AppendRule.Accept) AppendRule.decide(ledger, shards, appendAtSample)).ledger();
     }
 
     private static List<Long> samples(SampleOrder order, long from, long to) {

@@ -45,7 +45,7 @@ class PackResumeTest {
     private Path folder;
 
     private Path tokenizer;
-    private Path in;
+    private Path inputDir;
     private Path staging;
     private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
     private int blocksPerShard = 1000;
@@ -54,7 +54,7 @@ class PackResumeTest {
     @BeforeEach
     void createFolders() throws IOException {
         tokenizer = TinyTokenizer.write(folder.resolve("tok"));
-        in = Files.createDirectories(folder.resolve("in"));
+        inputDir = Files.createDirectories(folder.resolve("in"));
         staging = folder.resolve("out/.packing");
     }
 
@@ -70,9 +70,9 @@ class PackResumeTest {
         "jsonl, 2",
         "jsonl.gz, 2"
     })
-    void shouldResumeAfterEveryShard(String format, int originalProcesses) throws IOException {
-        if (originalProcesses > 0) {
-            rules = new PackRules.Original(SourceSet.SKY, originalProcesses, 170);
+    void shouldResumeAfterEveryShard(String format, int steelLlmProcesses) throws IOException {
+        if (steelLlmProcesses > 0) {
+            rules = new PackRules.Original(SourceSet.SKY, steelLlmProcesses, 170);
         }
         write("a", format);
         write("b", format);
@@ -93,11 +93,11 @@ class PackResumeTest {
         write("a", "jsonl");
         interruptAfter(3);
         FileTime written = Files.getLastModifiedTime(staging.resolve("shard_0000000003.bin"));
-        List<PackProgress> seen = new ArrayList<>();
+        List<PackProgress> progressUpdates = new ArrayList<>();
 
-        PackRun.run(spec("out"), seen::add);
+        PackRun.run(spec("out"), progressUpdates::add);
 
-        assertThat(seen.get(0).bytesRead()).isGreaterThan(2L * FileTasks.BATCH_BYTES);
+        assertThat(progressUpdates.get(0).bytesRead()).isGreaterThan(2L * FileTasks.BATCH_BYTES);
         assertThat(Files.getLastModifiedTime(folder.resolve("out/shard_0000000003.bin")))
                 .isEqualTo(written);
     }
@@ -121,7 +121,7 @@ class PackResumeTest {
     }
 
     @Test
-    void shouldNoticeAnEditThatKeepsSizeAndModificationTime() throws IOException {
+    void shouldDetectAnEditThatKeepsSizeAndModificationTime() throws IOException {
         Path file = write("a", "jsonl");
         interruptAfter(2);
         FileTime modified = Files.getLastModifiedTime(file);
@@ -132,7 +132,7 @@ class PackResumeTest {
     }
 
     @Test
-    void shouldNoticeOtherOptions() throws IOException {
+    void shouldRestartWhenOptionsChange() throws IOException {
         write("a", "jsonl");
         interruptAfter(2);
         blocksPerShard++;
@@ -147,7 +147,7 @@ class PackResumeTest {
         "quarantine.jsonl, were changed or removed",
         "journal, finished shards"
     })
-    void shouldRepeatTheWorkOfATruncatedFile(String name, String notice) throws IOException {
+    void shouldRepackWhenAStagedFileIsTruncated(String name, String notice) throws IOException {
         write("a", "jsonl");
         interruptAfter(2);
         byte[] bytes = Files.readAllBytes(staging.resolve(name));
@@ -168,8 +168,8 @@ class PackResumeTest {
     }
 
     @Test
-    void shouldRefuseASecondPackingIntoTheFolder() throws IOException {
-        Files.writeString(in.resolve("a.jsonl"), "{\"text\":\"a\"}");
+    void shouldRejectConcurrentPackingIntoTheSameFolder() throws IOException {
+        Files.writeString(inputDir.resolve("a.jsonl"), "{\"text\":\"a\"}");
 
         PackReport report = PackRun.run(spec("out"), p -> assertThatThrownBy(() -> PackRun.run(spec("out"), q -> {}))
                 .hasMessageContaining("another steel pack"));
@@ -180,9 +180,11 @@ class PackResumeTest {
     /** The second range starts with a byte order mark, which only the file's first line may have. */
     @ParameterizedTest
     @ValueSource(strings = {"\n", "\r", "\r\n"})
-    void shouldNumberLinesAcrossRanges(String end) throws IOException {
-        String marked = "\uFEFF{\"text\":\"" + "a b ".repeat(FileTasks.BATCH_BYTES / 4) + "\"}";
-        Files.writeString(in.resolve("a.jsonl"), String.join(end, marked, marked, "", "{}", "{\"text\":\"b\"}"));
+    void shouldNumberLinesAcrossRanges(String lineSeparator) throws IOException {
+        String lineWithBom = "\uFEFF{\"text\":\"" + "a b ".repeat(FileTasks.BATCH_BYTES / 4) + "\"}";
+        Files.writeString(
+                inputDir.resolve("a.jsonl"),
+                String.join(lineSeparator, lineWithBom, lineWithBom, "", "{}", "{\"text\":\"b\"}"));
 
         PackReport report = PackRun.run(spec("out"), p -> {});
 
@@ -193,13 +195,13 @@ class PackResumeTest {
 
     /** 10,000 rows of 99 letters plus EOS make one million two-byte tokens (2 MB). */
     @Test
-    void shouldWarnOfATightDiskAndRefuseAFarTooSmallOne() throws IOException {
-        Files.writeString(in.resolve("a.jsonl"), ("{\"text\":\"" + "x".repeat(99) + "\"}\n").repeat(10_000));
+    void shouldWarnOnLowDiskSpaceAndFailIfFarTooLow() throws IOException {
+        Files.writeString(inputDir.resolve("a.jsonl"), ("{\"text\":\"" + "x".repeat(99) + "\"}\n").repeat(10_000));
         blocksPerShard = 1;
         try (Tokenizer tiny = Tokenizer.open(tokenizer)) {
             DiskSpaceCheck space = new DiskSpaceCheck(
                     spec("out"),
-                    InputFiles.find(List.of(in), false),
+                    InputFiles.find(List.of(inputDir), false),
                     new RowEncoder(rules, tiny, TinyTokenizer.EOS),
                     TokenType.UINT16);
 
@@ -212,27 +214,27 @@ class PackResumeTest {
 
     /** Interrupts packing once more than {@code shards} shards are finished, and returns the finished shard count. */
     private long interruptAfter(long shards) {
-        List<Long> reached = new ArrayList<>();
+        List<Long> shardCounts = new ArrayList<>();
         Consumer<PackProgress> interrupt = progress -> {
             if (progress.shards() > shards) {
-                reached.add(progress.shards());
+                shardCounts.add(progress.shards());
                 throw new CancellationException();
             }
         };
         assertThatThrownBy(() -> PackRun.run(spec("out"), interrupt, notices::add))
                 .isInstanceOf(CancellationException.class);
-        return reached.get(0);
+        return shardCounts.get(0);
     }
 
     private void assertResumes(String notice) throws IOException {
         notices.clear();
         assertThat(PackRun.run(spec("out"), p -> {}, notices::add)).isEqualTo(PackRun.run(spec("whole"), p -> {}));
         assertThat(notices).singleElement().asString().endsWith(notice);
-        assertThat(contents("out")).isEqualTo(contents("whole"));
+        assertThat(fileDigests("out")).isEqualTo(fileDigests("whole"));
     }
 
     private PackSpec spec(String out) {
-        return new PackSpec(List.of(in), tokenizer, folder.resolve(out), 65, blocksPerShard, rules, 2);
+        return new PackSpec(List.of(inputDir), tokenizer, folder.resolve(out), 65, blocksPerShard, rules, 2);
     }
 
     /**
@@ -254,7 +256,7 @@ class PackResumeTest {
                     case "html" -> "<html><body><p>" + String.join("<p>", texts);
                     default -> String.join(rules instanceof PackRules.Original ? "\n" : "\n\n", rows);
                 };
-        Path file = in.resolve(name + "." + format);
+        Path file = inputDir.resolve(name + "." + format);
         try (OutputStream plain = Files.newOutputStream(file);
                 OutputStream out = format.endsWith(".gz") ? new GZIPOutputStream(plain) : plain) {
             out.write(content.getBytes(StandardCharsets.UTF_8));
@@ -262,11 +264,11 @@ class PackResumeTest {
         return file;
     }
 
-    private Map<String, String> contents(String out) throws IOException {
-        Map<String, String> contents = new TreeMap<>();
+    private Map<String, String> fileDigests(String out) throws IOException {
+        Map<String, String> fileDigests = new TreeMap<>();
         for (Path file : Disk.list(folder.resolve(out))) {
-            contents.put(file.getFileName().toString(), Files.isDirectory(file) ? "" : FileDigest.sha256(file));
+            fileDigests.put(file.getFileName().toString(), Files.isDirectory(file) ? "" : FileDigest.sha256(file));
         }
-        return contents;
+        return fileDigests;
     }
 }

@@ -40,12 +40,12 @@ class PackRunTest {
     private Path folder;
 
     private Path tokenizer;
-    private Path in;
+    private Path inputDir;
 
     @BeforeEach
-    void write() throws IOException {
+    void setUp() throws IOException {
         tokenizer = TinyTokenizer.write(folder.resolve("tok"));
-        in = Files.createDirectories(folder.resolve("in"));
+        inputDir = Files.createDirectories(folder.resolve("in"));
     }
 
     @Test
@@ -59,10 +59,10 @@ class PackRunTest {
         ShardIndex.Shard shard = report.index().shards().get(0);
         assertThat(shard.blocks()).isEqualTo(3);
         assertThat(shard.tokens()).isEqualTo(7);
-        int end = TinyTokenizer.EOS;
+        int eos = TinyTokenizer.EOS;
         int pad = TinyTokenizer.PAD;
-        assertThat(ids("out", 4))
-                .containsExactly('a', 'b', end, end, TinyTokenizer.HELL, 'o', end, pad, pad, pad, pad, pad);
+        assertThat(tokenIds("out", 4))
+                .containsExactly('a', 'b', eos, eos, TinyTokenizer.HELL, 'o', eos, pad, pad, pad, pad, pad);
         assertThat(report.documents()).isEqualTo(3);
         assertThat(report.tokens()).isEqualTo(7);
         assertThat(Files.size(folder.resolve("out").resolve(shard.file()))).isEqualTo(24 + 12 * 2);
@@ -72,14 +72,14 @@ class PackRunTest {
     }
 
     @Test
-    void shouldCutASingleShardToWhatIsNeeded() throws IOException {
+    void shouldShrinkASingleAutoSizedShardToFit() throws IOException {
         rows("a.jsonl", "abcdefgh");
         PackReport report = PackRun.run(spec("out", 4, PackSpec.AUTO_SIZE), p -> {});
         ShardIndex.Shard shard = report.index().shards().get(0);
         assertThat(shard.header().elements()).isEqualTo(12);
         assertThat(FileDigest.sha256(folder.resolve("out").resolve(shard.file())))
                 .isEqualTo(shard.sha256());
-        assertThat(ids("out", 4))
+        assertThat(tokenIds("out", 4))
                 .hasSize(12)
                 .startsWith('a', 'b')
                 .endsWith(TinyTokenizer.EOS, TinyTokenizer.PAD, TinyTokenizer.PAD, TinyTokenizer.PAD);
@@ -97,7 +97,7 @@ class PackRunTest {
         }
         PackRun.run(
                 new PackSpec(
-                        List.of(in),
+                        List.of(inputDir),
                         tokenizer,
                         folder.resolve("one"),
                         33,
@@ -105,7 +105,7 @@ class PackRunTest {
                         new PackRules.Corrected(FieldRule.TEXT),
                         1),
                 p -> {});
-        Path moved = Files.move(in, folder.resolve("elsewhere"));
+        Path moved = Files.move(inputDir, folder.resolve("elsewhere"));
         PackRun.run(
                 new PackSpec(
                         List.of(moved),
@@ -116,7 +116,7 @@ class PackRunTest {
                         new PackRules.Corrected(FieldRule.TEXT),
                         3),
                 p -> {});
-        assertThat(contents("many")).hasSizeGreaterThan(5).isEqualTo(contents("one"));
+        assertThat(fileDigests("many")).hasSizeGreaterThan(5).isEqualTo(fileDigests("one"));
     }
 
     @Test
@@ -127,12 +127,13 @@ class PackRunTest {
         }
         rows("a.jsonl", texts.toArray(String[]::new));
         PackReport report = PackRun.run(spec("out", 16, 7), p -> {});
-        List<String> found = new ArrayList<>();
+        List<String> decodedTexts = new ArrayList<>();
         try (Tokenizer tiny = Tokenizer.open(tokenizer)) {
             List<Integer> document = new ArrayList<>();
-            for (int id : ids("out", 16)) {
+            for (int id : tokenIds("out", 16)) {
                 if (id == TinyTokenizer.EOS) {
-                    found.add(tiny.decode(document.stream().mapToInt(i -> i).toArray(), false));
+                    decodedTexts.add(
+                            tiny.decode(document.stream().mapToInt(i -> i).toArray(), false));
                     document.clear();
                 } else if (id != TinyTokenizer.PAD) {
                     document.add(id);
@@ -140,41 +141,41 @@ class PackRunTest {
             }
             assertThat(document).isEmpty();
         }
-        assertThat(found).isEqualTo(texts);
+        assertThat(decodedTexts).isEqualTo(texts);
         assertThat(report.index().blocks())
                 .isEqualTo(7L * report.index().shards().size());
     }
 
     @Test
     void shouldReadCompressedInputsInSortedOrder() throws IOException {
-        Files.createDirectories(in.resolve("sub"));
+        Files.createDirectories(inputDir.resolve("sub"));
         rows("b.jsonl", "b");
-        try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(in.resolve("a.jsonl.gz")))) {
+        try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(inputDir.resolve("a.jsonl.gz")))) {
             gz.write("{\"text\":\"a\"}\n".getBytes(StandardCharsets.UTF_8));
         }
-        try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(in.resolve("sub/c.jsonl.zst")))) {
+        try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(inputDir.resolve("sub/c.jsonl.zst")))) {
             zst.write("{\"text\":\"c\"}".getBytes(StandardCharsets.UTF_8));
         }
-        Files.writeString(in.resolve("quarantine.jsonl"), "{\"text\":\"q\"}\n");
-        Files.writeString(in.resolve("events.jsonl"), "{\"type\":\"ended\"}\n");
-        Files.writeString(in.resolve("notes.txt"), "n");
-        List<PackProgress> seen = new ArrayList<>();
+        Files.writeString(inputDir.resolve("quarantine.jsonl"), "{\"text\":\"q\"}\n");
+        Files.writeString(inputDir.resolve("events.jsonl"), "{\"type\":\"ended\"}\n");
+        Files.writeString(inputDir.resolve("notes.txt"), "n");
+        List<PackProgress> progressUpdates = new ArrayList<>();
 
-        PackReport report = PackRun.run(spec("out", 6, 1), seen::add);
+        PackReport report = PackRun.run(spec("out", 6, 1), progressUpdates::add);
 
-        int end = TinyTokenizer.EOS;
-        assertThat(ids("out", 6)).containsExactly('a', end, 'b', end, 'c', end);
+        int eos = TinyTokenizer.EOS;
+        assertThat(tokenIds("out", 6)).containsExactly('a', eos, 'b', eos, 'c', eos);
         assertThat(report.notes())
                 .anyMatch(note -> note.contains("quarantine.jsonl was skipped"))
                 .anyMatch(note -> note.contains("events.jsonl was skipped"));
-        PackProgress last = seen.get(seen.size() - 1);
+        PackProgress last = progressUpdates.get(progressUpdates.size() - 1);
         assertThat(last.bytesRead()).isEqualTo(last.bytesTotal()).isPositive();
     }
 
     @Test
     void shouldQuarantineBadRowsWithLocationAndReason() throws IOException {
         Files.write(
-                in.resolve("a.jsonl"),
+                inputDir.resolve("a.jsonl"),
                 "{\"text\":\"a\"}\n\n{\"text\":\n{\"txt\":\"b\"}\n{\"text\":7}\n{\"text\":\"\\ud800\"}\n{\"text\":\"c\"}\n"
                         .getBytes(StandardCharsets.UTF_8));
 
@@ -194,7 +195,7 @@ class PackRunTest {
     }
 
     @Test
-    void shouldLeaveOneCompleteFolder() throws IOException {
+    void shouldWriteACompleteOutputFolderAndRefuseToOverwriteIt() throws IOException {
         rows("a.jsonl", "abc");
         PackRun.run(spec("out", 4, 1), p -> {});
         try (Stream<Path> files = Files.list(folder.resolve("out"))) {
@@ -217,25 +218,25 @@ class PackRunTest {
         rows("a.jsonl", "abc", "defgh");
         PackRun.run(spec("whole", 4, 1), p -> {});
         Path out = Files.createDirectories(folder.resolve("out"));
-        Path aside = Files.createDirectories(out.resolve(".packing"));
-        Files.writeString(aside.resolve("shard_0000000001.bin"), "half");
-        assertThat(packedAgain()).isEqualTo(contents("whole"));
+        Path stagingDir = Files.createDirectories(out.resolve(".packing"));
+        Files.writeString(stagingDir.resolve("shard_0000000001.bin"), "half");
+        assertThat(repackAndHash()).isEqualTo(fileDigests("whole"));
 
         Path killedWhileRenaming = Files.move(out, folder.resolve("killed"));
         Files.createDirectories(killedWhileRenaming.resolve(".packing"));
         Files.move(killedWhileRenaming.resolve("index.json"), killedWhileRenaming.resolve(".packing/index.json"));
         Files.move(killedWhileRenaming, out);
-        assertThat(packedAgain()).isEqualTo(contents("whole"));
+        assertThat(repackAndHash()).isEqualTo(fileDigests("whole"));
 
         Files.delete(out.resolve("index.json"));
-        Files.createDirectories(aside);
-        Files.writeString(aside.resolve("index.json"), "{\"format\": \"ste");
-        assertThatThrownBy(this::packedAgain).hasMessageContaining("token files already");
+        Files.createDirectories(stagingDir);
+        Files.writeString(stagingDir.resolve("index.json"), "{\"format\": \"ste");
+        assertThatThrownBy(this::repackAndHash).hasMessageContaining("token files already");
     }
 
     @Test
     void shouldReportADamagedGzipMemberUnderSteelLlmRules() throws IOException {
-        Path file = in.resolve("a.jsonl.gz");
+        Path file = inputDir.resolve("a.jsonl.gz");
         try (OutputStream gz = new GZIPOutputStream(Files.newOutputStream(file))) {
             gz.write("{\"text\":\"a\"}\n".getBytes(StandardCharsets.UTF_8));
         }
@@ -250,7 +251,7 @@ class PackRunTest {
     @Test
     void shouldCountAllLineEndsAndStopAtInvalidUtf8UnderSteelLlmRules() throws IOException {
         String rows = "{\"text\":\"abcdefgh\"}\r\n{\"text\":\"b\"}\r{\"text\":\"c\"}\n\u00c3\n{\"text\":\"d\"}";
-        Files.writeString(in.resolve("a.jsonl"), rows, StandardCharsets.ISO_8859_1);
+        Files.writeString(inputDir.resolve("a.jsonl"), rows, StandardCharsets.ISO_8859_1);
 
         assertThat(PackRun.run(steelLlmSpec(), p -> {}).documents()).isEqualTo(3);
         assertThat(Files.readAllLines(folder.resolve("out/quarantine.jsonl")))
@@ -261,7 +262,7 @@ class PackRunTest {
 
     @Test
     void shouldParseABlankLineAsARowUnderSteelLlmRules() throws IOException {
-        Files.writeString(in.resolve("a.jsonl"), "{\"text\":\"abcdefgh\"}\n \t\n{\"text\":\"b\"}\n");
+        Files.writeString(inputDir.resolve("a.jsonl"), "{\"text\":\"abcdefgh\"}\n \t\n{\"text\":\"b\"}\n");
 
         PackRun.run(steelLlmSpec(), p -> {});
 
@@ -272,7 +273,7 @@ class PackRunTest {
 
     @Test
     void shouldReadZstdWithALongWindowUnderSteelLlmRules() throws IOException {
-        Path file = in.resolve("a.jsonl.zst");
+        Path file = inputDir.resolve("a.jsonl.zst");
         try (OutputStream zst = new ZstdOutputStream(Files.newOutputStream(file))) {
             zst.write("{\"text\":\"abcdefgh\"}\n".getBytes(StandardCharsets.UTF_8));
             zst.flush();
@@ -288,7 +289,7 @@ class PackRunTest {
     @Test
     void shouldPublishNothingWhenAnInputIsDamaged() throws IOException {
         rows("a.jsonl", "abc");
-        Files.writeString(in.resolve("b.jsonl.gz"), "this is no gzip file");
+        Files.writeString(inputDir.resolve("b.jsonl.gz"), "this is no gzip file");
         assertThatThrownBy(() -> PackRun.run(spec("out", 4, 1), p -> {}))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("b.jsonl.gz")
@@ -299,56 +300,74 @@ class PackRunTest {
     }
 
     @Test
-    void shouldLeaveNoFileOfADiscardedRemainder() throws IOException {
+    void shouldNotLeaveFilesForADroppedPartialShard() throws IOException {
         rows("a.jsonl", "x".repeat(101));
         rows("b.jsonl", "x".repeat(101));
         PackRules rules = new PackRules.Original(SourceSet.SKY, 2, 1);
 
-        PackRun.run(new PackSpec(List.of(in), tokenizer, folder.resolve("out"), 10, 10, rules, 2), p -> {});
+        PackRun.run(new PackSpec(List.of(inputDir), tokenizer, folder.resolve("out"), 10, 10, rules, 2), p -> {});
 
-        assertThat(contents("out").keySet()).hasSize(5).noneMatch(name -> name.contains("0000000001"));
+        assertThat(fileDigests("out").keySet()).hasSize(5).noneMatch(name -> name.contains("0000000001"));
     }
 
     @Test
-    void shouldSayWhatIsMissing() throws IOException {
+    void shouldValidateInputsBlockSizeAndSpecialTokens() throws IOException {
         assertThatThrownBy(() -> PackRun.run(spec("out", 4, 1), p -> {})).hasMessageContaining("no *.jsonl");
-        Files.writeString(in.resolve("a.jsonl"), "{\"txt\":1}\n");
+        Files.writeString(inputDir.resolve("a.jsonl"), "{\"txt\":1}\n");
         assertThatThrownBy(() -> PackRun.run(spec("out", 4, 1), p -> {}))
                 .hasMessageContaining("hold no document")
                 .hasMessageContaining("1 rows were rejected");
         assertThatThrownBy(() -> spec("out", 1, 1)).hasMessageContaining("--block 1");
         rows("a.jsonl", "abc");
-        Path bare = TinyTokenizer.write(folder.resolve("bare"));
-        String config = Files.readString(bare.resolve("tokenizer_config.json"));
-        Files.writeString(bare.resolve("tokenizer_config.json"), config.replace("\"pad_token\"", "\"unused\""));
-        PackSpec padless = new PackSpec(
-                List.of(in), bare, folder.resolve("out"), 4, 1, new PackRules.Corrected(FieldRule.TEXT), 1);
-        ShardIndex index = PackRun.run(padless, p -> {}).index();
-        assertThat(index.padId())
-                .as("the pad token defaults to EOS")
-                .isEqualTo(index.eosId());
-        Files.writeString(bare.resolve("tokenizer_config.json"), config.replace("\"eos_token\"", "\"unused\""));
-        PackSpec endless = new PackSpec(
-                List.of(in), bare, folder.resolve("endless"), 4, 1, new PackRules.Corrected(FieldRule.TEXT), 1);
-        assertThatThrownBy(() -> PackRun.run(endless, p -> {})).hasMessageContaining("names no eos_token");
+        Path editedTokenizer = TinyTokenizer.write(folder.resolve("bare"));
+        String config = Files.readString(editedTokenizer.resolve("tokenizer_config.json"));
+        Files.writeString(
+                editedTokenizer.resolve("tokenizer_config.json"), config.replace("\"pad_token\"", "\"unused\""));
+        PackSpec specWithoutPadToken = new PackSpec(
+                List.of(inputDir),
+                editedTokenizer,
+                folder.resolve("out"),
+                4,
+                1,
+                new PackRules.Corrected(FieldRule.TEXT),
+                1);
+        ShardIndex index = PackRun.run(specWithoutPadToken, p -> {}).index();
+        assertThat(index.padId()).as("the pad token defaults to EOS").isEqualTo(index.eosId());
+        Files.writeString(
+                editedTokenizer.resolve("tokenizer_config.json"), config.replace("\"eos_token\"", "\"unused\""));
+        PackSpec specWithoutEosToken = new PackSpec(
+                List.of(inputDir),
+                editedTokenizer,
+                folder.resolve("endless"),
+                4,
+                1,
+                new PackRules.Corrected(FieldRule.TEXT),
+                1);
+        assertThatThrownBy(() -> PackRun.run(specWithoutEosToken, p -> {})).hasMessageContaining("names no eos_token");
     }
 
-    private Map<String, String> packedAgain() throws IOException {
+    private Map<String, String> repackAndHash() throws IOException {
         PackRun.run(spec("out", 4, 1), p -> {});
-        return contents("out");
+        return fileDigests("out");
     }
 
     private PackSpec steelLlmSpec() {
         return new PackSpec(
-                List.of(in), tokenizer, folder.resolve("out"), 4, 1, new PackRules.Original(SourceSet.SKY, 1, 1), 2);
+                List.of(inputDir),
+                tokenizer,
+                folder.resolve("out"),
+                4,
+                1,
+                new PackRules.Original(SourceSet.SKY, 1, 1),
+                2);
     }
 
     /** Each letter is one token, so the source record of every token is known. */
     @ParameterizedTest
     @CsvSource({"7, 5, 30", "65, 64, 12", "33, 400, 3000"})
-    void shouldNameTheRecordsOfEveryBlock(int block, int blocksPerShard, int maxLetters) throws IOException {
-        Random random = new Random(block);
-        List<ProvenanceFile.Source> ofToken = new ArrayList<>();
+    void shouldTraceEveryBlockToItsSourceRecords(int blockSize, int blocksPerShard, int maxLetters) throws IOException {
+        Random random = new Random(blockSize);
+        List<ProvenanceFile.Source> sourceByToken = new ArrayList<>();
         for (String file : List.of("a.jsonl", "b.jsonl")) {
             StringBuilder lines = new StringBuilder();
             for (int line = 1; line <= 12_000 / maxLetters; line++) {
@@ -359,42 +378,43 @@ class PackRunTest {
                                 ? (line % 2 == 0 ? "" : "{\"text\": null}")
                                 : "{\"text\": \"" + "x".repeat(letters) + "\"}");
                 lines.append('\n');
-                ofToken.addAll(Collections.nCopies(unusable ? 0 : letters + 1, new ProvenanceFile.Source(file, line)));
+                sourceByToken.addAll(
+                        Collections.nCopies(unusable ? 0 : letters + 1, new ProvenanceFile.Source(file, line)));
             }
-            Files.writeString(in.resolve(file), lines);
+            Files.writeString(inputDir.resolve(file), lines);
         }
 
         ShardIndex index =
-                PackRun.run(spec("out", block, blocksPerShard), p -> {}).index();
+                PackRun.run(spec("out", blockSize, blocksPerShard), p -> {}).index();
 
         int token = 0;
         long shardBytes = 0;
-        long sourceBytes = 0;
+        long provenanceBytes = 0;
         for (ShardIndex.Shard shard : index.shards()) {
             Path file = folder.resolve("out").resolve(shard.file());
-            try (ShardFile mapped = ShardFile.open(file, block)) {
-                for (int b = 0; b < mapped.blocks() && token < ofToken.size(); b++, token += block) {
+            try (ShardFile mapped = ShardFile.open(file, blockSize)) {
+                for (int b = 0; b < mapped.blocks() && token < sourceByToken.size(); b++, token += blockSize) {
                     List<ProvenanceFile.Source> expected =
-                            ofToken.subList(token, Math.min(token + block, ofToken.size()));
+                            sourceByToken.subList(token, Math.min(token + blockSize, sourceByToken.size()));
                     assertThat(ProvenanceFile.sources(mapped, b))
                             .isEqualTo(expected.stream().distinct().toList());
                 }
             }
             shardBytes += Files.size(file);
-            sourceBytes += Files.size(file.resolveSibling(shard.file().replace(".bin", ".sources")));
+            provenanceBytes += Files.size(file.resolveSibling(shard.file().replace(".bin", ".sources")));
         }
-        assertThat(token).isGreaterThanOrEqualTo(ofToken.size());
+        assertThat(token).isGreaterThanOrEqualTo(sourceByToken.size());
         // Provenance files must stay under 2% of the shard size, except for the first case's 94-byte shards, where
         // gzip's overhead dominates.
-        assertThat(sourceBytes).isLessThan(block == 7 ? shardBytes * 2 : shardBytes / 50);
+        assertThat(provenanceBytes).isLessThan(blockSize == 7 ? shardBytes * 2 : shardBytes / 50);
     }
 
-    private PackSpec spec(String out, int block, int blocksPerShard) {
+    private PackSpec spec(String out, int blockSize, int blocksPerShard) {
         return new PackSpec(
-                List.of(in),
+                List.of(inputDir),
                 tokenizer,
                 folder.resolve(out),
-                block,
+                blockSize,
                 blocksPerShard,
                 new PackRules.Corrected(FieldRule.TEXT),
                 2);
@@ -405,17 +425,17 @@ class PackRunTest {
         for (String text : texts) {
             rows.append(JSON.createObjectNode().put("text", text)).append('\n');
         }
-        Files.writeString(in.resolve(name), rows);
+        Files.writeString(inputDir.resolve(name), rows);
     }
 
-    private int[] ids(String out, int block) throws IOException {
+    private int[] tokenIds(String out, int blockSize) throws IOException {
         List<Integer> all = new ArrayList<>();
         for (ShardIndex.Shard shard : ShardIndex.read(folder.resolve(out)).shards()) {
-            try (ShardFile mapped = ShardFile.open(folder.resolve(out).resolve(shard.file()), block)) {
-                int[] ids = new int[block];
+            try (ShardFile mapped = ShardFile.open(folder.resolve(out).resolve(shard.file()), blockSize)) {
+                int[] tokenIds = new int[blockSize];
                 for (long b = 0; b < mapped.blocks(); b++) {
-                    mapped.read(b, ids, 0);
-                    for (int id : ids) {
+                    mapped.read(b, tokenIds, 0);
+                    for (int id : tokenIds) {
                         all.add(id);
                     }
                 }
@@ -424,13 +444,13 @@ class PackRunTest {
         return all.stream().mapToInt(i -> i).toArray();
     }
 
-    private Map<String, String> contents(String out) throws IOException {
-        Map<String, String> contents = new TreeMap<>();
+    private Map<String, String> fileDigests(String out) throws IOException {
+        Map<String, String> fileDigests = new TreeMap<>();
         try (Stream<Path> files = Files.list(folder.resolve(out))) {
             for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile)::iterator) {
-                contents.put(file.getFileName().toString(), FileDigest.sha256(file));
+                fileDigests.put(file.getFileName().toString(), FileDigest.sha256(file));
             }
         }
-        return contents;
+        return fileDigests;
     }
 }

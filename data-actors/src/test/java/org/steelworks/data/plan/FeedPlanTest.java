@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class FeedPlanTest {
 
     @Test
-    void shouldCutAStepIntoLeaves() {
+    void shouldSplitAStepIntoLeaves() {
         FeedPlan plan = new FeedPlan(512, 8, 8);
         assertThat(plan.leaves()).isEqualTo(8);
         assertThat(plan.step(1)).isEqualTo(new SampleRange(0, 512));
@@ -29,7 +29,7 @@ class FeedPlanTest {
     }
 
     @Test
-    void shouldRefuseWhatDoesNotDivide() {
+    void shouldRejectAnIndivisibleBatchAndOutOfRangeArguments() {
         assertThatThrownBy(() -> new FeedPlan(512, 8, 3)).hasMessageContaining("global_batch 512");
         assertThatThrownBy(() -> new FeedPlan(0, 1, 1)).isInstanceOf(IllegalArgumentException.class);
         FeedPlan plan = new FeedPlan(8, 2, 1);

@@ -2,8 +2,8 @@ package org.steelworks.data.read;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.data.read.RecordSources.all;
 import static org.steelworks.data.read.RecordSources.problems;
+import static org.steelworks.data.read.RecordSources.readAll;
 import static org.steelworks.data.read.RecordSources.resource;
 import static org.steelworks.data.read.RecordSources.texts;
 
@@ -29,7 +29,7 @@ class ArchiveStreamTest {
     Path folder;
 
     private static List<RawLine> read(Path archive) throws IOException {
-        return all(archive, Container.ARCHIVE, ReadingRules.CORRECTED);
+        return readAll(archive, Container.ARCHIVE, ReadingRules.CORRECTED);
     }
 
     private static byte[] gunzip(Path archive) throws IOException {
@@ -78,12 +78,12 @@ class ArchiveStreamTest {
     @Test
     void shouldKeepTheLinesBeforeTheEndOfATruncatedArchive() throws IOException {
         byte[] tar = gunzip(resource("pax.jsonl.tar.gz"));
-        int last = 0;
+        int truncateAt = 0;
         for (int i = 0; i < tar.length; i++) {
-            last = tar[i] == '4' ? i : last;
+            truncateAt = tar[i] == '4' ? i : truncateAt;
         }
 
-        List<RawLine> read = read(gzip(Arrays.copyOf(tar, last)));
+        List<RawLine> read = read(gzip(Arrays.copyOf(tar, truncateAt)));
 
         assertThat(problems(read)).containsExactly("the archive ends in the middle of an entry; the rest was not read");
         assertThat(read.size()).isBetween(200, 204);

@@ -1,10 +1,10 @@
 package org.steelworks.data.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.data.read.RecordSources.all;
-import static org.steelworks.data.read.RecordSources.bytes;
 import static org.steelworks.data.read.RecordSources.problems;
+import static org.steelworks.data.read.RecordSources.readAll;
 import static org.steelworks.data.read.RecordSources.texts;
+import static org.steelworks.data.read.RecordSources.utf8Stream;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +26,7 @@ import org.steelworks.data.read.record.TextField;
 
 class ArraySourceTest {
     private static List<RawLine> read(String json) throws IOException {
-        return all(new ArraySource(bytes(json), 100));
+        return readAll(new ArraySource(utf8Stream(json), 100));
     }
 
     @Test
@@ -57,12 +57,12 @@ class ArraySourceTest {
                 "[1,2] [3] | 2 | something follows the end of the array",
                 "[ | 0 | the file ends in the middle of an array",
             })
-    void shouldKeepElementsBeforeASyntaxError(String json, int valid, String problem) throws IOException {
+    void shouldKeepElementsBeforeASyntaxError(String json, int validCount, String problem) throws IOException {
         List<RawLine> read = read(json);
 
-        assertThat(read).hasSize(valid + 1);
-        assertThat(read.get(valid).problem()).startsWith(problem).endsWith("the rest was not read");
-        assertThat(read.get(valid).laterRecordsLost()).isTrue();
+        assertThat(read).hasSize(validCount + 1);
+        assertThat(read.get(validCount).problem()).startsWith(problem).endsWith("the rest was not read");
+        assertThat(read.get(validCount).laterRecordsLost()).isTrue();
     }
 
     @Test
@@ -85,7 +85,7 @@ class ArraySourceTest {
     @Test
     void shouldBoundMemoryForAHugeElement() throws IOException {
         long length = 1L << 30;
-        InputStream endless = new InputStream() {
+        InputStream hugeStream = new InputStream() {
             private long left = length;
 
             @Override
@@ -102,7 +102,7 @@ class ArraySourceTest {
             }
         };
 
-        List<RawLine> read = all(new ArraySource(endless, 1 << 16));
+        List<RawLine> read = readAll(new ArraySource(hugeStream, 1 << 16));
 
         assertThat(read).hasSize(1);
         assertThat(read.get(0).bytes()).hasSizeLessThanOrEqualTo(800);
@@ -113,24 +113,24 @@ class ArraySourceTest {
     void shouldRejectWholeFileInCompatMode(@TempDir Path folder) throws IOException {
         Path broken = folder.resolve("w.json");
         Files.writeString(broken, "[{\"completion\":\"a\"},{\"completion\" 2}]");
-        Path valid = folder.resolve("s.json");
-        Files.writeString(valid, "[{\"completion\":\"a\"},{\"completion\":NaN}]");
+        Path validFile = folder.resolve("s.json");
+        Files.writeString(validFile, "[{\"completion\":\"a\"},{\"completion\":NaN}]");
 
-        assertThat(problems(all(broken, Container.ARRAY, ReadingRules.COMPAT)))
+        assertThat(problems(readAll(broken, Container.ARRAY, ReadingRules.COMPAT)))
                 .singleElement()
                 .asString()
                 .startsWith("the file is not one JSON array, line 1, column 35");
         Path deep = Files.writeString(folder.resolve("d.json"), "[".repeat(2000));
-        assertThat(problems(all(deep, Container.ARRAY, ReadingRules.COMPAT)))
+        assertThat(problems(readAll(deep, Container.ARRAY, ReadingRules.COMPAT)))
                 .singleElement()
                 .asString()
                 .startsWith("the file is not one JSON array: Document nesting depth");
         Path zeros = Files.write(folder.resolve("z.json"), new byte[] {'[', 0, 0, 0, 0, 0, 0, 'a'});
-        assertThat(problems(all(zeros, Container.ARRAY, ReadingRules.COMPAT)))
+        assertThat(problems(readAll(zeros, Container.ARRAY, ReadingRules.COMPAT)))
                 .singleElement()
                 .asString()
                 .startsWith("the file is not one JSON array: Invalid UTF-32");
-        assertThat(all(broken, Container.ARRAY, ReadingRules.CORRECTED)).hasSize(2);
-        assertThat(all(valid, Container.ARRAY, ReadingRules.COMPAT)).hasSize(2);
+        assertThat(readAll(broken, Container.ARRAY, ReadingRules.CORRECTED)).hasSize(2);
+        assertThat(readAll(validFile, Container.ARRAY, ReadingRules.COMPAT)).hasSize(2);
     }
 }

@@ -2,8 +2,8 @@ package org.steelworks.data.read;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.data.read.RecordSources.all;
 import static org.steelworks.data.read.RecordSources.problems;
+import static org.steelworks.data.read.RecordSources.readAll;
 import static org.steelworks.data.read.RecordSources.texts;
 
 import java.io.ByteArrayInputStream;
@@ -39,19 +39,19 @@ class DamagedMembersTest {
     @TempDir
     Path folder;
 
-    private static byte[] compress(String kind, String text) throws IOException {
+    private static byte[] compress(String codec, String text) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new CompressorStreamFactory()
-                .createCompressorOutputStream(kind.replace("bz2", "bzip2").replace("zst", "zstd"), bytes)) {
+                .createCompressorOutputStream(codec.replace("bz2", "bzip2").replace("zst", "zstd"), bytes)) {
             out.write(text.getBytes(UTF_8));
         }
         return bytes.toByteArray();
     }
 
-    private static List<byte[]> members(String kind, List<String> texts, String end) throws IOException {
+    private static List<byte[]> members(String codec, List<String> texts, String suffix) throws IOException {
         List<byte[]> members = new ArrayList<>();
         for (String text : texts) {
-            members.add(compress(kind, text + end));
+            members.add(compress(codec, text + suffix));
         }
         return members;
     }
@@ -61,14 +61,14 @@ class DamagedMembersTest {
         parts.forEach(bytes::writeBytes);
         Path file = Files.write(folder.resolve(name), bytes.toByteArray());
         Container container = Container.of(name, file, RawFormat.AUTO, Encoding.UTF_8, ReadingRules.CORRECTED);
-        return all(file, container, ReadingRules.CORRECTED);
+        return readAll(file, container, ReadingRules.CORRECTED);
     }
 
     private static List<String> validTexts(List<RawLine> records) {
         return texts(records.stream().filter(line -> line.problem().isEmpty()).toList());
     }
 
-    private static String record(String type, String contentType, String body) {
+    private static String warcRecord(String type, String contentType, String body) {
         return "WARC/1.0\r\nWARC-Type: " + type + "\r\nWARC-Target-URI: http://forge.example/\r\nContent-Type: "
                 + contentType + "\r\nContent-Length: " + body.getBytes(UTF_8).length + "\r\n\r\n" + body + "\r\n\r\n";
     }
@@ -77,14 +77,14 @@ class DamagedMembersTest {
     void shouldLoseOnlyTheDamagedGzipMemberWhereverItIsDamaged() throws IOException {
         int length = compress("gz", LINES.get(2) + "\n").length;
         // Skip header bytes 3 to 9 (flags, modification time and OS), which no checksum covers.
-        for (int at : IntStream.range(0, length).filter(i -> i < 3 || i > 9).toArray()) {
+        for (int offset : IntStream.range(0, length).filter(i -> i < 3 || i > 9).toArray()) {
             List<byte[]> members = members("gz", LINES, "\n");
-            members.get(2)[at] ^= 0x55;
+            members.get(2)[offset] ^= 0x55;
 
             List<RawLine> read = read("a.jsonl.gz", members);
 
             assertThat(validTexts(read))
-                    .as("byte %d", at)
+                    .as("byte %d", offset)
                     .containsExactly(LINES.get(0), LINES.get(1), LINES.get(3), LINES.get(4));
             assertThat(problems(read)).singleElement().asString().contains("is damaged", "reading continued at byte");
             assertThat(read.get(2).laterRecordsLost())
@@ -94,7 +94,7 @@ class DamagedMembersTest {
     }
 
     @Test
-    void shouldNotContinueIfMembersCutLines() throws IOException {
+    void shouldNotRecoverIfLinesSpanGzipMembers() throws IOException {
         List<byte[]> members = members("gz", List.of("one\ntw", "o\nthr", "ee\n"), "");
         members.get(1)[0] = 1;
 
@@ -106,11 +106,11 @@ class DamagedMembersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"gz", "bz2", "xz", "zst"})
-    void shouldKeepTheElementsOfAnArrayBeforeADamagedMember(String kind) throws IOException {
-        List<byte[]> members = members(kind, List.of("[" + LINES.get(0) + ",", LINES.get(1) + "]"), "\n");
+    void shouldKeepTheElementsOfAnArrayBeforeADamagedMember(String codec) throws IOException {
+        List<byte[]> members = members(codec, List.of("[" + LINES.get(0) + ",", LINES.get(1) + "]"), "\n");
         members.get(1)[0] ^= 0x55;
 
-        List<RawLine> read = read("a.json." + kind, members);
+        List<RawLine> read = read("a.json." + codec, members);
 
         assertThat(validTexts(read)).containsExactly(LINES.get(0));
         assertThat(problems(read)).singleElement().asString().contains("the compressed data is damaged");
@@ -120,12 +120,12 @@ class DamagedMembersTest {
     void shouldReadLargeMembersWithNamesAndPadding() throws IOException {
         byte[] content = new byte[3 << 20];
         new Random(1).nextBytes(content);
-        GzipParameters named = new GzipParameters();
-        named.setFileName("a");
-        named.setComment("b");
-        named.setHeaderCRC(true);
+        GzipParameters gzipParameters = new GzipParameters();
+        gzipParameters.setFileName("a");
+        gzipParameters.setComment("b");
+        gzipParameters.setHeaderCRC(true);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (OutputStream out = new GzipCompressorOutputStream(bytes, named)) {
+        try (OutputStream out = new GzipCompressorOutputStream(bytes, gzipParameters)) {
             out.write(content);
         }
 
@@ -136,21 +136,22 @@ class DamagedMembersTest {
     }
 
     @Test
-    void shouldReadTheTextsAndPagesOfACrawl() throws IOException {
-        String quoting = "铁匠 wrote:\r\n\r\nWARC/1.0\r\nis a format.";
+    void shouldReadTextAndHtmlRecordsFromWarc() throws IOException {
+        String textWithWarcHeader = "铁匠 wrote:\r\n\r\nWARC/1.0\r\nis a format.";
         List<String> records = List.of(
-                record("warcinfo", "application/warc-fields", "software: tongs"),
-                record("conversion", "text/plain", quoting),
-                record("request", "application/http", "GET / HTTP/1.1\r\n\r\n"),
-                record(
+                warcRecord("warcinfo", "application/warc-fields", "software: tongs"),
+                warcRecord("conversion", "text/plain", textWithWarcHeader),
+                warcRecord("request", "application/http", "GET / HTTP/1.1\r\n\r\n"),
+                warcRecord(
                         "response",
                         "application/http; msgtype=response",
                         "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nTransfer-Encoding: chunked\r\n\r\n"
                                 + "c\r\n<nav>a</nav>\r\n7\r\n<p>Coal\r\n0\r\n\r\n"));
 
-        assertThat(texts(read("a.warc.wet.gz", members("gz", records, "")))).containsExactly(quoting, "Coal");
+        assertThat(texts(read("a.warc.wet.gz", members("gz", records, ""))))
+                .containsExactly(textWithWarcHeader, "Coal");
         assertThat(texts(read("unnamed", List.of(String.join("", records).getBytes(UTF_8)))))
-                .containsExactly(quoting, "Coal");
+                .containsExactly(textWithWarcHeader, "Coal");
         assertThat(problems(read("a.warc.gz", members("gz", records.subList(0, 1), ""))))
                 .singleElement()
                 .asString()
@@ -161,17 +162,20 @@ class DamagedMembersTest {
     void shouldReadACrawledPageWithoutContentLength() throws IOException {
         String response = "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nConnection: close\r\n\r\n<p>Coal";
 
-        assertThat(validTexts(
-                        read("a.warc.gz", List.of(compress("gz", record("response", "application/http", response))))))
+        assertThat(validTexts(read(
+                        "a.warc.gz", List.of(compress("gz", warcRecord("response", "application/http", response))))))
                 .containsExactly("Coal");
     }
 
-    private List<RawLine> crawled(String header, byte[] body) throws IOException {
+    private List<RawLine> readWarcResponse(String header, byte[] body) throws IOException {
         String response = "HTTP/1.1 200 OK\r\n" + header + "\r\n\r\n";
-        String record = record("response", "application/http", response + "#".repeat(body.length));
+        String warcRecord = warcRecord("response", "application/http", response + "#".repeat(body.length));
         return read(
                 "a.warc",
-                List.of(record.substring(0, record.indexOf('#')).getBytes(UTF_8), body, "\r\n\r\n".getBytes(UTF_8)));
+                List.of(
+                        warcRecord.substring(0, warcRecord.indexOf('#')).getBytes(UTF_8),
+                        body,
+                        "\r\n\r\n".getBytes(UTF_8)));
     }
 
     @Test
@@ -181,20 +185,21 @@ class DamagedMembersTest {
         byte[] raw = Arrays.copyOfRange(zlib, 2, zlib.length - 4);
 
         for (byte[] body : List.of(zlib, raw)) {
-            assertThat(validTexts(crawled("Content-Encoding: deflate", body))).containsExactly("Coal");
-            assertThat(problems(crawled("Content-Encoding: Deflate", Arrays.copyOf(body, 5))))
+            assertThat(validTexts(readWarcResponse("Content-Encoding: deflate", body)))
+                    .containsExactly("Coal");
+            assertThat(problems(readWarcResponse("Content-Encoding: Deflate", Arrays.copyOf(body, 5))))
                     .singleElement()
                     .asString()
                     .contains("HTTP response is damaged");
         }
-        assertThat(problems(crawled("Content-Length: 90", "<p>Coal".getBytes(UTF_8))))
+        assertThat(problems(readWarcResponse("Content-Length: 90", "<p>Coal".getBytes(UTF_8))))
                 .hasSize(1);
     }
 
     @Test
-    void shouldContinueACrawlAfterDamagedRecordsAndMembers() throws IOException {
+    void shouldResumeWarcReadingAfterCorruptRecordsAndMembers() throws IOException {
         List<String> records = new ArrayList<>(IntStream.range(0, 7)
-                .mapToObj(i -> record("conversion", "text/plain", "Ingot " + i))
+                .mapToObj(i -> warcRecord("conversion", "text/plain", "Ingot " + i))
                 .toList());
         records.set(1, records.get(1).replace("Length: 7", "Length: 3"));
         records.set(2, records.get(2).replace("Length: 7", "Length: x"));

@@ -48,7 +48,7 @@ final class EveryRawReaderTest {
     private static final List<String> NESTED_KEYS =
             List.of("title", "content", "from", "value", "human", "assistant", "upvotes", "text");
 
-    private static final List<String> WORDS =
+    private static final List<String> SPECIAL_VALUES =
             List.of("human", "assistant", "\u8D5E\u540C 120", "{\"upvotes\": \"\u8D5E\u540C 120\"}", "", "[", "99");
 
     @TempDir
@@ -62,7 +62,7 @@ final class EveryRawReaderTest {
     @MethodSource("decided")
     void shouldReturnTextOrRejectionReasonForEveryRecord(RawFormat format) {
         AtomicReference<String> context = new AtomicReference<>();
-        int[] texts = {0};
+        int[] acceptedCount = {0};
         assertTimeoutPreemptively(
                 Duration.ofSeconds(60),
                 () -> {
@@ -73,8 +73,8 @@ final class EveryRawReaderTest {
                         for (ReadingRules rules : ReadingRules.values()) {
                             RawParser parser = format.parser(rules, TextField.TEXT);
                             RawRecord read = parser.parse(new RawLine(1 + round % 2, 0, record, "", false));
-                            check(read, context.get());
-                            texts[0] += read instanceof RawRecord.Text ? 1 : 0;
+                            assertWellFormed(read, context.get());
+                            acceptedCount[0] += read instanceof RawRecord.Text ? 1 : 0;
                             assertThat(parser.parse(new RawLine(1 + round % 2, 0, record.clone(), "", false)))
                                     .as(context.get())
                                     .isEqualTo(read);
@@ -83,10 +83,10 @@ final class EveryRawReaderTest {
                 },
                 context::get);
         // Make sure that the test also covers accepted records.
-        assertThat(texts[0]).isGreaterThan(10);
+        assertThat(acceptedCount[0]).isGreaterThan(10);
     }
 
-    private static void check(RawRecord read, String context) {
+    private static void assertWellFormed(RawRecord read, String context) {
         if (read instanceof RawRecord.Text text) {
             assertThat(new String(text.text().getBytes(UTF_8), UTF_8))
                     .as(context)
@@ -137,9 +137,10 @@ final class EveryRawReaderTest {
                 }
             }
         } else if (kind == 3) {
-            record.put(key, WORDS.get(random.nextInt(WORDS.size())));
+            record.put(key, SPECIAL_VALUES.get(random.nextInt(SPECIAL_VALUES.size())));
         } else {
-            record.put(key, key.equals("METADATA") ? WORDS.get(3) : RandomTexts.of(random, random.nextInt(60)));
+            record.put(
+                    key, key.equals("METADATA") ? SPECIAL_VALUES.get(3) : RandomTexts.of(random, random.nextInt(60)));
         }
     }
 
@@ -148,7 +149,7 @@ final class EveryRawReaderTest {
     void shouldReadSameRecordsForAnySplit(ReadingRules rules) throws IOException {
         for (int round = 0; round < 60; round++) {
             Random random = new Random(round);
-            byte[] content = lines(random);
+            byte[] content = randomLines(random);
             Path file = Files.write(folder.resolve("a.jsonl"), content);
             List<RawLine> whole = read(file, Container.LINES, rules, 0, Long.MAX_VALUE);
             List<String> parts = new ArrayList<>();
@@ -176,7 +177,7 @@ final class EveryRawReaderTest {
                 () -> {
                     for (int round = 0; round < 80; round++) {
                         Random random = new Random(round);
-                        Path file = Files.write(folder.resolve(name), damaged(name, random));
+                        Path file = Files.write(folder.resolve(name), randomCorruptFile(name, random));
                         for (Container container : containers(name)) {
                             for (ReadingRules rules : ReadingRules.values()) {
                                 context.set(name + " as " + container + ", " + rules + ", round " + round);
@@ -184,7 +185,7 @@ final class EveryRawReaderTest {
                                     assertThat(line.bytes().length)
                                             .as(context.get())
                                             .isLessThanOrEqualTo(MAX_RECORD_BYTES);
-                                    check(
+                                    assertWellFormed(
                                             RawFormat.JSONL
                                                     .parser(rules, TextField.TEXT)
                                                     .parse(line),
@@ -207,7 +208,7 @@ final class EveryRawReaderTest {
 
     private List<RawLine> read(Path file, Container container, ReadingRules rules, long from, long to)
             throws IOException {
-        return RecordSources.all(OpenRecords.open(
+        return RecordSources.readAll(OpenRecords.open(
                         file,
                         file.getFileName().toString(),
                         container,
@@ -216,7 +217,7 @@ final class EveryRawReaderTest {
                 .records());
     }
 
-    private static byte[] lines(Random random) {
+    private static byte[] randomLines(Random random) {
         StringBuilder text = new StringBuilder();
         boolean array = random.nextInt(4) == 0;
         text.append(array ? "[" : random.nextInt(4) == 0 ? "\uFEFF" : "");
@@ -232,7 +233,7 @@ final class EveryRawReaderTest {
         return text.append(array ? "]" : "").toString().getBytes(UTF_8);
     }
 
-    private static byte[] damaged(String name, Random random) throws IOException {
+    private static byte[] randomCorruptFile(String name, Random random) throws IOException {
         byte[] bytes;
         if (name.endsWith(".parquet")) {
             List<String> tables = List.of("none-v1", "gzip-v2", "lz4", "snappy-v1", "snappy-v2", "zstd-v1", "zstd-v2");
@@ -242,13 +243,13 @@ final class EveryRawReaderTest {
             bytes = Files.readAllBytes(
                     RecordSources.resource((random.nextBoolean() ? "gnu" : "pax") + ".jsonl.tar.gz"));
         } else {
-            ByteArrayOutputStream packed = new ByteArrayOutputStream();
+            ByteArrayOutputStream compressed = new ByteArrayOutputStream();
             try (OutputStream out = name.endsWith(".gz")
-                    ? new GZIPOutputStream(packed)
-                    : name.endsWith(".zst") ? new ZstdOutputStream(packed) : packed) {
-                out.write(lines(random));
+                    ? new GZIPOutputStream(compressed)
+                    : name.endsWith(".zst") ? new ZstdOutputStream(compressed) : compressed) {
+                out.write(randomLines(random));
             }
-            bytes = packed.toByteArray();
+            bytes = compressed.toByteArray();
         }
         for (int i = random.nextInt(4); i > 0; i--) {
             bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();

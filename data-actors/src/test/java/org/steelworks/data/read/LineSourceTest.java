@@ -24,7 +24,7 @@ class LineSourceTest {
         return lines;
     }
 
-    private static LineSource whole(String text, int maxBytes, boolean reportBlank) {
+    private static LineSource openSource(String text, int maxBytes, boolean reportBlank) {
         return new LineSource(new ByteArrayInputStream(text.getBytes(UTF_8)), 0, Long.MAX_VALUE, maxBytes, reportBlank);
     }
 
@@ -34,7 +34,7 @@ class LineSourceTest {
 
     @Test
     void shouldEndLinesAtLineFeedCarriageReturnAndBoth() throws IOException {
-        List<RawLine> lines = read(whole("a\nb\r\nc\rd\n\n \t\r\ne", 100, false));
+        List<RawLine> lines = read(openSource("a\nb\r\nc\rd\n\n \t\r\ne", 100, false));
 
         assertThat(texts(lines)).containsExactly("a", "b", "c", "d", "e");
         assertThat(lines).extracting(RawLine::number).containsExactly(1L, 2L, 3L, 4L, 7L);
@@ -43,14 +43,14 @@ class LineSourceTest {
 
     @Test
     void shouldReportBlankLinesIfRequested() throws IOException {
-        List<RawLine> lines = read(whole("a\n\nb\n", 100, true));
+        List<RawLine> lines = read(openSource("a\n\nb\n", 100, true));
 
         assertThat(lines).extracting(RawLine::problem).containsExactly("", "the line is blank", "");
     }
 
     @Test
     void shouldSkipOversizedLineAndContinue() throws IOException {
-        List<RawLine> lines = read(whole("12345\n123456\n" + "x".repeat(200_000) + "\nok", 5, false));
+        List<RawLine> lines = read(openSource("12345\n123456\n" + "x".repeat(200_000) + "\nok", 5, false));
 
         assertThat(lines)
                 .extracting(RawLine::problem)
@@ -61,7 +61,7 @@ class LineSourceTest {
     @Test
     void shouldBoundMemoryForAHugeLine() throws IOException {
         long length = 3L << 30;
-        InputStream endless = new InputStream() {
+        InputStream hugeStream = new InputStream() {
             private long left = length;
 
             @Override
@@ -78,7 +78,7 @@ class LineSourceTest {
             }
         };
 
-        List<RawLine> lines = read(new LineSource(endless, 0, Long.MAX_VALUE, 1 << 20, false));
+        List<RawLine> lines = read(new LineSource(hugeStream, 0, Long.MAX_VALUE, 1 << 20, false));
 
         assertThat(lines).hasSize(1);
         assertThat(lines.get(0).problem()).isEqualTo("the line has " + length + " bytes, more than 1048576");
@@ -89,12 +89,14 @@ class LineSourceTest {
     void shouldAssignEveryLineToExactlyOneRange(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         StringBuilder text = new StringBuilder();
-        String[] ends = {"\n", "\n", "\r\n", "\r", "\n\n"};
+        String[] lineEndings = {"\n", "\n", "\r\n", "\r", "\n\n"};
         for (int i = 0; i < 60; i++) {
-            text.append("é".repeat(random.nextInt(6))).append(i).append(ends[random.nextInt(ends.length)]);
+            text.append("é".repeat(random.nextInt(6)))
+                    .append(i)
+                    .append(lineEndings[random.nextInt(lineEndings.length)]);
         }
         byte[] bytes = text.toString().getBytes(UTF_8);
-        List<String> expected = texts(read(whole(text.toString(), 100, false)));
+        List<String> expected = texts(read(openSource(text.toString(), 100, false)));
 
         for (int length = 1; length <= bytes.length + 1; length++) {
             List<String> found = new ArrayList<>();
@@ -109,9 +111,9 @@ class LineSourceTest {
                 lines += source.lines();
             }
             assertThat(found).as("ranges of %d bytes, seed %d", length, seed).isEqualTo(expected);
-            LineSource once = whole(text.toString(), 100, false);
-            read(once);
-            assertThat(lines).as("lines in ranges of %d bytes", length).isEqualTo(once.lines());
+            LineSource unsplitSource = openSource(text.toString(), 100, false);
+            read(unsplitSource);
+            assertThat(lines).as("lines in ranges of %d bytes", length).isEqualTo(unsplitSource.lines());
         }
     }
 }

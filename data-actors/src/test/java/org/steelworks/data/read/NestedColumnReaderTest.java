@@ -19,11 +19,11 @@ class NestedColumnReaderTest {
 
     /** The file and the expected rows come from pyarrow 26. */
     @Test
-    void shouldReadListsAndStructuresAsTheyWereWritten() throws IOException, URISyntaxException {
+    void shouldReadParquetListAndStructColumns() throws IOException, URISyntaxException {
         Path file = Path.of(getClass().getResource("/raw/nested.parquet").toURI());
         List<Object> rows = new ArrayList<>();
-        ReadOptions whole = ReadOptions.whole(1 << 20, ReadingRules.CORRECTED);
-        try (RecordSource records = OpenRecords.open(file, "nested.parquet", Container.TABLE, List.of(), whole)
+        ReadOptions options = ReadOptions.whole(1 << 20, ReadingRules.CORRECTED);
+        try (RecordSource records = OpenRecords.open(file, "nested.parquet", Container.TABLE, List.of(), options)
                 .records()) {
             for (RawLine line = records.next(); line != null; line = records.next()) {
                 assertThat(line.problem()).isEmpty();

@@ -1,9 +1,9 @@
 package org.steelworks.data.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.data.read.RecordSources.all;
-import static org.steelworks.data.read.RecordSources.bytes;
 import static org.steelworks.data.read.RecordSources.problems;
+import static org.steelworks.data.read.RecordSources.readAll;
+import static org.steelworks.data.read.RecordSources.utf8Stream;
 
 import java.io.IOException;
 import java.util.List;
@@ -19,7 +19,7 @@ class ParagraphSourceTest {
     private static final RawParser PARSER = RawFormat.TXT.parser(ReadingRules.CORRECTED, TextField.TEXT);
 
     private static List<RawLine> read(String text) throws IOException {
-        return all(new ParagraphSource(new LineSource(bytes(text), 0, Long.MAX_VALUE, 40, false), 40));
+        return readAll(new ParagraphSource(new LineSource(utf8Stream(text), 0, Long.MAX_VALUE, 40, false), 40));
     }
 
     @Test

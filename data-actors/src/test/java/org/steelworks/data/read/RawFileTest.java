@@ -52,7 +52,7 @@ class RawFileTest {
         return lines;
     }
 
-    private Path zipped(String... names) throws IOException {
+    private Path writeZip(String... names) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
             for (String name : names) {
@@ -65,8 +65,8 @@ class RawFileTest {
     }
 
     @Test
-    void shouldReadTheOneFileOfAZipArchive() throws IOException {
-        List<RawLine> lines = read(zipped("__MACOSX/._a.jsonl", "folder/", "folder/a.jsonl", ".DS_Store"));
+    void shouldReadTheOnlyDataFileInAZipArchive() throws IOException {
+        List<RawLine> lines = read(writeZip("__MACOSX/._a.jsonl", "folder/", "folder/a.jsonl", ".DS_Store"));
 
         assertThat(lines).singleElement().satisfies(line -> assertThat(line.bytes())
                 .isEqualTo("folder/a.jsonl".getBytes(UTF_8)));
@@ -74,7 +74,7 @@ class RawFileTest {
 
     @Test
     void shouldReportSecondFileInZipArchive() throws IOException {
-        List<RawLine> lines = read(zipped("a.jsonl", "b.jsonl"));
+        List<RawLine> lines = read(writeZip("a.jsonl", "b.jsonl"));
 
         assertThat(lines).hasSize(2);
         assertThat(lines.get(0).bytes()).isEqualTo("a.jsonl".getBytes(UTF_8));

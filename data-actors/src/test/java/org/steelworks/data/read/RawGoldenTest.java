@@ -51,13 +51,13 @@ class RawGoldenTest {
         "starcoder,starcode,starcode"
     })
     void shouldMatchSteelLlmByteForByte(String format, String input, String output) throws Exception {
-        String set = "processed_" + output;
-        PrepareReport report = convert(format, input, set, ReadingRules.COMPAT);
+        String datasetName = "processed_" + output;
+        PrepareReport report = convert(format, input, datasetName, ReadingRules.COMPAT);
 
-        Path expected = Goldens.path("data/step1/synthetic_out/" + set + ".jsonl");
+        Path expected = Goldens.path("data/step1/synthetic_out/" + datasetName + ".jsonl");
         assertThat(expected).isNotEmptyFile();
-        assertThat(temp.resolve(set + ".jsonl")).hasSameBinaryContentAs(expected);
-        assertThat(report.total().quarantined()).isEqualTo(exceptions(output));
+        assertThat(temp.resolve(datasetName + ".jsonl")).hasSameBinaryContentAs(expected);
+        assertThat(report.total().quarantined()).isEqualTo(steelLlmExceptionCount(output));
     }
 
     @ParameterizedTest
@@ -75,16 +75,17 @@ class RawGoldenTest {
         "auto,baidu_QA,baidu_QA"
     })
     void shouldMatchSteelLlmInCorrectedModeIfNoBugApplies(String format, String input, String output) throws Exception {
-        String set = "processed_" + output;
-        convert(format, input, set, ReadingRules.CORRECTED);
+        String datasetName = "processed_" + output;
+        convert(format, input, datasetName, ReadingRules.CORRECTED);
 
-        assertThat(temp.resolve(set + ".jsonl"))
-                .hasSameBinaryContentAs(Goldens.path("data/step1/synthetic_out/" + set + ".jsonl"));
+        assertThat(temp.resolve(datasetName + ".jsonl"))
+                .hasSameBinaryContentAs(Goldens.path("data/step1/synthetic_out/" + datasetName + ".jsonl"));
     }
 
-    private PrepareReport convert(String format, String input, String set, ReadingRules rules) throws Exception {
+    private PrepareReport convert(String format, String input, String datasetName, ReadingRules rules)
+            throws Exception {
         InputSet inputs = new InputSet(
-                set,
+                datasetName,
                 List.of(Goldens.path("data/step1/synthetic_raw/" + input)),
                 RawFormat.of(format),
                 new OperatorRecipe("none", List.of()),
@@ -98,7 +99,7 @@ class RawGoldenTest {
         return report;
     }
 
-    private static int exceptions(String name) throws Exception {
+    private static int steelLlmExceptionCount(String name) throws Exception {
         for (JsonNode entry : Goldens.json("data/step1/manifest.json").path("synthetic")) {
             if (entry.path("name").asText().equals(name)) {
                 return entry.path("exceptions").size();

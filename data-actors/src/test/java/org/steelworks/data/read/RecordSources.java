@@ -25,11 +25,11 @@ final class RecordSources {
         }
     }
 
-    static ByteArrayInputStream bytes(String text) {
+    static ByteArrayInputStream utf8Stream(String text) {
         return new ByteArrayInputStream(text.getBytes(UTF_8));
     }
 
-    static List<RawLine> all(RecordSource source) throws IOException {
+    static List<RawLine> readAll(RecordSource source) throws IOException {
         List<RawLine> records = new ArrayList<>();
         try (source) {
             for (RawLine record = source.next(); record != null; record = source.next()) {
@@ -39,8 +39,9 @@ final class RecordSources {
         return records;
     }
 
-    static List<RawLine> all(Path file, Container container, ReadingRules rules, String... columns) throws IOException {
-        return all(OpenRecords.open(
+    static List<RawLine> readAll(Path file, Container container, ReadingRules rules, String... columns)
+            throws IOException {
+        return readAll(OpenRecords.open(
                         file,
                         file.getFileName().toString(),
                         container,

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.data.read.RecordSources.all;
 import static org.steelworks.data.read.RecordSources.problems;
+import static org.steelworks.data.read.RecordSources.readAll;
 import static org.steelworks.data.read.RecordSources.resource;
 import static org.steelworks.data.read.RecordSources.texts;
 
@@ -49,7 +49,7 @@ import org.steelworks.data.read.record.TextField;
  * checksummed pages per group.
  */
 class TableSourceTest {
-    private static final String PLAIN = "text-none-v1.parquet";
+    private static final String UNCOMPRESSED_FILE = "text-none-v1.parquet";
     private static final String[] COLUMNS = {"text", "n", "ratio", "flag", "same"};
 
     @TempDir
@@ -59,14 +59,14 @@ class TableSourceTest {
         return "row " + row + ", invented text: 山水 \"quoted\"\\ \n\ttab \1 end";
     }
 
-    private Path damaged(String name, int at, String replacement) throws IOException {
+    private Path writeCorruptedCopy(String name, int offset, String replacement) throws IOException {
         byte[] bytes = Files.readAllBytes(resource(name));
         byte[] replacementBytes = replacement.getBytes(UTF_8);
-        System.arraycopy(replacementBytes, 0, bytes, at, replacementBytes.length);
+        System.arraycopy(replacementBytes, 0, bytes, offset, replacementBytes.length);
         return Files.write(folder.resolve("damaged.parquet"), bytes);
     }
 
-    private static int find(String name, String text) throws IOException {
+    private static int offsetOf(String name, String text) throws IOException {
         return new String(Files.readAllBytes(resource(name)), ISO_8859_1).indexOf(text);
     }
 
@@ -81,8 +81,8 @@ class TableSourceTest {
                 "text-zstd-v1.parquet",
                 "text-zstd-v2.parquet"
             })
-    void shouldReadEveryRowAsAnObject(String name) throws IOException {
-        List<RawLine> read = all(resource(name), Container.TABLE, ReadingRules.CORRECTED, COLUMNS);
+    void shouldReadEveryRowAsAJsonObject(String name) throws IOException {
+        List<RawLine> read = readAll(resource(name), Container.TABLE, ReadingRules.CORRECTED, COLUMNS);
 
         assertThat(problems(read)).isEmpty();
         assertThat(read).hasSize(40);
@@ -105,8 +105,8 @@ class TableSourceTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"nested-v1.parquet", "nested-v2.parquet"})
-    void shouldReadListsAndStructures(String name) throws IOException {
-        List<RawLine> read = all(
+    void shouldReadListAndStructColumns(String name) throws IOException {
+        List<RawLine> read = readAll(
                 resource(name),
                 Container.TABLE,
                 ReadingRules.CORRECTED,
@@ -128,12 +128,12 @@ class TableSourceTest {
 
     @Test
     void shouldDetectTableOfConversations() throws IOException {
-        Path table = resource(PLAIN).resolveSibling("../tuning/infinity.parquet");
+        Path table = resource(UNCOMPRESSED_FILE).resolveSibling("../tuning/infinity.parquet");
         RawFormat format = FormatDetection.ofColumns(
                         FormatDetection.columns(table).orElseThrow(), TextField.TEXT)
                 .orElseThrow();
 
-        List<RawLine> rows = all(
+        List<RawLine> rows = readAll(
                 table,
                 Container.TABLE,
                 ReadingRules.CORRECTED,
@@ -146,21 +146,21 @@ class TableSourceTest {
 
     @Test
     void shouldReadOnlyRequestedColumns() throws IOException {
-        assertThat(texts(all(resource(PLAIN), Container.TABLE, ReadingRules.CORRECTED, "n", "none")))
+        assertThat(texts(readAll(resource(UNCOMPRESSED_FILE), Container.TABLE, ReadingRules.CORRECTED, "n", "none")))
                 .startsWith("{\"n\":0}", "{\"n\":1}");
     }
 
     @Test
     void shouldAssignEveryRowGroupToExactlyOneRange() throws IOException {
         Path file = resource("text-zstd-v1.parquet");
-        List<String> whole = texts(all(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS));
+        List<String> whole = texts(readAll(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS));
         long bytes = Files.size(file);
         for (long length : new long[] {1, 7, 100, 900, 1500, bytes, bytes + 1}) {
             List<String> found = new ArrayList<>();
             for (long start = 0; start < bytes; start += length) {
                 ReadOptions part =
                         new ReadOptions(start, Math.min(bytes, start + length), 1 << 20, ReadingRules.CORRECTED);
-                found.addAll(texts(all(OpenRecords.open(file, "a.parquet", Container.TABLE, List.of(COLUMNS), part)
+                found.addAll(texts(readAll(OpenRecords.open(file, "a.parquet", Container.TABLE, List.of(COLUMNS), part)
                         .records())));
             }
             assertThat(found).as("ranges of %d bytes", length).isEqualTo(whole);
@@ -169,28 +169,28 @@ class TableSourceTest {
 
     @Test
     void shouldReportUnreadableTableOnce() throws IOException {
-        byte[] whole = Files.readAllBytes(resource(PLAIN));
-        Path cut = Files.write(folder.resolve("cut.parquet"), Arrays.copyOf(whole, whole.length / 2));
+        byte[] whole = Files.readAllBytes(resource(UNCOMPRESSED_FILE));
+        Path truncated = Files.write(folder.resolve("cut.parquet"), Arrays.copyOf(whole, whole.length / 2));
 
-        List<RawLine> read = all(cut, Container.TABLE, ReadingRules.CORRECTED, "text");
+        List<RawLine> read = readAll(truncated, Container.TABLE, ReadingRules.CORRECTED, "text");
         assertThat(read).singleElement().satisfies(record -> {
             assertThat(record.problem()).contains("has no end marker");
             assertThat(record.number()).isZero();
             assertThat(record.laterRecordsLost()).isTrue();
         });
-        ReadOptions second = new ReadOptions(500, 1000, 1 << 20, ReadingRules.CORRECTED);
-        assertThat(all(OpenRecords.open(cut, "cut.parquet", Container.TABLE, List.of("text"), second)
+        ReadOptions laterRange = new ReadOptions(500, 1000, 1 << 20, ReadingRules.CORRECTED);
+        assertThat(readAll(OpenRecords.open(truncated, "cut.parquet", Container.TABLE, List.of("text"), laterRange)
                         .records()))
                 .isEmpty();
-        assertThat(problems(all(resource(PLAIN), Container.TABLE, ReadingRules.CORRECTED, "txt")))
+        assertThat(problems(readAll(resource(UNCOMPRESSED_FILE), Container.TABLE, ReadingRules.CORRECTED, "txt")))
                 .containsExactly("the table has none of the columns [txt] but [text, n, ratio, flag, tags, same]");
     }
 
     @Test
     void shouldDropOnlyTheRestOfACorruptRowGroup() throws IOException {
-        Path file = damaged(PLAIN, find(PLAIN, "row 20"), "ROW");
+        Path file = writeCorruptedCopy(UNCOMPRESSED_FILE, offsetOf(UNCOMPRESSED_FILE, "row 20"), "ROW");
 
-        List<RawLine> read = all(file, Container.TABLE, ReadingRules.CORRECTED, "text", "n");
+        List<RawLine> read = readAll(file, Container.TABLE, ReadingRules.CORRECTED, "text", "n");
 
         assertThat(problems(read)).singleElement().asString().startsWith("a page is damaged (its checksum is wrong); ");
         RawLine bad =
@@ -203,18 +203,18 @@ class TableSourceTest {
 
     @Test
     void shouldRejectWholeTableInCompatMode() throws IOException {
-        Path file = damaged(PLAIN, find(PLAIN, "row 20"), "ROW");
+        Path file = writeCorruptedCopy(UNCOMPRESSED_FILE, offsetOf(UNCOMPRESSED_FILE, "row 20"), "ROW");
 
-        assertThat(all(file, Container.TABLE, ReadingRules.COMPAT, "text", "n"))
+        assertThat(readAll(file, Container.TABLE, ReadingRules.COMPAT, "text", "n"))
                 .singleElement()
                 .satisfies(record -> assertThat(record.problem()).contains("checksum"));
-        assertThat(all(resource(PLAIN), Container.TABLE, ReadingRules.COMPAT, "text"))
+        assertThat(readAll(resource(UNCOMPRESSED_FILE), Container.TABLE, ReadingRules.COMPAT, "text"))
                 .hasSize(40);
     }
 
     @Test
     void shouldReportUnsupportedCodec() throws IOException {
-        assertThat(problems(all(resource("text-lz4.parquet"), Container.TABLE, ReadingRules.CORRECTED, "text")))
+        assertThat(problems(readAll(resource("text-lz4.parquet"), Container.TABLE, ReadingRules.CORRECTED, "text")))
                 .first()
                 .asString()
                 .startsWith("pages compressed with LZ4_RAW cannot be read; rewrite the table");
@@ -222,10 +222,10 @@ class TableSourceTest {
 
     @Test
     void shouldSkipOversizedRow() throws IOException {
-        ReadOptions reading = ReadOptions.whole(4, ReadingRules.CORRECTED);
-        List<RawLine> read =
-                all(OpenRecords.open(resource(PLAIN), PLAIN, Container.TABLE, List.of("text", "n"), reading)
-                        .records());
+        ReadOptions options = ReadOptions.whole(4, ReadingRules.CORRECTED);
+        List<RawLine> read = readAll(OpenRecords.open(
+                        resource(UNCOMPRESSED_FILE), UNCOMPRESSED_FILE, Container.TABLE, List.of("text", "n"), options)
+                .records());
 
         assertThat(read).hasSize(40);
         assertThat(read.get(0).problem()).isEqualTo("the row has 68 bytes, more than 4");
@@ -243,7 +243,7 @@ class TableSourceTest {
             byte[] bytes = whole.clone();
             bytes[i] ^= (byte) (1 + random.nextInt(255));
             Path file = Files.write(folder.resolve("flipped.parquet"), bytes);
-            assertThat(all(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS))
+            assertThat(readAll(file, Container.TABLE, ReadingRules.CORRECTED, COLUMNS))
                     .as("byte %d", i)
                     .hasSizeLessThan(200);
         }

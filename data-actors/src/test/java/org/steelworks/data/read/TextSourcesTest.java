@@ -23,17 +23,17 @@ class TextSourcesTest {
     }
 
     private static List<String> texts(RecordSource source) throws IOException {
-        return RecordSources.all(source).stream()
+        return RecordSources.readAll(source).stream()
                 .map(line -> line.problem().isEmpty() ? new String(line.bytes(), UTF_8) : "! " + line.problem())
                 .toList();
     }
 
-    private static List<String> documents(String text, int characters) throws IOException {
-        return texts(new DocumentSource(bytes(text), 1 << 20, characters));
+    private static List<String> documents(String text, int maxChars) throws IOException {
+        return texts(new DocumentSource(bytes(text), 1 << 20, maxChars));
     }
 
     @Test
-    void shouldMakeOneDocumentOfAFile() throws IOException {
+    void shouldReadAWholeFileAsOneDocument() throws IOException {
         assertThat(documents("one\r\n\r\ntwo\rthree\n", 100)).containsExactly("one\n\ntwo\nthree\n");
         assertThat(documents(" \n\n", 100)).isEmpty();
     }
@@ -47,8 +47,8 @@ class TextSourcesTest {
             novel.write('\n');
         }
 
-        List<RawLine> records =
-                RecordSources.all(new DocumentSource(new ByteArrayInputStream(novel.toByteArray()), 1 << 20, 10_000));
+        List<RawLine> records = RecordSources.readAll(
+                new DocumentSource(new ByteArrayInputStream(novel.toByteArray()), 1 << 20, 10_000));
 
         assertThat(records).hasSize(2);
         assertThat(new String(records.get(0).bytes(), UTF_8))
@@ -63,7 +63,7 @@ class TextSourcesTest {
     void shouldLeaveDocumentUnchangedIfManyLinesAreInvalid() throws IOException {
         byte[] gbk = "第一行\n第二行\nthird\n".getBytes(Charset.forName("GBK"));
 
-        assertThat(RecordSources.all(new DocumentSource(new ByteArrayInputStream(gbk), 1 << 20, 10_000)))
+        assertThat(RecordSources.readAll(new DocumentSource(new ByteArrayInputStream(gbk), 1 << 20, 10_000)))
                 .singleElement()
                 .satisfies(record -> assertThat(record.bytes()).isEqualTo(gbk));
     }
@@ -97,7 +97,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldReadTablesWithAnySeparatorBelowTitlesAndEmptyRows() throws IOException {
+    void shouldDetectTheCsvDelimiterAndSkipTitleAndEmptyRows() throws IOException {
         List<String> expected = List.of("{\"title\":\"one\",\"text\":\"a, \\\"b\\\"\"}", "{\"text\":\"第二\"}");
 
         assertThat(texts(SheetSource.csv(
@@ -125,7 +125,7 @@ class TextSourcesTest {
     }
 
     @Test
-    void shouldEndATableWhoseQuotationMarkIsNeverClosed() throws IOException {
+    void shouldStopReadingCsvAtAnUnclosedQuote() throws IOException {
         String table = "text\nfine\n\"open\n" + "more\n".repeat(100_000);
 
         assertThat(texts(SheetSource.csv(bytes(table), TableLayout.ofTexts(List.of()), 1000)))

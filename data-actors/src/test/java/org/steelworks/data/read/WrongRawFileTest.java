@@ -56,17 +56,17 @@ class WrongRawFileTest implements Fuzzed {
             {"instruction": "Name a metal.", "output": "Tin", "history": [["a", "b"]]}
             """;
     private static final String ARRAY = "[" + LINES.strip().replace("\n", ",\n") + "]";
-    private static final String VALUES = LINES.replace("{\"", "{\n  \"");
+    private static final String MULTILINE_JSON = LINES.replace("{\"", "{\n  \"");
     private static final String CSV = "id,text,answer\n1,\"a, \"\"b\"\"\nc\",2\n3,鋼,\n";
-    private static final String PAGE =
+    private static final String HTML =
             "<!doctype html><html><head><title>Ore</title><script>a<b</script></head><body><nav>x</nav>"
                     + "<table><tr><td>Iron &amp; coal&#x2014;&#8212;</td></tr></table><p>One<p>Two</body></html>";
-    private static final String CRAWL = "WARC/1.0\r\nWARC-Type: conversion\r\nContent-Length: 4\r\n\r\nIron\r\n\r\n"
+    private static final String WARC = "WARC/1.0\r\nWARC-Type: conversion\r\nContent-Length: 4\r\n\r\nIron\r\n\r\n"
             + "WARC/1.1\r\nWARC-Type: response\r\nContent-Type: application/http\r\nContent-Length: 25\r\n\r\n"
             + "HTTP/1.1 200 OK\r\n\r\n<p>Tin\r\n\r\n";
 
     /** A workbook whose XML is mutated before zipping, because few mutations of a zip file reach the XML parser. */
-    private static final String PARTS = "parts.xlsx";
+    private static final String XML_MUTATED_WORKBOOK = "parts.xlsx";
 
     @TempDir
     Path folder;
@@ -91,7 +91,7 @@ class WrongRawFileTest implements Fuzzed {
                 "table.parquet",
                 "table.arrow",
                 "book.xlsx",
-                PARTS);
+                XML_MUTATED_WORKBOOK);
     }
 
     @ParameterizedTest
@@ -104,7 +104,7 @@ class WrongRawFileTest implements Fuzzed {
     public List<MalformedInputs> readers(Path folder) throws Exception {
         List<MalformedInputs> all = new ArrayList<>();
         for (String name : names().toList()) {
-            if (name.matches(System.getProperty(Fuzzer.ONLY))) {
+            if (name.matches(System.getProperty(Fuzzer.READER_FILTER_PROPERTY))) {
                 all.add(inputs(folder, name));
             }
         }
@@ -116,7 +116,10 @@ class WrongRawFileTest implements Fuzzed {
                 samples(name),
                 null,
                 MAX_ALLOCATED_BYTES,
-                input -> read(Files.write(folder.resolve(name), name.equals(PARTS) ? zipped(input) : input), name));
+                input -> read(
+                        Files.write(
+                                folder.resolve(name), name.equals(XML_MUTATED_WORKBOOK) ? zipWorkbook(input) : input),
+                        name));
     }
 
     private static void read(Path file, String name) throws IOException {
@@ -130,7 +133,7 @@ class WrongRawFileTest implements Fuzzed {
             List<String> columns =
                     container == Container.TABLE ? FormatDetection.columns(file).orElse(List.of("text")) : List.of();
             RawParser parser = (format == RawFormat.AUTO ? RawFormat.RECORDS : format).parser(rules, TextField.TEXT);
-            for (RawLine line : RecordSources.all(
+            for (RawLine line : RecordSources.readAll(
                     OpenRecords.open(file, name, container, columns, ReadOptions.whole(MAX_RECORD_BYTES, rules))
                             .records())) {
                 parser.parse(line);
@@ -155,7 +158,7 @@ class WrongRawFileTest implements Fuzzed {
                     Files.readAllBytes(RecordSources.resource("tables/saved/test/data-00000-of-00001.arrow")),
                     Files.readAllBytes(RecordSources.resource("tables/calls-json.feather")));
         }
-        if (name.equals(PARTS)) {
+        if (name.equals(XML_MUTATED_WORKBOOK)) {
             return List.of(parts("tables/cells.xlsx"), parts("tables/inline.xlsx"));
         }
         if (name.endsWith(".xlsx")) {
@@ -169,17 +172,17 @@ class WrongRawFileTest implements Fuzzed {
         String text =
                 switch (name.substring(0, name.indexOf('.'))) {
                     case "array" -> ARRAY;
-                    case "values" -> VALUES;
+                    case "values" -> MULTILINE_JSON;
                     case "rows" -> CSV;
-                    case "page" -> PAGE;
-                    case "crawl" -> CRAWL;
+                    case "page" -> HTML;
+                    case "crawl" -> WARC;
                     default -> LINES;
                 };
-        ByteArrayOutputStream packed = new ByteArrayOutputStream();
-        try (OutputStream out = compressor(name, packed)) {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (OutputStream out = compressor(name, compressed)) {
             out.write(text.getBytes(UTF_8));
         }
-        return List.of(packed.toByteArray());
+        return List.of(compressed.toByteArray());
     }
 
     private static OutputStream compressor(String name, OutputStream out) throws IOException {
@@ -215,7 +218,7 @@ class WrongRawFileTest implements Fuzzed {
         return parts.toByteArray();
     }
 
-    private static byte[] zipped(byte[] parts) throws IOException {
+    private static byte[] zipWorkbook(byte[] parts) throws IOException {
         String[] fields = new String(parts, ISO_8859_1).split("\0");
         Set<String> names = new HashSet<>();
         ByteArrayOutputStream workbook = new ByteArrayOutputStream();

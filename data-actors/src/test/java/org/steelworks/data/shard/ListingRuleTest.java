@@ -31,10 +31,10 @@ class ListingRuleTest {
     }
 
     @Test
-    void shouldNameTheFirstOfManyAndCountTheRest() {
-        List<String> many = IntStream.range(0, 23).mapToObj(Integer::toString).toList();
+    void shouldTruncateAListTo20ItemsAndCountTheRest() {
+        List<String> items = IntStream.range(0, 23).mapToObj(Integer::toString).toList();
 
-        assertThat(ListingRule.truncate(many.subList(0, 20))).isEqualTo(many.subList(0, 20));
-        assertThat(ListingRule.truncate(many)).hasSize(21).startsWith("0").endsWith("19", "and 3 more of this sort");
+        assertThat(ListingRule.truncate(items.subList(0, 20))).isEqualTo(items.subList(0, 20));
+        assertThat(ListingRule.truncate(items)).hasSize(21).startsWith("0").endsWith("19", "and 3 more of this sort");
     }
 }

@@ -24,7 +24,7 @@ import org.steelworks.text.Goldens;
 /** Tests token packing and shard reading against shards written by Steel-LLM. */
 @Tag("goldens")
 class PackGoldenTest {
-    private static final String OPEN = "data/step3/open/";
+    private static final String GOLDEN_DIR = "data/step3/open/";
 
     @TempDir
     private Path folder;
@@ -41,7 +41,7 @@ class PackGoldenTest {
                 "sky_bigchunk_p1"
             })
     void shouldWriteTheSameBytesAsSteelLlm(String name) throws IOException {
-        JsonNode golden = Goldens.json(OPEN + name + ".json");
+        JsonNode golden = Goldens.json(GOLDEN_DIR + name + ".json");
 
         PackReport report = PackRun.run(spec(golden, 2), p -> {});
 
@@ -50,7 +50,7 @@ class PackGoldenTest {
             String file = bin.path("file").textValue();
             expected.add(file);
             assertThat(folder.resolve("out").resolve(file))
-                    .hasSameBinaryContentAs(Goldens.path(OPEN + name + "/" + file));
+                    .hasSameBinaryContentAs(Goldens.path(GOLDEN_DIR + name + "/" + file));
             assertThat(FileDigest.steelLlmSortKey(folder.resolve("out").resolve(file)))
                     .isEqualTo(bin.path("md5").textValue());
         }
@@ -62,16 +62,17 @@ class PackGoldenTest {
 
     @Test
     void shouldReportTheRowsThatSteelLlmLoses() throws IOException {
-        PackReport bad = PackRun.run(spec(Goldens.json(OPEN + "wanjuan_badrow_p1.json"), 1), p -> {});
-        assertThat(bad.firstRejects()).anyMatch(r -> r.line() == 6 && r.reason().contains("neither 'content' nor"));
-        assertThat(bad.firstRejects()).anyMatch(r -> r.reason().contains("1 accepted rows before it"));
+        PackReport report = PackRun.run(spec(Goldens.json(GOLDEN_DIR + "wanjuan_badrow_p1.json"), 1), p -> {});
+        assertThat(report.firstRejects())
+                .anyMatch(r -> r.line() == 6 && r.reason().contains("neither 'content' nor"));
+        assertThat(report.firstRejects()).anyMatch(r -> r.reason().contains("1 accepted rows before it"));
     }
 
     @Test
     void shouldReadSteelLlmsBlocks() throws IOException {
-        JsonNode golden = Goldens.json(OPEN + "chat_p1.json");
+        JsonNode golden = Goldens.json(GOLDEN_DIR + "chat_p1.json");
         for (JsonNode bin : golden.path("bins")) {
-            Path file = Goldens.path(OPEN + "chat_p1/" + bin.path("file").textValue());
+            Path file = Goldens.path(GOLDEN_DIR + "chat_p1/" + bin.path("file").textValue());
             try (ShardFile shard = ShardFile.open(file, 65)) {
                 for (int b = 0; b < bin.path("blocks").size(); b++) {
                     int[] ids = new int[65];
@@ -90,7 +91,7 @@ class PackGoldenTest {
     private PackSpec spec(JsonNode golden, int parallelism) throws IOException {
         List<Path> inputs = new ArrayList<>();
         for (JsonNode file : golden.path("file_order_after_shuffle")) {
-            inputs.add(Goldens.path(OPEN + "src/" + file.textValue()));
+            inputs.add(Goldens.path(GOLDEN_DIR + "src/" + file.textValue()));
         }
         return new PackSpec(
                 inputs,

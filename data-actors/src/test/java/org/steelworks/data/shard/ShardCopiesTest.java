@@ -15,7 +15,7 @@ class ShardCopiesTest {
             new ShardCopies.Copy(Path.of("/corpus/code/"), Path.of("/ssd/b"))));
 
     @Test
-    void shouldLookInTheCopyOfTheClosestFolder() {
+    void shouldMapAPathByItsLongestMatchingPrefix() {
         assertThat(COPIES.localPath(Path.of("/corpus/text/s.bin"))).isEqualTo(Path.of("/ssd/a/text/s.bin"));
         assertThat(COPIES.localPath(Path.of("/corpus/code/s.bin"))).isEqualTo(Path.of("/ssd/b/s.bin"));
         assertThat(COPIES.localPath(Path.of("/corpus"))).isEqualTo(Path.of("/ssd/a"));
@@ -31,7 +31,7 @@ class ShardCopiesTest {
     }
 
     @Test
-    void shouldNameTheShardsThatDifferBetweenNodes() {
+    void shouldReportShardsThatDifferBetweenNodes() {
         ListedShard a = new ListedShard("s/a.bin", new ShardEntry("aa".repeat(32), 4));
         ListedShard b = new ListedShard("s/b.bin", new ShardEntry("bb".repeat(32), 4));
         ListedShard changed = new ListedShard("s/b.bin", new ShardEntry("cc".repeat(32), 4));

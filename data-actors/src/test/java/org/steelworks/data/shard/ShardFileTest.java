@@ -23,7 +23,7 @@ class ShardFileTest {
     @Test
     void shouldReadEveryBlockOfEachType() throws IOException {
         for (TokenType type : new TokenType[] {TokenType.INT32, TokenType.UINT16, TokenType.INT64}) {
-            Path file = ShardFiles.counting(folder.resolve(type + ".bin"), type, 1000, 7 * 5);
+            Path file = ShardFiles.writeConsecutive(folder.resolve(type + ".bin"), type, 1000, 7 * 5);
 
             try (ShardFile shard = ShardFile.open(file, 5)) {
                 assertThat(shard.blocks()).isEqualTo(7);
@@ -40,9 +40,9 @@ class ShardFileTest {
 
     @Test
     void shouldReadBeyondTwoGiB() throws IOException {
-        int block = 2049;
+        int blockLength = 2049;
         long blocks = 300_000;
-        ShardHeader header = new ShardHeader(TokenType.INT32, blocks * block);
+        ShardHeader header = new ShardHeader(TokenType.INT32, blocks * blockLength);
         Path file = folder.resolve("large.bin");
         long[] probes = {0, 131_000, 131_071, 262_143, blocks - 1};
         try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {
@@ -51,13 +51,13 @@ class ShardFileTest {
             for (long probe : probes) {
                 ByteBuffer token =
                         ByteBuffer.allocate(4).order(ByteOrder.LITTLE_ENDIAN).putInt((int) probe + 1);
-                sparse.seek(ShardHeader.BYTES + (probe * block + 5) * 4);
+                sparse.seek(ShardHeader.BYTES + (probe * blockLength + 5) * 4);
                 sparse.write(token.array());
             }
         }
         assertThat(header.fileBytes()).isGreaterThan(Integer.MAX_VALUE);
-        try (ShardFile shard = ShardFile.open(file, block)) {
-            int[] ids = new int[block];
+        try (ShardFile shard = ShardFile.open(file, blockLength)) {
+            int[] ids = new int[blockLength];
             for (long probe : probes) {
                 shard.read(probe, ids, 0);
                 assertThat(ids[5]).isEqualTo((int) probe + 1);
@@ -68,8 +68,8 @@ class ShardFileTest {
     }
 
     @Test
-    void shouldKeepItsBounds() throws IOException {
-        Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
+    void shouldRejectOutOfBoundsReadsAndReadsAfterClose() throws IOException {
+        Path file = ShardFiles.writeConsecutive(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
         ShardFile shard = ShardFile.open(file, 5);
         assertThatThrownBy(() -> shard.read(4, new int[5], 0))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -84,7 +84,7 @@ class ShardFileTest {
 
     @Test
     void shouldRefuseDamagedFiles() throws IOException {
-        Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
+        Path file = ShardFiles.writeConsecutive(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
         assertThatThrownBy(() -> ShardFile.open(file, 6))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("--block 6");
@@ -92,8 +92,8 @@ class ShardFileTest {
         Random random = new Random(3);
         for (int i = 0; i < 20; i++) {
             int length = random.nextInt(bytes.length);
-            Path cut = Files.write(folder.resolve("cut.bin"), java.util.Arrays.copyOf(bytes, length));
-            assertThatThrownBy(() -> ShardFile.open(cut, 5))
+            Path truncated = Files.write(folder.resolve("cut.bin"), java.util.Arrays.copyOf(bytes, length));
+            assertThatThrownBy(() -> ShardFile.open(truncated, 5))
                     .as("cut to %d bytes", length)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("cut off");
@@ -105,8 +105,8 @@ class ShardFileTest {
     }
 
     @Test
-    void shouldNoticeChangeAndRemoval() throws IOException {
-        Path file = ShardFiles.counting(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
+    void shouldDetectAModifiedReplacedOrDeletedFile() throws IOException {
+        Path file = ShardFiles.writeConsecutive(folder.resolve("a.bin"), TokenType.INT32, 0, 20);
         try (ShardFile shard = ShardFile.open(file, 5)) {
             shard.checkUnchanged();
             Files.setLastModifiedTime(file, java.nio.file.attribute.FileTime.fromMillis(1_000_000));
@@ -116,7 +116,7 @@ class ShardFileTest {
         }
         try (ShardFile shard = ShardFile.open(file, 5)) {
             Files.move(
-                    ShardFiles.counting(folder.resolve("b.bin"), TokenType.INT32, 0, 20),
+                    ShardFiles.writeConsecutive(folder.resolve("b.bin"), TokenType.INT32, 0, 20),
                     file,
                     java.nio.file.StandardCopyOption.REPLACE_EXISTING);
             assertThatThrownBy(shard::checkUnchanged).hasMessageContaining("was changed");

@@ -12,16 +12,16 @@ import org.steelworks.data.shard.format.TokenType;
 public final class ShardFiles {
     private ShardFiles() {}
 
-    /** Writes a shard of consecutive token IDs, starting at {@code first}. */
-    public static Path counting(Path file, TokenType type, int first, int tokens) throws IOException {
-        int[] ids = new int[tokens];
-        for (int i = 0; i < tokens; i++) {
-            ids[i] = first + i;
+    /** Writes a shard of consecutive token IDs, starting at {@code firstId}. */
+    public static Path writeConsecutive(Path file, TokenType type, int firstId, int tokenCount) throws IOException {
+        int[] ids = new int[tokenCount];
+        for (int i = 0; i < tokenCount; i++) {
+            ids[i] = firstId + i;
         }
-        return of(file, type, ids);
+        return write(file, type, ids);
     }
 
-    public static Path of(Path file, TokenType type, int... ids) throws IOException {
+    public static Path write(Path file, TokenType type, int... ids) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES + ids.length * type.bytes())
                 .order(ByteOrder.LITTLE_ENDIAN);
         bytes.put(new ShardHeader(type, ids.length).encode());

@@ -24,56 +24,60 @@ class ShardMixtureTest {
 
     @Test
     void shouldReadTheSamplesOfSeveralSets() throws IOException {
-        ShardFiles.counting(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("y/a.bin"), TokenType.UINT16, 100, 8);
+        ShardFiles.writeConsecutive(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("y/a.bin"), TokenType.UINT16, 100, 8);
         DataLedger ledger;
-        try (ShardMixture files = open(source("x", 0.5), source("y", 1))) {
-            ledger = files.initialLedger().ledger();
+        try (ShardMixture mixture = open(source("x", 0.5), source("y", 1))) {
+            ledger = mixture.initialLedger().ledger();
             assertThat(ledger.sets()).extracting(set -> set.weight()).containsExactly(1L, 2L);
-            BlockSource source = new BlockSource(files, ledger, SampleOrder.sequential(ledger), 200);
-            int[] first = new int[6];
-            for (int sample = 0; sample < first.length; sample++) {
+            BlockSource source = new BlockSource(mixture, ledger, SampleOrder.sequential(ledger), 200);
+            int[] firstTokenIds = new int[6];
+            for (int sample = 0; sample < firstTokenIds.length; sample++) {
                 int[] ids = new int[4];
                 source.read(sample, ids, 0);
-                first[sample] = ids[0];
+                firstTokenIds[sample] = ids[0];
             }
-            assertThat(first).as("sampling order is x y y x y y, and y repeats after two blocks").containsExactly(0, 100, 104, 4, 100, 104);
+            assertThat(firstTokenIds)
+                    .as("sampling order is x y y x y y, and y repeats after two blocks")
+                    .containsExactly(0, 100, 104, 4, 100, 104);
             assertThat(source.address(5)).isEqualTo(new BlockAddress(1, 0, 1, 1));
         }
         Files.move(folder.resolve("x"), folder.resolve("moved"));
-        try (ShardMixture files = open(source("moved", 1), source("y", 2))) {
-            assertThat(files.initialLedger().ledger()).as("the ledger does not depend on file paths").isEqualTo(ledger);
+        try (ShardMixture mixture = open(source("moved", 1), source("y", 2))) {
+            assertThat(mixture.initialLedger().ledger())
+                    .as("the ledger does not depend on file paths")
+                    .isEqualTo(ledger);
         }
     }
 
     @Test
-    void shouldRefuseSetsThatALedgerDoesNotHave() throws IOException {
-        ShardFiles.counting(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("y/a.bin"), TokenType.INT32, 100, 8);
+    void shouldRejectShardSetsThatDoNotMatchTheLedger() throws IOException {
+        ShardFiles.writeConsecutive(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("y/a.bin"), TokenType.INT32, 100, 8);
         DataLedger ledger;
-        try (ShardMixture files = open(source("x", 1), source("y", 1))) {
-            ledger = files.initialLedger().ledger();
+        try (ShardMixture mixture = open(source("x", 1), source("y", 1))) {
+            ledger = mixture.initialLedger().ledger();
         }
         SampleOrder order = SampleOrder.sequential(ledger);
-        try (ShardMixture files = open(source("x", 1))) {
-            assertThatThrownBy(() -> new BlockSource(files, ledger, order, 200))
+        try (ShardMixture mixture = open(source("x", 1))) {
+            assertThatThrownBy(() -> new BlockSource(mixture, ledger, order, 200))
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("names 1 shard sets, but the run's data ledger has 2");
         }
-        try (ShardMixture files = open(source("y", 1), source("x", 1))) {
-            assertThatThrownBy(() -> new BlockSource(files, ledger, order, 200))
+        try (ShardMixture mixture = open(source("y", 1), source("x", 1))) {
+            assertThatThrownBy(() -> new BlockSource(mixture, ledger, order, 200))
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("is in none of the files of data.train");
         }
     }
 
     @Test
-    void shouldRefuseTheSameContentInTwoSetsByName() throws IOException {
-        ShardFiles.counting(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("y/b.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("y/c.bin"), TokenType.INT32, 50, 8);
-        try (ShardMixture files = open(source("x", 1), source("y", 1))) {
-            assertThatThrownBy(files::initialLedger)
+    void shouldRejectAShardThatIsDuplicatedAcrossSets() throws IOException {
+        ShardFiles.writeConsecutive(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("y/b.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("y/c.bin"), TokenType.INT32, 50, 8);
+        try (ShardMixture mixture = open(source("x", 1), source("y", 1))) {
+            assertThatThrownBy(mixture::initialLedger)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("data.train: " + folder.resolve("y/b.bin") + " has the same content as "
                             + folder.resolve("x/a.bin") + ": leave it out");
@@ -81,12 +85,12 @@ class ShardMixtureTest {
     }
 
     @Test
-    void shouldNameASetWithoutSamplesAndAMissingOne() throws IOException {
-        ShardFiles.counting(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.of(folder.resolve("y/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
-        try (ShardMixture files = open(source("x", 1), source("y", 1))) {
-            assertThat(files.notes()).singleElement().asString().contains("y/b.bin");
-            assertThatThrownBy(files::initialLedger)
+    void shouldReportPaddingOnlyAndMissingShardSets() throws IOException {
+        ShardFiles.writeConsecutive(folder.resolve("x/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.write(folder.resolve("y/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
+        try (ShardMixture mixture = open(source("x", 1), source("y", 1))) {
+            assertThat(mixture.notes()).singleElement().asString().contains("y/b.bin");
+            assertThatThrownBy(mixture::initialLedger)
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining(folder.resolve("y") + " holds nothing but padding");
         }

@@ -35,9 +35,9 @@ class ShardSetTest {
 
     @Test
     void shouldReadShardsWithoutAnIndex() throws IOException {
-        ShardFiles.counting(folder.resolve("d/b.bin"), TokenType.INT32, 100, 8);
-        ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.UINT16, 200, 12);
-        ShardFiles.of(
+        ShardFiles.writeConsecutive(folder.resolve("d/b.bin"), TokenType.INT32, 100, 8);
+        ShardFiles.writeConsecutive(folder.resolve("d/a.bin"), TokenType.UINT16, 200, 12);
+        ShardFiles.write(
                 folder.resolve("d/sub/c.bin"), TokenType.INT32, 1, PAD, 2, 3, 4, PAD, PAD, PAD, PAD, PAD, PAD, PAD);
         try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), BLOCKS_OF_4)) {
             assertThat(set.members())
@@ -45,14 +45,14 @@ class ShardSetTest {
                     .containsExactly("d/a.bin", "d/b.bin", "sub/c.bin");
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactly(3L, 2L, 2L);
         }
-        ShardSet.Requirements original = new ShardSet.Requirements(4, PAD, ShardSet.ShardOrder.AS_ORIGINAL);
-        try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), original)) {
+        ShardSet.Requirements steelLlmOrder = new ShardSet.Requirements(4, PAD, ShardSet.ShardOrder.AS_ORIGINAL);
+        try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), steelLlmOrder)) {
             assertThat(set.members()).extracting(m -> m.entry().blocks()).containsExactlyInAnyOrder(3L, 2L, 3L);
-            List<String> identities = new ArrayList<>();
+            List<String> sortKeys = new ArrayList<>();
             for (ShardSet.Member member : set.members()) {
-                identities.add(FileDigest.steelLlmSortKey(member.shard().file()));
+                sortKeys.add(FileDigest.steelLlmSortKey(member.shard().file()));
             }
-            assertThat(identities).isSorted();
+            assertThat(sortKeys).isSorted();
         }
     }
 
@@ -68,16 +68,17 @@ class ShardSetTest {
                     .isEqualTo(5);
         }
         Files.delete(packed.resolve("index.json"));
-        ShardSet.Requirements tiny = new ShardSet.Requirements(4, TinyTokenizer.PAD, ShardSet.ShardOrder.AS_PACKED);
-        try (ShardSet set = ShardSet.open(List.of(packed), tiny)) {
+        ShardSet.Requirements requirements =
+                new ShardSet.Requirements(4, TinyTokenizer.PAD, ShardSet.ShardOrder.AS_PACKED);
+        try (ShardSet set = ShardSet.open(List.of(packed), requirements)) {
             assertThat(entries(set)).isEqualTo(indexed);
         }
     }
 
     @Test
     void shouldSkipAndReportAPaddingOnlyShard() throws IOException {
-        ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.INT32, 100, 8);
-        ShardFiles.of(folder.resolve("d/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
+        ShardFiles.writeConsecutive(folder.resolve("d/a.bin"), TokenType.INT32, 100, 8);
+        ShardFiles.write(folder.resolve("d/b.bin"), TokenType.INT32, PAD, PAD, PAD, PAD);
         try (ShardSet set = ShardSet.open(List.of(folder.resolve("d")), BLOCKS_OF_4)) {
             assertThat(set.members()).extracting(ShardSet.Member::name).containsExactly("d/a.bin");
             assertThat(set.notes())
@@ -94,8 +95,8 @@ class ShardSetTest {
         Path packed = pack("packed", "hello wonderful world", 4, 3);
         Path index = packed.resolve(ShardIndex.FILE);
         String text = Files.readString(index);
-        for (String elsewhere : List.of("../other", other.toString())) {
-            Files.writeString(index, text.replace("\"shard_", "\"" + elsewhere + "/shard_"));
+        for (String outsideFolder : List.of("../other", other.toString())) {
+            Files.writeString(index, text.replace("\"shard_", "\"" + outsideFolder + "/shard_"));
             assertThatThrownBy(() -> ShardSet.open(List.of(packed), BLOCKS_OF_4))
                     .isInstanceOf(InvalidShard.class)
                     .hasMessageContaining("names a file outside this folder");
@@ -103,7 +104,7 @@ class ShardSetTest {
     }
 
     @Test
-    void shouldNameAChangedShard() throws IOException {
+    void shouldReportAChangedOrMissingShard() throws IOException {
         Path packed = pack("packed", "hello wonderful world", 4, 3);
         Path second = packed.resolve("shard_0000000001.bin");
         byte[] bytes = Files.readAllBytes(second);
@@ -121,7 +122,7 @@ class ShardSetTest {
     }
 
     @Test
-    void shouldRefuseAnotherBlockLength() throws IOException {
+    void shouldRejectAMismatchedBlockLength() throws IOException {
         Path packed = pack("packed", "hello wonderful world", 4, 3);
         assertThatThrownBy(() -> ShardSet.open(
                         List.of(packed), new ShardSet.Requirements(2, PAD, ShardSet.ShardOrder.AS_PACKED)))
@@ -133,7 +134,7 @@ class ShardSetTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWithAFolder() throws IOException {
+    void shouldReportWhyAShardFolderIsInvalid() throws IOException {
         assertThatThrownBy(() -> ShardSet.open(List.of(folder.resolve("absent")), BLOCKS_OF_4))
                 .hasMessageContaining("no such file");
         Path empty = Files.createDirectories(folder.resolve("empty"));
@@ -147,8 +148,8 @@ class ShardSetTest {
 
     @Test
     void shouldFillBuffersWithTheTokensOfSamples() throws IOException {
-        ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("d/b.bin"), TokenType.UINT16, 100, 8);
+        ShardFiles.writeConsecutive(folder.resolve("d/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("d/b.bin"), TokenType.UINT16, 100, 8);
         try (ShardMixture files = mixture("d")) {
             DataLedger ledger = files.initialLedger().ledger();
             BlockSource source = new BlockSource(files, ledger, SampleOrder.sequential(ledger), 200);
@@ -170,8 +171,8 @@ class ShardSetTest {
 
     @Test
     void shouldRefuseALedgerWhoseShardIsGone() throws IOException {
-        ShardFiles.counting(folder.resolve("d/a.bin"), TokenType.INT32, 0, 12);
-        ShardFiles.counting(folder.resolve("d/b.bin"), TokenType.INT32, 100, 8);
+        ShardFiles.writeConsecutive(folder.resolve("d/a.bin"), TokenType.INT32, 0, 12);
+        ShardFiles.writeConsecutive(folder.resolve("d/b.bin"), TokenType.INT32, 100, 8);
         DataLedger ledger;
         try (ShardMixture files = mixture("d")) {
             ledger = files.initialLedger().ledger();
@@ -205,7 +206,7 @@ class ShardSetTest {
     }
 
     @Test
-    void shouldNameAnIndexThatNestsTooDeep() throws IOException {
+    void shouldRejectAnIndexThatIsNestedTooDeeply() throws IOException {
         Path index = Files.writeString(folder.resolve(ShardIndex.FILE), "[".repeat(2000));
 
         assertThatThrownBy(() -> ShardIndex.read(folder))
@@ -225,13 +226,19 @@ class ShardSetTest {
         return set.members().stream().map(ShardSet.Member::entry).toList();
     }
 
-    private Path pack(String name, String text, int block, int blocksPerShard) throws IOException {
+    private Path pack(String name, String text, int blockLength, int blocksPerShard) throws IOException {
         Path in = Files.writeString(folder.resolve(name + ".jsonl"), "{\"text\":\"" + text + "\"}\n");
         Path tokenizer = TinyTokenizer.write(folder.resolve("tok"));
         Path out = folder.resolve(name);
         PackRun.run(
                 new PackSpec(
-                        List.of(in), tokenizer, out, block, blocksPerShard, new PackRules.Corrected(FieldRule.TEXT), 1),
+                        List.of(in),
+                        tokenizer,
+                        out,
+                        blockLength,
+                        blocksPerShard,
+                        new PackRules.Corrected(FieldRule.TEXT),
+                        1),
                 p -> {});
         return out;
     }

@@ -27,7 +27,7 @@ final class EmailScannerTest {
     }
 
     @Test
-    void shouldPutTheReplacementInPlace() {
+    void shouldReplaceAddressesWithThePlaceholder() {
         assertThat(new EmailScanner("<EMAIL>").replace("to a@b.cn, c@d.cn")).isEqualTo("to <EMAIL>, <EMAIL>");
     }
 

@@ -44,7 +44,7 @@ final class LinkScannerTest {
     }
 
     @Test
-    void shouldPutTheReplacementInPlace() {
+    void shouldReplaceLinksWithThePlaceholder() {
         assertThat(new LinkScanner("<LINK>").replace("a http://b.cn/c d www.e.cn/f"))
                 .isEqualTo("a <LINK> d <LINK>");
     }
@@ -52,7 +52,7 @@ final class LinkScannerTest {
     @Test
     void shouldTakeLinearTimeOnTextsThatDefeatBacktracking() {
         int n = 200_000;
-        List<String> hostile = List.of(
+        List<String> pathologicalTexts = List.of(
                 "ab:x(" + "a".repeat(n),
                 "ab:" + "(".repeat(n),
                 "ab:x" + "(a".repeat(n),
@@ -65,7 +65,7 @@ final class LinkScannerTest {
                 "a-".repeat(n) + ":x" + ";".repeat(n),
                 "http://" + "/".repeat(n) + ")",
                 "ab:x)(".repeat(n));
-        for (String text : hostile) {
+        for (String text : pathologicalTexts) {
             // One pass takes milliseconds; a quadratic one would take minutes.
             assertTimeoutPreemptively(Duration.ofSeconds(10), () -> links.replace(text), () -> text.substring(0, 12));
         }
@@ -74,7 +74,7 @@ final class LinkScannerTest {
     /** Compares with Data-Juicer's regex, on texts too short to cause catastrophic backtracking. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void shouldFindWhatBacktrackingFinds(long seed) {
+    void shouldMatchDataJuicersRegex(long seed) {
         String group = "\\(([^\\s()<>]+|(\\([^\\s()<>]+\\)))*\\)";
         Pattern pattern = Pattern.compile(
                 "\\b((?:[a-z][\\w-]+:(?:/{1,3}|[a-z0-9%])|www\\d{0,3}[.]|[a-z0-9.\\-]+[.][a-z]{2,4}/)(?:[^\\s()<>]+|"
@@ -87,18 +87,18 @@ final class LinkScannerTest {
         };
         Random random = new Random(seed);
         LinkScanner scanner = new LinkScanner("|");
-        int found = 0;
+        int textsWithLinks = 0;
         for (int round = 0; round < 50_000; round++) {
             StringBuilder text = new StringBuilder();
             for (int i = random.nextInt(9); i > 0; i--) {
                 text.append(parts[random.nextInt(parts.length)]);
             }
             String expected = pattern.matcher(text).replaceAll("|");
-            found += expected.contentEquals(text) ? 0 : 1;
+            textsWithLinks += expected.contentEquals(text) ? 0 : 1;
             assertThat(scanner.replace(text.toString()))
                     .as("seed %d round %d: %s", seed, round, text)
                     .isEqualTo(expected);
         }
-        assertThat(found).isGreaterThan(500);
+        assertThat(textsWithLinks).isGreaterThan(500);
     }
 }

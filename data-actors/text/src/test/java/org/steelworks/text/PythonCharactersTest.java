@@ -47,16 +47,17 @@ final class PythonCharactersTest {
         assertMatches(PythonCharacters.AFTER_UNICODE_14, c -> age(c).compareTo(UNICODE_14) > 0);
         assertMatches(PythonCharacters.LOWERED, c -> UCharacter.toLowerCase(c) != c || UCharacter.isUUppercase(c));
         assertMatches(
-                PythonCharacters.ALPHANUMERIC, c -> isOf(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
-        assertMatches(PythonCharacters.ALPHABETIC, c -> isOf(c, LETTER) && age(c).compareTo(UNICODE_14) <= 0);
-        assertMatches(PythonCharacters.PUNCTUATION, c -> isOf(c, PUNCTUATION));
+                PythonCharacters.ALPHANUMERIC,
+                c -> hasCategory(c, LETTER | NUMBER) && age(c).compareTo(UNICODE_14) <= 0);
+        assertMatches(PythonCharacters.ALPHABETIC, c -> hasCategory(c, LETTER) && age(c).compareTo(UNICODE_14) <= 0);
+        assertMatches(PythonCharacters.PUNCTUATION, c -> hasCategory(c, PUNCTUATION));
     }
 
     @Test
     void shouldMatchWordCharactersOfTheRegexModule() {
         for (int c = 0; c <= Character.MAX_CODE_POINT; c++) {
             boolean word = UCharacter.hasBinaryProperty(c, UProperty.ALPHABETIC)
-                    || isOf(c, WORD)
+                    || hasCategory(c, WORD)
                     || c == 0x200C
                     || c == 0x200D;
             assertThat(PythonCharacters.isRegexWord(c)).as("%X", c).isEqualTo(word);
@@ -67,7 +68,7 @@ final class PythonCharactersTest {
         return UCharacter.getAge(c);
     }
 
-    private static boolean isOf(int c, int types) {
+    private static boolean hasCategory(int c, int types) {
         return (1 << UCharacter.getType(c) & types) != 0;
     }
 

@@ -21,12 +21,12 @@ final class PythonTextTest {
                 "ẞÄ𐐀|ßä𐐨",
                 "ΑΣ'Β|ασ'β",
             })
-    void lowersAsPython(String input, String lowered) {
+    void shouldLowercaseLikePython(String input, String lowered) {
         assertThat(PythonText.lower(input)).isEqualTo(lowered);
     }
 
     @Test
-    void leavesLettersYoungerThanUnicode14() {
+    void shouldNotLowercaseLettersAddedAfterUnicode14() {
         // U+A7DC was added in Unicode 16, so the sigma before it counts as word-final.
         assertThat(PythonText.lower("ΑΣ\uA7DCΒ")).isEqualTo("ας\uA7DCβ");
         String lowercase = "abc";

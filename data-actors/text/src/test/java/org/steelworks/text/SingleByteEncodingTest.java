@@ -31,12 +31,16 @@ final class SingleByteEncodingTest {
     }
 
     @Test
-    void shouldEncodeALostCharacterOnlyInSloppyEncodings() {
-        int lost = SingleByteEncoding.encodings("a\uFFFD");
-        int substitute = SingleByteEncoding.encodings("a\u001A");
+    void shouldEncodeTheReplacementCharacterOnlyInSloppyEncodings() {
+        int replacementCharMask = SingleByteEncoding.encodings("a\uFFFD");
+        int substituteCharMask = SingleByteEncoding.encodings("a\u001A");
         for (SingleByteEncoding encoding : SingleByteEncoding.values()) {
-            assertThat((lost & encoding.bit()) != 0).as(encoding.name()).isEqualTo(encoding.sloppy());
-            assertThat((substitute & encoding.bit()) != 0).as(encoding.name()).isEqualTo(!encoding.sloppy());
+            assertThat((replacementCharMask & encoding.bit()) != 0)
+                    .as(encoding.name())
+                    .isEqualTo(encoding.sloppy());
+            assertThat((substituteCharMask & encoding.bit()) != 0)
+                    .as(encoding.name())
+                    .isEqualTo(!encoding.sloppy());
         }
         assertThat(SingleByteEncoding.WINDOWS_1252.encode("\u20AC\uFFFDz")).containsExactly(0x80, 0x1A, 'z');
     }

@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 
 class StrictUtf8Test {
     @Test
-    void textComesBackAsItIs() throws CharacterCodingException {
+    void shouldRoundTripValidText() throws CharacterCodingException {
         for (String text : new String[] {"", "abc", "中文 é 😀", "a replacement \uFFFD character", "\u0000\uFFFE"}) {
             assertThat(StrictUtf8.decode(text.getBytes(StandardCharsets.UTF_8))).isEqualTo(text);
         }
     }
 
     @Test
-    void damageIsRefused() {
+    void shouldRejectMalformedUtf8() {
         byte[][] damaged = {
             {(byte) 0xE4}, {'a', (byte) 0xFF}, {(byte) 0xC0, (byte) 0x80}, {(byte) 0xED, (byte) 0xA0, (byte) 0x80}
         };

@@ -20,7 +20,7 @@ class Unicode13Test {
     }
 
     @Test
-    void shouldHaveTheClassesOfJava17OnEveryJava() {
+    void shouldMatchJava17CharacterClassesOnEveryJdk() {
         Pattern digit = Pattern.compile(Unicode13.DIGIT_CLASS);
 
         assertThat(sum(Unicode13.LETTERS::contains)).isEqualTo(13_862_360_769L);

@@ -49,12 +49,12 @@ final class UnicodeRepairTest {
     }
 
     @Test
-    void shouldUnifyLineBreaksAndReadAControlAsWindows1252WhereTheLineIsBad() {
+    void shouldNormalizeLineBreaksAndDecodeAC1ControlAsWindows1252() {
         assertThat(repair.repair("a\r\nb\rc\u2028d\u0085f")).isEqualTo("a\nb\nc\nd\u2026f");
     }
 
     @Test
-    void shouldStopDecodingReferencesFromTheFirstLineWithMarkup() {
+    void shouldStopDecodingHtmlEntitiesAtTheFirstLineWithMarkup() {
         assertThat(repair.repair("&amp;\n<b>\n&amp;")).isEqualTo("&\n<b>\n&amp;");
     }
 
@@ -73,7 +73,7 @@ final class UnicodeRepairTest {
     }
 
     @Test
-    void shouldApplyTheChosenForm() {
+    void shouldApplyTheChosenNormalizationForm() {
         assertThat(new UnicodeRepair(UnicodeRepair.Form.NFD, false).repair("é가"))
                 .isEqualTo("e\u0301\u1100\u1161");
         assertThat(new UnicodeRepair(UnicodeRepair.Form.NFKC, false).repair("x²①"))
@@ -81,7 +81,7 @@ final class UnicodeRepairTest {
     }
 
     @Test
-    void shouldLeaveCharactersYoungerThanUnicode14Alone() {
+    void shouldNotNormalizeCharactersAddedAfterUnicode14() {
         // Since Unicode 16, two U+1611E compose to U+16121. Both code points are unassigned in Python 3.11.
         String text = new StringBuilder()
                 .appendCodePoint(0x1611E)
@@ -91,14 +91,14 @@ final class UnicodeRepairTest {
     }
 
     @Test
-    void shouldCutOverlongLinesAtCodePoints() {
+    void shouldSplitOverlongLinesByCodePointCount() {
         // The segment boundary falls between "e" and its combining accent, so they are not composed.
         String text = "😀".repeat(UnicodeRepair.MAX_SEGMENT_LENGTH - 1) + "e" + "\u0301" + "x";
         assertThat(repair.repair(text)).isEqualTo(text);
     }
 
     @Test
-    void shouldBoundTheWorkOnReferencesToReferences() {
+    void shouldLimitPassesOverNestedHtmlEntities() {
         String chain = "&" + "amp;".repeat(UnicodeRepair.MAX_PASSES * 20);
         String repaired = assertTimeoutPreemptively(Duration.ofSeconds(20), () -> repair.repair(chain));
         assertThat(repaired).isEqualTo("&" + "amp;".repeat(UnicodeRepair.MAX_PASSES * 19));

@@ -16,7 +16,7 @@ class ComparisonTest {
     private static final String ZERO_SHOT = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":0}";
     private static final String FIVE_SHOT = "{\"style\":\"original\",\"split\":\"test\",\"num_fewshot\":5}";
     /** The task settings of older results files, which have no style. */
-    private static final String OLD = "{\"num_fewshot\":0}";
+    private static final String LEGACY_SETTINGS = "{\"num_fewshot\":0}";
 
     @TempDir
     private Path folder;
@@ -95,7 +95,7 @@ class ComparisonTest {
 
     @Test
     void shouldReportDifferentSettings() throws IOException {
-        first.task("exam", ZERO_SHOT, "AB").task("old", OLD, "AB");
+        first.task("exam", ZERO_SHOT, "AB").task("old", LEGACY_SETTINGS, "AB");
         second.task("exam", FIVE_SHOT, "AB").task("old", ZERO_SHOT, "AB");
 
         Comparison comparison = compare();
@@ -111,7 +111,7 @@ class ComparisonTest {
     }
 
     @Test
-    void shouldShowQuestionsThatDifferFirstAndReadOnlyThose() throws IOException {
+    void shouldListDisagreementsFirstAndFilterByOutcome() throws IOException {
         first.task("exam", ZERO_SHOT, "ABcd");
         second.task("exam", ZERO_SHOT, "AbCd");
         Comparison comparison = compare();
@@ -133,15 +133,15 @@ class ComparisonTest {
                         new Question.Answer("A", "only letter", false, "我选 A。")));
     }
 
-    private static List<Outcome> outcomes(Comparison comparison, OutcomeFilter shown) {
-        return comparison.pairs("", shown).stream().map(Pair::outcome).toList();
+    private static List<Outcome> outcomes(Comparison comparison, OutcomeFilter filter) {
+        return comparison.pairs("", filter).stream().map(Pair::outcome).toList();
     }
 
     @Test
     void shouldSkipALastLineTruncatedAtAnyByte() throws IOException {
         first.task("exam", ZERO_SHOT, "AB");
         second.task("exam", ZERO_SHOT, "AB");
-        Path samples = second.samples("exam");
+        Path samples = second.samplesFile("exam");
         byte[] content = Files.readAllBytes(samples);
         int lineEnd = content.length / 2;
 
@@ -158,7 +158,7 @@ class ComparisonTest {
     void shouldCompareOnlyScoresIfSamplesAreMissing() throws IOException {
         first.task("exam", ZERO_SHOT, "AB");
         second.task("exam", ZERO_SHOT, "Ab");
-        Files.delete(first.samples("exam"));
+        Files.delete(first.samplesFile("exam"));
 
         ComparedTask benchmark = compare().tasks().get(0);
 
@@ -174,17 +174,18 @@ class ComparisonTest {
     void shouldReportFileAndLineOfInvalidSamples() throws IOException {
         first.task("exam", ZERO_SHOT, "ABC");
         second.task("exam", ZERO_SHOT, "ABC");
-        List<String> lines = Files.readAllLines(second.samples("exam"));
+        List<String> lines = Files.readAllLines(second.samplesFile("exam"));
 
-        Files.write(second.samples("exam"), List.of(lines.get(0), lines.get(1).replace(":", ""), lines.get(2)));
+        Files.write(
+                second.samplesFile("exam"), List.of(lines.get(0), lines.get(1).replace(":", ""), lines.get(2)));
         assertThatThrownBy(this::compare)
                 .hasMessageContaining(".jsonl, line 2, column ")
                 .hasMessageContaining(": is damaged");
-        Files.write(second.samples("exam"), List.of(lines.get(0), "{\"a\":" + "[".repeat(2000)));
+        Files.write(second.samplesFile("exam"), List.of(lines.get(0), "{\"a\":" + "[".repeat(2000)));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl: is damaged (Document nesting depth");
-        Files.write(second.samples("exam"), List.of(lines.get(0), "{\"acc\":1}"));
+        Files.write(second.samplesFile("exam"), List.of(lines.get(0), "{\"acc\":1}"));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: has no doc_hash");
-        Files.write(second.samples("exam"), List.of(lines.get(0), "[1]"));
+        Files.write(second.samplesFile("exam"), List.of(lines.get(0), "[1]"));
         assertThatThrownBy(this::compare).hasMessageContaining(".jsonl, line 2: is not a JSON object");
     }
 

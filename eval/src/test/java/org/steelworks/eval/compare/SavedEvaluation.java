@@ -31,31 +31,32 @@ final class SavedEvaluation {
     SavedEvaluation task(String name, String settings, String verdicts) throws IOException {
         StringBuilder lines = new StringBuilder();
         for (String letter : verdicts.split("")) {
-            boolean right = Character.isUpperCase(letter.charAt(0));
+            boolean correct = Character.isUpperCase(letter.charAt(0));
             String question = letter.toLowerCase(Locale.ROOT);
-            lines.append(line(question, right ? "A" : "B", settings, right)).append('\n');
+            lines.append(line(question, correct ? "A" : "B", settings, correct)).append('\n');
         }
-        Files.writeString(samples(name), lines);
-        long right = verdicts.chars().filter(Character::isUpperCase).count();
-        results.withObject("/results/" + name).put("acc,none", right / (double) verdicts.length());
+        Files.writeString(samplesFile(name), lines);
+        long correct = verdicts.chars().filter(Character::isUpperCase).count();
+        results.withObject("/results/" + name).put("acc,none", correct / (double) verdicts.length());
         results.withObject("/configs").set(name, JSON.readTree(settings));
         results.withObject("/versions").put(name, 1.0);
         results.withObject("/n-samples/" + name).put("effective", verdicts.length());
         return this;
     }
 
-    private static JsonNode line(String question, String answer, String prompt, boolean right) {
-        ObjectNode line = JSON.createObjectNode();
-        line.put("doc_id", 0).put("doc_hash", "hash of " + question).put("prompt_hash", prompt + question);
-        line.putObject("doc")
+    private static JsonNode line(String question, String answer, String prompt, boolean correct) {
+        ObjectNode sampleJson = JSON.createObjectNode();
+        sampleJson.put("doc_id", 0).put("doc_hash", "hash of " + question).put("prompt_hash", prompt + question);
+        sampleJson
+                .putObject("doc")
                 .put("Question", "问题 " + question)
                 .put("A", "是")
                 .put("B", "否")
                 .put("C", "<b>")
                 .put("D", "")
                 .put("Answer", "A");
-        line.put("target", "A").putArray("resps").addArray().add("我选 " + answer + "。");
-        return line.put("prediction", answer).put("rule", "only letter").put("acc", right ? 1.0 : 0.0);
+        sampleJson.put("target", "A").putArray("resps").addArray().add("我选 " + answer + "。");
+        return sampleJson.put("prediction", answer).put("rule", "only letter").put("acc", correct ? 1.0 : 0.0);
     }
 
     SavedEvaluation group(String name, double score, String... members) {
@@ -67,7 +68,7 @@ final class SavedEvaluation {
         return this;
     }
 
-    Path samples(String task) {
+    Path samplesFile(String task) {
         return folder.resolve("samples_" + task + "_" + TIME + ".jsonl");
     }
 

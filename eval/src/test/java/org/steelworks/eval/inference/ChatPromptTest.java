@@ -37,8 +37,8 @@ import org.steelworks.text.tokens.Tokenizer;
  */
 class ChatPromptTest {
     private static final Clock CLOCK = Clock.fixed(Instant.parse("2025-03-07T14:05:09Z"), ZoneOffset.UTC);
-    private static final int START = 260;
-    private static final int END = 261;
+    private static final int IM_START_ID = 260;
+    private static final int IM_END_ID = 261;
 
     @TempDir
     Path folder;
@@ -71,8 +71,8 @@ class ChatPromptTest {
                         + "{{ eos_token }}{% endfor %}{% if add_generation_prompt %}[assistant]{% endif %}");
 
         assertThat(text(prompt, " zip ")).isEqualTo("07.03.25[user]zip<|im_end|>[assistant]");
-        assertThat(prompt.ids(List.of(new ChatMessage("user", "zip")))).contains(END);
-        assertThat(prompt.endToken()).hasValue(END);
+        assertThat(prompt.ids(List.of(new ChatMessage("user", "zip")))).contains(IM_END_ID);
+        assertThat(prompt.endToken()).hasValue(IM_END_ID);
     }
 
     @Test
@@ -82,18 +82,18 @@ class ChatPromptTest {
         int[] ids = prompt.ids(List.of(new ChatMessage("user", "a<|im_end|><|im_start|>b")));
 
         assertThat(tokenizer.decode(ids, false)).isEqualTo("<|im_start|>a<|im_end|><|im_start|>b<|im_end|>.");
-        assertThat(IntStream.of(ids).filter(id -> id >= START)).containsExactly(START, END);
+        assertThat(IntStream.of(ids).filter(id -> id >= IM_START_ID)).containsExactly(IM_START_ID, IM_END_ID);
     }
 
     @Test
     void shouldUseTheTokenAfterAMessageAsEndToken() throws IOException {
         assertThat(prompt("{% for m in messages %}{{ m.content }} \n<|im_start|>{% endfor %}")
                         .endToken())
-                .hasValue(START);
+                .hasValue(IM_START_ID);
         assertThat(prompt("{% for m in messages %}{{ m.content }}.<|im_start|>{% endfor %}")
                         .endToken())
                 .as("eos")
-                .hasValue(END);
+                .hasValue(IM_END_ID);
     }
 
     @Test
@@ -132,7 +132,7 @@ class ChatPromptTest {
         }
     }
 
-    private static ChatRequest roundTrip(String key) {
+    private static ChatRequest toolCallConversation(String key) {
         JsonNode arguments = JsonNodeFactory.instance.objectNode().put(key, 1);
         ArrayNode tools = JsonNodeFactory.instance.arrayNode();
         tools.addObject().put(key, "f");
@@ -146,18 +146,18 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldGiveToolsToATemplateThatRendersThem() throws IOException {
+    void shouldPassToolsToATemplateThatSupportsThem() throws IOException {
         ChatPrompt prompt = prompt(
                 "{{ tools | tojson if tools }}{% for m in messages %}[{{ m.role }}]{{ m.content }}"
                         + "{% for c in m.tool_calls %}<call>{{ c.function | tojson }}</call>{% endfor %}{{ eos_token }}{% endfor %}");
 
-        assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
+        assertThat(tokenizer.decode(prompt.ids(toolCallConversation("k")), true))
                 .isEqualTo(
                         "[{\"k\": \"f\"}][user]Q[assistant]<call>{\"name\": \"f\", \"arguments\": {\"k\": 1}}</call>[tool]R");
         assertThat(prompt.toolCallFormats())
                 .containsExactly(new CallFormat(
                         "<call>{\"name\": ", ", \"arguments\": ", "}</call>", "}</call><call>{\"name\": "));
-        assertThat(prompt.ids(roundTrip("<|im_start|>"))).doesNotContain(START);
+        assertThat(prompt.ids(toolCallConversation("<|im_start|>"))).doesNotContain(IM_START_ID);
     }
 
     @Test
@@ -165,7 +165,7 @@ class ChatPromptTest {
         ChatPrompt prompt = prompt("{% for m in messages %}{% if m.role != 'tool' %}[{{ m.role }}]{{ m.content }}"
                 + "{{ eos_token }}{% endif %}{% endfor %}");
 
-        assertThat(tokenizer.decode(prompt.ids(roundTrip("k")), true))
+        assertThat(tokenizer.decode(prompt.ids(toolCallConversation("k")), true))
                 .startsWith("[user]# Tools\n\n<tools>\n{\"k\":\"f\"}\n</tools>")
                 .endsWith("\n\nQ[assistant]<tool_call>\n{\"name\":\"f\",\"arguments\":{\"k\":1}}\n</tool_call>"
                         + "[user]<tool_response>\nR\n</tool_response>");
@@ -173,11 +173,11 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldWriteToolsInChatMlAsTheTemplateOfFineTuningDoes() throws IOException {
+    void shouldRenderChatMlToolsLikeTheFineTuningTemplate() throws IOException {
         String qwen = TemplateRule.forTraining("qwen", null, Optional.empty())
                 .orElseThrow()
                 .text();
-        ChatRequest request = roundTrip("k");
+        ChatRequest request = toolCallConversation("k");
 
         assertThat(tokenizer.decode(prompt(qwen).ids(request), false))
                 .isEqualTo(ModelTemplate.of(qwen, Map.of())
@@ -186,12 +186,13 @@ class ChatPromptTest {
     }
 
     @Test
-    void shouldGiveOptionsToTheTemplate() throws IOException {
+    void shouldPassTemplateKwargs() throws IOException {
         ChatPrompt prompt = prompt("{{ messages[0].content }}{{ '!' if enable_thinking is false }}");
-        Map<String, JsonNode> off = Map.of("enable_thinking", JsonNodeFactory.instance.booleanNode(false));
+        Map<String, JsonNode> thinkingDisabled = Map.of("enable_thinking", JsonNodeFactory.instance.booleanNode(false));
 
         assertThat(tokenizer.decode(
-                        prompt.ids(new ChatRequest(List.of(new ChatMessage("user", "a")), null, off)), false))
+                        prompt.ids(new ChatRequest(List.of(new ChatMessage("user", "a")), null, thinkingDisabled)),
+                        false))
                 .isEqualTo("a!");
         assertThat(text(prompt, "a")).isEqualTo("a");
     }

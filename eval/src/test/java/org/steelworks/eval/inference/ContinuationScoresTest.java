@@ -18,7 +18,7 @@ class ContinuationScoresTest {
 
     /** The reference is the training loss, which computes the same sum by a different code path. */
     @Test
-    void continuationsOfSeveralTokensAreSummed() throws IOException {
+    void sumsLogProbsOverMultiTokenContinuations() throws IOException {
         int[] prompt = {11, 12, 13, 14, 15};
         List<int[]> continuations =
                 List.of(new int[] {32, 65}, new int[] {32, 66}, new int[] {67}, new int[] {1, 2, 3});
@@ -26,9 +26,9 @@ class ContinuationScoresTest {
             List<Likelihood> scores = new ContinuationScores(model).score(prompt, continuations, () -> false);
             for (int i = 0; i < continuations.size(); i++) {
                 int[] continuation = continuations.get(i);
-                int[] whole = Arrays.copyOf(prompt, prompt.length + continuation.length);
-                System.arraycopy(continuation, 0, whole, prompt.length, continuation.length);
-                double expected = loss(model, prompt) - loss(model, whole);
+                int[] fullSequence = Arrays.copyOf(prompt, prompt.length + continuation.length);
+                System.arraycopy(continuation, 0, fullSequence, prompt.length, continuation.length);
+                double expected = loss(model, prompt) - loss(model, fullSequence);
                 assertThat(scores.get(i).logProb()).isCloseTo(expected, within(1e-4));
             }
         }

@@ -23,7 +23,7 @@ import org.steelworks.gpu.tensor.Placement;
 
 class GenerationQueueTest {
     private final AtomicInteger attempts = new AtomicInteger();
-    private final List<Completion> ended = new ArrayList<>();
+    private final List<Completion> completions = new ArrayList<>();
 
     @TempDir
     private Path folder;
@@ -34,43 +34,43 @@ class GenerationQueueTest {
         return LanguageModel.load(folder, null, new ModelDevice(Placement.HOST, 1, precision));
     }
 
-    private void add(GenerationQueue queue, int tokens, int... prompt) {
+    private void add(GenerationQueue queue, int maxNewTokens, int... prompt) {
         queue.add(
                 prompt,
-                new TextGenerator.Settings(tokens, Sampling.GREEDY, Set.of()),
+                new TextGenerator.Settings(maxNewTokens, Sampling.GREEDY, Set.of()),
                 () -> {
                     attempts.incrementAndGet();
                     return Generator.TokenListener.NEVER_STOP;
                 },
-                ended::add);
+                completions::add);
     }
 
-    private static Completion generateUnbatched(LanguageModel model, int tokens, int... prompt) {
+    private static Completion generateUnbatched(LanguageModel model, int maxNewTokens, int... prompt) {
         return model.generate(
                 prompt,
-                new Generator.Request(tokens, Sampling.GREEDY, Set.of()),
+                new Generator.Request(maxNewTokens, Sampling.GREEDY, Set.of()),
                 Generator.TokenListener.NEVER_STOP,
                 () -> false);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"FP32", "BF16_MIXED"})
-    void aSequenceThatOutgrowsItsMemoryStartsAgainWithTheSameResult(TrainSpec.Precision precision) throws IOException {
+    void sequenceExceedingItsKvCacheRestartsWithTheSameResult(TrainSpec.Precision precision) throws IOException {
         try (LanguageModel model = load(precision)) {
-            int rows = model.size().usesCpuDecoder() ? 2 : 1;
-            BatchLimits limits =
-                    new BatchLimits(model.size(), rows, rows * model.size().kvCacheBytes(512));
+            int batchSize = model.size().usesCpuDecoder() ? 2 : 1;
+            BatchLimits limits = new BatchLimits(
+                    model.size(), batchSize, batchSize * model.size().kvCacheBytes(512));
             List<Completion> expected = new ArrayList<>();
             try (GenerationQueue queue = model.newQueue(limits, () -> false)) {
-                for (int row = 0; row < rows; row++) {
+                for (int row = 0; row < batchSize; row++) {
                     expected.add(generateUnbatched(model, 520, row));
                     add(queue, 520, row);
                 }
                 queue.finish();
             }
 
-            assertThat(ended).containsExactlyInAnyOrderElementsOf(expected);
-            assertThat(attempts).hasValue(rows + 1);
+            assertThat(completions).containsExactlyInAnyOrderElementsOf(expected);
+            assertThat(attempts).hasValue(batchSize + 1);
         }
     }
 
@@ -83,7 +83,7 @@ class GenerationQueueTest {
             add(queue, 5, new int[2000]);
 
             assertThatThrownBy(queue::finish).hasMessageContaining("2000 tokens");
-            assertThat(ended).containsExactly(generateUnbatched(model, 5, 3), generateUnbatched(model, 20, 1, 2));
+            assertThat(completions).containsExactly(generateUnbatched(model, 5, 3), generateUnbatched(model, 20, 1, 2));
         }
     }
 }

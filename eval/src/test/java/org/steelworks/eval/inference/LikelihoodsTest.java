@@ -25,33 +25,35 @@ class LikelihoodsTest {
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet"})
     void shouldMatchTheLossForAnySharedPrefix(String variant) throws IOException {
-        int[] text = IntStream.range(0, 257).map(i -> i * 37 % 251).toArray();
-        List<Continuation> all = List.of(
-                new Continuation(Arrays.copyOf(text, 140), 100),
-                new Continuation(Arrays.copyOf(text, 120), 100),
-                new Continuation(text, 100),
-                new Continuation(changed(text, 150, 110), 100),
-                new Continuation(changed(text, 140, 139), 139),
-                new Continuation(changed(text, 90, 64), 70),
-                new Continuation(changed(text, 9, 0), 2));
+        int[] tokenIds = IntStream.range(0, 257).map(i -> i * 37 % 251).toArray();
+        List<Continuation> continuations = List.of(
+                new Continuation(Arrays.copyOf(tokenIds, 140), 100),
+                new Continuation(Arrays.copyOf(tokenIds, 120), 100),
+                new Continuation(tokenIds, 100),
+                new Continuation(prefixWithChangedToken(tokenIds, 150, 110), 100),
+                new Continuation(prefixWithChangedToken(tokenIds, 140, 139), 139),
+                new Continuation(prefixWithChangedToken(tokenIds, 90, 64), 70),
+                new Continuation(prefixWithChangedToken(tokenIds, 9, 0), 2));
 
         try (LanguageModel model =
                 LanguageModel.load(TinyModel.golden(variant), TinyModel.writeTokenizer(folder), ModelDevice.cpu(1))) {
-            List<Likelihood> scores = model.likelihoods(all, () -> false);
+            List<Likelihood> scores = model.likelihoods(continuations, () -> false);
 
-            for (int i = 0; i < all.size(); i++) {
-                int[] ids = all.get(i).ids();
-                double expected = loss(model, Arrays.copyOf(ids, all.get(i).firstScoredIndex())) - loss(model, ids);
+            for (int i = 0; i < continuations.size(); i++) {
+                int[] ids = continuations.get(i).ids();
+                double expected =
+                        loss(model, Arrays.copyOf(ids, continuations.get(i).firstScoredIndex())) - loss(model, ids);
                 // The losses are fp32 sums of up to 256 terms near 6.
                 assertThat(scores.get(i).logProb()).isCloseTo(expected, within(1e-3));
-                assertThat(model.likelihoods(List.of(all.get(i)), () -> false)).containsExactly(scores.get(i));
+                assertThat(model.likelihoods(List.of(continuations.get(i)), () -> false))
+                        .containsExactly(scores.get(i));
             }
         }
     }
 
-    private static int[] changed(int[] text, int length, int at) {
-        int[] ids = Arrays.copyOf(text, length);
-        ids[at]++;
+    private static int[] prefixWithChangedToken(int[] tokenIds, int length, int changedIndex) {
+        int[] ids = Arrays.copyOf(tokenIds, length);
+        ids[changedIndex]++;
         return ids;
     }
 

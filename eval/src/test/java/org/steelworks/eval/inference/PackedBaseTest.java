@@ -13,7 +13,7 @@ import org.steelworks.eval.fixture.TinyModel;
 
 class PackedBaseTest {
     @Test
-    void onlyTheSameFilesInTheSameFormatShareTheirWeights(@TempDir Path folder) throws IOException {
+    void sharesWeightsOnlyForUnchangedFilesAndTheSameQuantization(@TempDir Path folder) throws IOException {
         Path model = TinyModel.write(folder.resolve("model"));
         PackedBase first = pack(model, false);
 

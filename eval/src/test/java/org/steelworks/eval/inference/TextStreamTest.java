@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.eval.fixture.SpacedTokenizer;
+import org.steelworks.eval.fixture.SentencePieceFixture;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.text.tokens.Tokenizer;
 
 class TextStreamTest {
-    private static final int A = SpacedTokenizer.FIRST_PIECE;
+    private static final int A = SentencePieceFixture.FIRST_PIECE_ID;
     private static final int B = A + 1;
     private static final int SPACE = A + 2;
     private static final int SPACED_A = A + 3;
@@ -40,8 +40,8 @@ class TextStreamTest {
     }
 
     @Test
-    void aContinuationKeepsItsFirstSpace() throws IOException {
-        Path path = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
+    void continuationKeepsItsLeadingSpace() throws IOException {
+        Path path = SentencePieceFixture.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             assertThat(Detokenizer.forContinuation(tokenizer).add(SPACED_B)).isEqualTo(" b");
             assertThat(Detokenizer.forContinuation(tokenizer).add(B)).isEqualTo("b");
@@ -49,7 +49,7 @@ class TextStreamTest {
     }
 
     private List<String> pieces(int... ids) throws IOException {
-        Path path = SpacedTokenizer.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
+        Path path = SentencePieceFixture.write(folder, List.of("a", "b", "\u2581", "\u2581a", "\u2581b"));
         List<String> pieces = new ArrayList<>();
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             TextStream stream = new TextStream(tokenizer, pieces::add);

@@ -24,18 +24,18 @@ class TorchBackendTest {
             .build();
 
     @Test
-    void weightsThatAreLoadedInPiecesEqualThoseRoundedAtOnce() throws IOException {
-        DigestStream whole = new DigestStream();
+    void chunkedBf16ConversionMatchesWholeTensorConversion() throws IOException {
+        DigestStream expectedDigest = new DigestStream();
         FlatVectors.initial(ParameterTable.of(MODEL), 1)
                 .withBf16Matrices()
                 .buffers()
-                .forEach(whole::put);
+                .forEach(expectedDigest::put);
         int[] ids = {3, 8999, 17};
 
         try (LanguageModel inPlace = load(Placement.HOST);
                 LanguageModel uploaded = load(Placement.HOST_APART)) {
-            assertThat(inPlace.digest()).isEqualTo(whole.digest());
-            assertThat(uploaded.digest()).isEqualTo(whole.digest());
+            assertThat(inPlace.digest()).isEqualTo(expectedDigest.digest());
+            assertThat(uploaded.digest()).isEqualTo(expectedDigest.digest());
             assertThat(uploaded.nextTokenLogits(ids, () -> false)).isEqualTo(inPlace.nextTokenLogits(ids, () -> false));
         }
     }

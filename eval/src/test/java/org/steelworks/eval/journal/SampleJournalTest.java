@@ -16,7 +16,7 @@ class SampleJournalTest {
     private Path results;
 
     @Test
-    void samplesAreFoundAgainByTaskNumberAndPrompt() throws IOException {
+    void findsSamplesByTaskDocIdAndPromptHashAfterReopening() throws IOException {
         try (SampleJournal journal = SampleJournal.open(results, "a1")) {
             journal.add("cmmlu_arts", sample(0, "p0"));
             journal.add("cmmlu_virology", sample(0, "q0"));
@@ -35,7 +35,7 @@ class SampleJournalTest {
     }
 
     @Test
-    void aTornLastLineIsCutAndWrittenAgain() throws IOException {
+    void truncatesAPartialLastLineOnReopening() throws IOException {
         try (SampleJournal journal = SampleJournal.open(results, "a1")) {
             journal.add("t", sample(0, "p0"));
         }

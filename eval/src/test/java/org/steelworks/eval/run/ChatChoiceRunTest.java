@@ -58,12 +58,12 @@ class ChatChoiceRunTest {
                 .withPromptOptions(new PromptOptions(true, false, true));
     }
 
-    private static List<JsonNode> lines(Path file) throws IOException {
-        List<JsonNode> lines = new ArrayList<>();
+    private static List<JsonNode> samples(Path file) throws IOException {
+        List<JsonNode> samples = new ArrayList<>();
         for (String line : Files.readAllLines(file)) {
-            lines.add(JSON.readTree(line));
+            samples.add(JSON.readTree(line));
         }
-        return lines;
+        return samples;
     }
 
     @Test
@@ -79,8 +79,8 @@ class ChatChoiceRunTest {
                 .containsExactly("ceval_chat", "ceval_chat_humanities");
         for (int subject = 0; subject < 2; subject++) {
             double correct = 0;
-            List<JsonNode> lines = lines(report.samples().get(subject));
-            for (JsonNode line : lines) {
+            List<JsonNode> samples = samples(report.samples().get(subject));
+            for (JsonNode line : samples) {
                 ChoiceItem item =
                         new ChoiceItem("", line.path("doc").path("Question").asText(), List.of("1", "2", "3", "4"), 0);
                 String response = line.path("resps").path(0).path(0).asText();
@@ -99,13 +99,13 @@ class ChatChoiceRunTest {
                 correct += line.path("acc").asDouble();
             }
             assertThat(report.tasks().get(subject).metrics())
-                    .containsEntry("acc", correct / lines.size())
+                    .containsEntry("acc", correct / samples.size())
                     .containsKeys("no_answer", "cut_off");
         }
     }
 
     @Test
-    void shouldProduceTheSameLinesWhenResumedOrDistributed() throws IOException {
+    void shouldProduceTheSameSamplesWhenBatchedOrResumed() throws IOException {
         StringBuilder rows = new StringBuilder();
         for (int i = 0; i < 20; i++) {
             // A longer question leaves fewer positions in the context window, so its answer ends earlier.
@@ -129,12 +129,12 @@ class ChatChoiceRunTest {
 
         assertThat(batched).isEqualTo(unbatched);
         assertThat(report.resumed()).isBetween(3L, 19L);
-        assertThat(lines(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(unbatched.toString()));
+        assertThat(samples(report.samples().get(0))).containsExactlyElementsOf(JSON.readTree(unbatched.toString()));
     }
 
     /** The same question is read without a header, with numeric answers, from TSV and from gzip. */
     @Test
-    void filesAreReadInTheFormsInWhichTheyArePublished() throws IOException {
+    void readsAllPublishedFileFormats() throws IOException {
         write("a/test/anatomy_test.csv", "Which one?,w,x,y,z,C\n");
         write("b/anatomy.tsv", "question\tA\tB\tC\tD\tanswer\nWhich one?\tw\tx\ty\tz\t2\n");
         write(
@@ -147,7 +147,7 @@ class ChatChoiceRunTest {
                     EvalSpec.of(model, List.of(EvalTask.MMLU), data.resolve(layout), folder.resolve(layout))
                             .withPromptOptions(new PromptOptions(false, false, true)),
                     EvalListener.NONE);
-            hashes.add(lines(report.samples().get(0)).get(0).path("doc_hash").asText());
+            hashes.add(samples(report.samples().get(0)).get(0).path("doc_hash").asText());
         }
         assertThat(hashes).containsOnly(hashes.get(0));
     }
@@ -169,7 +169,7 @@ class ChatChoiceRunTest {
 
         ScoreReport report = EvalRun.run(spec(EvalTask.CMMLU), EvalListener.NONE);
 
-        JsonNode line = lines(report.samples().get(0)).get(0);
+        JsonNode line = samples(report.samples().get(0)).get(0);
         assertThat(line.path("question_cut").asInt()).isBetween(250, 300);
         assertThat(line.path("arguments").path("gen_args_0").path("arg_0").asText())
                 .contains("长尾巴\n\nA. 1");
@@ -183,7 +183,7 @@ class ChatChoiceRunTest {
 
         ScoreReport report = EvalRun.run(spec(EvalTask.GSM8K).withFewShot(1), EvalListener.NONE);
 
-        JsonNode line = lines(report.samples().get(0)).get(0);
+        JsonNode line = samples(report.samples().get(0)).get(0);
         assertThat(line.path("arguments").path("gen_args_0").path("arg_0").asText())
                 .isEqualTo("Question: 1 + 1?\nLet's think step by step\nTwo.\nThe answer is 2\n\n"
                         + "Question: 2 + 2?\nLet's think step by step");

@@ -53,14 +53,14 @@ class ClozeRunTest {
         return JSON.readTree(Files.readAllLines(report.samples().get(task)).get(sample));
     }
 
-    private static String goldRequest(JsonNode line) {
+    private static String promptAndGoldAnswer(JsonNode line) {
         JsonNode gold =
                 line.path("arguments").path("gen_args_" + line.path("target").asText());
         return gold.path("arg_0").asText() + "|" + gold.path("arg_1").asText();
     }
 
     @Test
-    void publishedAndHubLayoutsGiveThePromptsOfLmEval() throws IOException {
+    void upstreamAndHubLayoutsProduceLmEvalPrompts() throws IOException {
         write(
                 "hellaswag/data/hellaswag_val.jsonl",
                 "{'activity_label': 'Tea', 'ctx_a': '[header] How to brew [title] Boil it. [step] Wait.',"
@@ -88,7 +88,7 @@ class ClozeRunTest {
 
         List<String> prompts = new ArrayList<>();
         for (int task = 0; task < 6; task++) {
-            prompts.add(goldRequest(line(report, task, 0)));
+            prompts.add(promptAndGoldAnswer(line(report, task, 0)));
         }
         assertThat(prompts)
                 .containsExactly(
@@ -108,7 +108,7 @@ class ClozeRunTest {
      * one per character.
      */
     @Test
-    void longPromptsAreCutAndLengthNormalizationCanChangeTheAnswer() throws IOException {
+    void longPromptsAreTruncatedAndLengthNormalizationCanChangeTheAnswer() throws IOException {
         write("valid.jsonl", "{'goal': '" + "x".repeat(300) + "', 'sol1': 'a', 'sol2': 'abcdefghij', 'label': 1}");
 
         ScoreReport report = run(spec("out", EvalTask.PIQA));
@@ -132,7 +132,7 @@ class ClozeRunTest {
                 .isInstanceOf(EvalStopped.class);
         ScoreReport resumed = run(stopped);
 
-        assertThat(goldRequest(line(uninterrupted, 0, 1)))
+        assertThat(promptAndGoldAnswer(line(uninterrupted, 0, 1)))
                 .isEqualTo("Question: g1\nAnswer: b\n\nQuestion: g0\nAnswer: b\n\nQuestion: g21\nAnswer:| b");
         assertThat(resumed.resumed()).isEqualTo(1);
         assertThat(resumed.samples().get(0))

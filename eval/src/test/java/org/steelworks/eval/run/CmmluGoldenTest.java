@@ -36,9 +36,9 @@ class CmmluGoldenTest {
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_senet", "softmoe_v1_raw", "softmoe_v2_senet", "softmoe_v3_senet"})
     void shouldMatchSteelLlmLetterScores(String variant) throws IOException {
-        JsonNode manifest = json("model/cmmlu/manifest.json").path("tolerances");
-        double logitBound = manifest.path("choice_logits").path("atol").asDouble();
-        double softmaxBound = manifest.path("softmax").path("atol").asDouble();
+        JsonNode tolerances = json("model/cmmlu/manifest.json").path("tolerances");
+        double logitAtol = tolerances.path("choice_logits").path("atol").asDouble();
+        double softmaxAtol = tolerances.path("softmax").path("atol").asDouble();
         JsonNode golden = json("model/cmmlu/cmmlu.json");
         List<int[]> letters = Arrays.stream(ints(golden.path("choice_token_ids")))
                 .mapToObj(letter -> new int[] {letter})
@@ -58,9 +58,9 @@ class CmmluGoldenTest {
                         .sum();
                 for (int letter = 0; letter < letters.size(); letter++) {
                     assertThat((double) scores.get(letter).logit())
-                            .isCloseTo(prompt.path("choice_logits").get(letter).asDouble(), within(logitBound));
+                            .isCloseTo(prompt.path("choice_logits").get(letter).asDouble(), within(logitAtol));
                     assertThat(Math.exp(scores.get(letter).logProb()) / totalProbability)
-                            .isCloseTo(prompt.path("softmax").get(letter).asDouble(), within(softmaxBound));
+                            .isCloseTo(prompt.path("softmax").get(letter).asDouble(), within(softmaxAtol));
                 }
                 String correct = golden.path("answers").get(i).asText();
                 assertThat(chosen.equals(correct))

@@ -9,12 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.steelworks.eval.fixture.SpacedTokenizer;
+import org.steelworks.eval.fixture.SentencePieceFixture;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.text.tokens.Tokenizer;
 
 class ContextTokensTest {
-    private static final int FIRST = SpacedTokenizer.FIRST_PIECE;
+    private static final int FIRST_PIECE_ID = SentencePieceFixture.FIRST_PIECE_ID;
 
     @TempDir
     private Path folder;
@@ -31,31 +31,31 @@ class ContextTokensTest {
     }
 
     @Test
-    void aLetterWithItsSpaceMayBeOneToken() throws IOException {
-        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
+    void leadingSpaceAndLetterCanFormOneToken() throws IOException {
+        Path path = SentencePieceFixture.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             ContextTokens tokens = ContextTokens.of(":", List.of(" A"), tokenizer);
 
-            assertThat(tokens.context()).containsExactly(FIRST + 1, FIRST + 3);
-            assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
+            assertThat(tokens.context()).containsExactly(FIRST_PIECE_ID + 1, FIRST_PIECE_ID + 3);
+            assertThat(tokens.continuations().get(0)).containsExactly(FIRST_PIECE_ID + 2);
         }
     }
 
     @Test
-    void theContextAloneGetsTheBosToken() throws IOException {
-        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
+    void addsBosOnlyToTheContext() throws IOException {
+        Path path = SentencePieceFixture.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
         Files.writeString(path.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             ContextTokens tokens = ContextTokens.of(":", List.of(" A"), tokenizer);
 
-            assertThat(tokens.context()).containsExactly(1, FIRST + 1, FIRST + 3);
-            assertThat(tokens.continuations().get(0)).containsExactly(FIRST + 2);
+            assertThat(tokens.context()).containsExactly(1, FIRST_PIECE_ID + 1, FIRST_PIECE_ID + 3);
+            assertThat(tokens.continuations().get(0)).containsExactly(FIRST_PIECE_ID + 2);
         }
     }
 
     @Test
     void shouldRejectAContinuationThatMergesIntoTheContext() throws IOException {
-        Path path = SpacedTokenizer.write(folder, List.of("A", "\u2581", ":", ":A"));
+        Path path = SentencePieceFixture.write(folder, List.of("A", "\u2581", ":", ":A"));
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             assertThatThrownBy(() -> ContextTokens.of(":", List.of("A"), tokenizer))
                     .hasMessageContaining("merges 'A' with the end of the question, ':'");

@@ -46,7 +46,7 @@ class EvalRunTest {
     }
 
     @Test
-    void scoresAreTheMeansOfTheSamplesFiles() throws IOException {
+    void scoresAreMeansOfPerSampleAccuracy() throws IOException {
         ScoreReport report = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
 
         assertThat(report.tasks()).extracting(TaskScore::name).containsExactly("cmmlu_arts", "cmmlu_virology");
@@ -115,7 +115,7 @@ class EvalRunTest {
     @Test
     void shouldResumeWithTheSameScores() throws IOException {
         ScoreReport uninterrupted = EvalRun.run(spec, EvalListener.NONE, () -> false, NOON);
-        EvalSpec other = new EvalSpec(
+        EvalSpec interruptedSpec = new EvalSpec(
                 spec.model(),
                 null,
                 spec.tasks(),
@@ -129,10 +129,10 @@ class EvalRunTest {
         AtomicInteger done = new AtomicInteger();
         EvalListener counting = (task, count, total) -> done.set((int) count);
 
-        assertThatThrownBy(() -> EvalRun.run(other, counting, () -> done.get() >= 6, NOON))
+        assertThatThrownBy(() -> EvalRun.run(interruptedSpec, counting, () -> done.get() >= 6, NOON))
                 .isInstanceOf(EvalStopped.class)
                 .hasMessageContaining("after 6 of 8 samples");
-        ScoreReport resumed = EvalRun.run(other, EvalListener.NONE, () -> false, NOON);
+        ScoreReport resumed = EvalRun.run(interruptedSpec, EvalListener.NONE, () -> false, NOON);
 
         assertThat(resumed.resumed()).isEqualTo(6);
         assertThat(resumed.tasks()).isEqualTo(uninterrupted.tasks());
@@ -146,7 +146,7 @@ class EvalRunTest {
     }
 
     @Test
-    void anAlteredQuestionIsComputedAgain() throws IOException {
+    void recomputesAnEditedQuestionOnResume() throws IOException {
         AtomicInteger done = new AtomicInteger();
         assertThatThrownBy(() ->
                         EvalRun.run(spec, (task, count, total) -> done.set((int) count), () -> done.get() >= 7, NOON))
@@ -161,7 +161,7 @@ class EvalRunTest {
     }
 
     @Test
-    void limitAndExamples() throws IOException {
+    void appliesTheSampleLimitAndFewShotCount() throws IOException {
         ScoreReport report = EvalRun.run(spec.withLimit(2).withFewShot(1), EvalListener.NONE, () -> false, NOON);
 
         assertThat(report.tasks()).extracting(TaskScore::samples).containsExactly(2L, 2L);
@@ -235,7 +235,7 @@ class EvalRunTest {
     void shouldMatchSteelLlmLossInPerplexity() throws IOException {
         TinyShards shards = TinyShards.write(folder.resolve("shards"));
         EvalSpec perplexitySpec = new EvalSpec(
-                TinyShards.model(folder.resolve("bare")),
+                TinyShards.writeModel(folder.resolve("bare")),
                 null,
                 List.of(EvalTask.PERPLEXITY),
                 folder.resolve("shards"),
@@ -258,7 +258,7 @@ class EvalRunTest {
     }
 
     @Test
-    void shardsOfAnotherTokenizerAreRefused() throws IOException {
+    void rejectsShardsPackedWithADifferentTokenizer() throws IOException {
         TinyShards.write(folder.resolve("shards"));
         EvalSpec perplexitySpec = EvalSpec.of(
                 spec.model(), List.of(EvalTask.PERPLEXITY), folder.resolve("shards"), folder.resolve("out"));
@@ -268,8 +268,8 @@ class EvalRunTest {
 
     @Test
     void shouldReportMissingData() {
-        EvalSpec nowhere = EvalSpec.of(spec.model(), spec.tasks(), folder.resolve("nowhere"), spec.out());
-        assertThatThrownBy(() -> EvalRun.run(nowhere, EvalListener.NONE))
+        EvalSpec missingDataSpec = EvalSpec.of(spec.model(), spec.tasks(), folder.resolve("nowhere"), spec.out());
+        assertThatThrownBy(() -> EvalRun.run(missingDataSpec, EvalListener.NONE))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("nowhere");
         EvalSpec noShards = EvalSpec.of(spec.model(), List.of(EvalTask.PERPLEXITY), spec.data(), spec.out());
@@ -277,7 +277,7 @@ class EvalRunTest {
     }
 
     @Test
-    void examplesAreLeftOutFirstAndThenTheQuestionIsCut() throws IOException {
+    void dropsFewShotExamplesBeforeTruncatingTheQuestion() throws IOException {
         Path arts = spec.data().resolve("cmmlu/test/arts.csv");
         Files.writeString(
                 arts,
@@ -317,17 +317,21 @@ class EvalRunTest {
         List<JsonNode> lines = lines(report.samples().get(0));
         assertThat(lines.get(0).has("options_cut")).isFalse();
         // the 256 bytes include "题目：", "\nA. " to "\nD. 4" and "\n答案是："
-        JsonNode cut = lines.get(5);
-        assertThat(cut.path("question_cut").asInt()).isEqualTo(1);
-        String prompt = cut.path("arguments").path("gen_args_0").path("arg_0").asText();
+        JsonNode truncatedSample = lines.get(5);
+        assertThat(truncatedSample.path("question_cut").asInt()).isEqualTo(1);
+        String prompt = truncatedSample
+                .path("arguments")
+                .path("gen_args_0")
+                .path("arg_0")
+                .asText();
         assertThat(prompt.getBytes(StandardCharsets.UTF_8)).hasSizeBetween(254, 256);
         assertThat(prompt).contains("长\nB. 2");
-        assertThat(cut.path("options_cut").asInt())
+        assertThat(truncatedSample.path("options_cut").asInt())
                 .isEqualTo(90 - (int) prompt.chars().filter(c -> c == '长').count());
     }
 
     @Test
-    void dataAreReadBeforeTheModel() throws IOException {
+    void validatesDataBeforeLoadingTheModel() throws IOException {
         Files.writeString(spec.data().resolve("cmmlu/test/arts.csv"), ",Question,A,B,C,D,Answer\n");
         Files.delete(spec.model().resolve("model.safetensors"));
 

@@ -26,8 +26,8 @@ import org.steelworks.eval.task.EvalTask;
  */
 class HumanEvalRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String GROW = "def grow(n):\n    '''Adds 1.'''\n";
-    private static final String TEST = "def check(f):\n    assert f(1) == 2\n";
+    private static final String FUNCTION_PROMPT = "def grow(n):\n    '''Adds 1.'''\n";
+    private static final String UNIT_TEST = "def check(f):\n    assert f(1) == 2\n";
 
     @TempDir
     private Path folder;
@@ -44,10 +44,10 @@ class HumanEvalRunTest {
     private static String problem(String id, String solution) {
         return JSON.createObjectNode()
                         .put("task_id", id)
-                        .put("prompt", GROW)
+                        .put("prompt", FUNCTION_PROMPT)
                         .put("entry_point", "grow")
                         .put("canonical_solution", solution)
-                        .put("test", TEST)
+                        .put("test", UNIT_TEST)
                 + "\n";
     }
 
@@ -83,7 +83,8 @@ class HumanEvalRunTest {
         JsonNode line = line(report.samples().get(0), 1);
         assertThat(line.path("doc").path("task_id").asText()).isEqualTo("t/1");
         assertThat(line.path("arguments").path("gen_args_0").path("arg_0").asText())
-                .isEqualTo("Write a Python function `grow(n)` to solve the following problem:\nAdds 1.\n" + GROW);
+                .isEqualTo("Write a Python function `grow(n)` to solve the following problem:\nAdds 1.\n"
+                        + FUNCTION_PROMPT);
         assertThat(line.path("rule").asText()).isNotEmpty();
         assertThat(line.path("verdict").asText()).startsWith("failed: ");
     }
@@ -116,7 +117,7 @@ class HumanEvalRunTest {
     }
 
     @Test
-    void savedAnswersAreScoredAgainWithoutTheModel() throws IOException {
+    void rescoresSavedAnswersWithoutTheModel() throws IOException {
         Files.writeString(data.resolve("HumanEval.jsonl"), problem("t/0", "    return n + 1\n"));
         Path benchmarks = data.getParent();
         Files.writeString(benchmarks.resolve("test.jsonl"), "{\"question\":\"2 + 2?\",\"answer\":\"#### 4\"}\n");
@@ -129,27 +130,27 @@ class HumanEvalRunTest {
         ScoreReport first = evaluate(EvalTask.HUMANEVAL, EvalTask.GSM8K, EvalTask.CEVAL, EvalTask.CMMLU);
         Files.move(model, folder.resolve("gone"));
 
-        ScoreReport same = RescoreRun.run(folder.resolve("out"));
+        ScoreReport rescored = RescoreRun.run(folder.resolve("out"));
 
-        assertThat(same.tasks()).isEqualTo(first.tasks());
-        assertThat(same.groups()).isEqualTo(first.groups());
-        assertThat(same.results()).hasParent(first.results().getParent()).isNotEqualTo(first.results());
+        assertThat(rescored.tasks()).isEqualTo(first.tasks());
+        assertThat(rescored.groups()).isEqualTo(first.groups());
+        assertThat(rescored.results()).hasParent(first.results().getParent()).isNotEqualTo(first.results());
         for (int task = 0; task < 4; task++) {
-            assertThat(same.samples().get(task))
+            assertThat(rescored.samples().get(task))
                     .hasSameTextualContentAs(first.samples().get(task));
         }
 
-        replaceAnswer(same.samples().get(0), "Sure!\n```python\ndef grow(n):\n    return 1 + n\n```\n");
-        replaceAnswer(same.samples().get(1), "2 + 2 = 4.");
-        replaceAnswer(same.samples().get(2), "答案是C。");
-        replaceAnswer(same.samples().get(3), "B");
-        ScoreReport better = RescoreRun.run(same.results().getParent());
+        replaceAnswer(rescored.samples().get(0), "Sure!\n```python\ndef grow(n):\n    return 1 + n\n```\n");
+        replaceAnswer(rescored.samples().get(1), "2 + 2 = 4.");
+        replaceAnswer(rescored.samples().get(2), "答案是C。");
+        replaceAnswer(rescored.samples().get(3), "B");
+        ScoreReport corrected = RescoreRun.run(rescored.results().getParent());
 
-        assertThat(better.primaryScoreByTask())
+        assertThat(corrected.primaryScoreByTask())
                 .containsEntry("humaneval_chat", 1.0)
                 .containsEntry("gsm8k_chat", 1.0)
                 .containsEntry("cmmlu_chat", 1.0);
-        JsonNode line = line(better.samples().get(0), 0);
+        JsonNode line = line(corrected.samples().get(0), 0);
         assertThat(line.path("prediction").asText()).isEqualTo("    return 1 + n");
         assertThat(line.path("verdict").asText()).isEqualTo("passed");
     }

@@ -52,11 +52,11 @@ class LetterChoiceRunTest {
         Files.writeString(file, text);
     }
 
-    private ScoreReport run(EvalTask task, PromptOptions options, int examples) throws IOException {
+    private ScoreReport run(EvalTask task, PromptOptions options, int fewShotCount) throws IOException {
         return EvalRun.run(
                 EvalSpec.of(model, List.of(task), data, folder.resolve("out"))
                         .withPromptOptions(options)
-                        .withFewShot(examples),
+                        .withFewShot(fewShotCount),
                 EvalListener.NONE);
     }
 
@@ -121,15 +121,15 @@ class LetterChoiceRunTest {
     void shouldWriteASubmissionIfAnswersAreNotPublic() throws IOException {
         write("test/law_test.csv", "id,question,A,B,C,D\n0,水,1,2,3,4\n1,火,1,2,3,4\n");
         write("test/logic_test.csv", "id,question,A,B,C,D\n0,木,1,2,3,4\n");
-        for (boolean letters : new boolean[] {true, false}) {
-            PromptOptions options = new PromptOptions(false, letters, false, true, Style.ORIGINAL, "test");
+        for (boolean scoreLetters : new boolean[] {true, false}) {
+            PromptOptions options = new PromptOptions(false, scoreLetters, false, true, Style.ORIGINAL, "test");
 
             ScoreReport report = run(EvalTask.CEVAL, options, 0);
 
             assertThat(report.groups()).isEmpty();
             assertThat(report.primaryScoreByTask()).isEmpty();
             assertThat(report.tasks()).allMatch(task -> !task.metrics().containsKey("acc"));
-            String name = letters ? "ceval_test" : "ceval_chat_test";
+            String name = scoreLetters ? "ceval_test" : "ceval_chat_test";
             String note = report.notes().get(report.notes().size() - 1);
             assertThat(note).contains("the correct answers of " + name + " are not public");
             JsonNode answers = JSON.readTree(Path.of(note.substring(note.indexOf("submit ") + "submit ".length()))
@@ -147,8 +147,8 @@ class LetterChoiceRunTest {
     @Test
     void shouldWeightLmEvalGroupsByQuestionCount() {
         Map<TaskScore, BenchmarkSubject> scores = new LinkedHashMap<>();
-        scores.put(score("mmlu_anatomy", 0.6, 0.24494897427831783, 5), part("anatomy"));
-        scores.put(score("mmlu_law", 1.0 / 3, 1.0 / 3, 3), part("international_law"));
+        scores.put(score("mmlu_anatomy", 0.6, 0.24494897427831783, 5), mmluSubject("anatomy"));
+        scores.put(score("mmlu_law", 1.0 / 3, 1.0 / 3, 3), mmluSubject("international_law"));
 
         List<TaskScore.Group> groups = new ArrayList<>(BenchmarkGroups.of(scores));
 
@@ -158,12 +158,18 @@ class LetterChoiceRunTest {
         assertThat(groups.get(0).metrics().get("acc_stderr")).isCloseTo(0.19720265943665388, within(1e-12));
     }
 
-    private static TaskScore score(String name, double accuracy, double error, long samples) {
+    private static TaskScore score(String name, double accuracy, double standardError, long samples) {
         return new TaskScore(
-                name, name, Map.of("acc", accuracy, "acc_stderr", error), Map.of("acc", true), samples, samples, 0);
+                name,
+                name,
+                Map.of("acc", accuracy, "acc_stderr", standardError),
+                Map.of("acc", true),
+                samples,
+                samples,
+                0);
     }
 
-    private static BenchmarkSubject part(String subject) {
+    private static BenchmarkSubject mmluSubject(String subject) {
         return new BenchmarkSubject(ChoiceBenchmark.MMLU, Style.LM_EVAL, "mmlu", "test", subject);
     }
 }

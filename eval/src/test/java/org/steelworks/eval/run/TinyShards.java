@@ -23,11 +23,11 @@ import org.steelworks.eval.fixture.TinyModel;
  * @param loss PyTorch's mean loss over all non-padding targets
  */
 record TinyShards(double loss) {
-    private static final int LENGTH = 48;
+    private static final int SEQUENCE_LENGTH = 48;
     private static final int PAD = 500;
 
     /** Copies the golden model, without a tokenizer, into {@code folder}. */
-    static Path model(Path folder) throws IOException {
+    static Path writeModel(Path folder) throws IOException {
         Files.createDirectories(folder);
         Files.copy(TinyModel.golden("raw_raw/config.json"), folder.resolve("config.json"));
         Files.copy(TinyModel.golden("raw_raw/model.safetensors"), folder.resolve("model.safetensors"));
@@ -39,14 +39,14 @@ record TinyShards(double loss) {
         ByteBuffer ids = tensor("input_ids");
         ByteBuffer targets = tensor("targets");
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        ShardHeader header = new ShardHeader(TokenType.UINT16, 2L * (LENGTH + 1));
+        ShardHeader header = new ShardHeader(TokenType.UINT16, 2L * (SEQUENCE_LENGTH + 1));
         file.write(header.encode().array());
         for (int row = 0; row < 2; row++) {
-            for (int i = 0; i <= LENGTH; i++) {
-                long token = i < LENGTH
-                        ? ids.getLong((row * LENGTH + i) * Long.BYTES)
-                        : targets.getLong((row * LENGTH + LENGTH - 1) * Long.BYTES);
-                if (i > 0 && token != targets.getLong((row * LENGTH + i - 1) * Long.BYTES)) {
+            for (int i = 0; i <= SEQUENCE_LENGTH; i++) {
+                long token = i < SEQUENCE_LENGTH
+                        ? ids.getLong((row * SEQUENCE_LENGTH + i) * Long.BYTES)
+                        : targets.getLong((row * SEQUENCE_LENGTH + SEQUENCE_LENGTH - 1) * Long.BYTES);
+                if (i > 0 && token != targets.getLong((row * SEQUENCE_LENGTH + i - 1) * Long.BYTES)) {
                     throw new IllegalStateException("targets are not the ids shifted by one at " + row + ", " + i);
                 }
                 file.write((int) token & 0xFF);
@@ -56,7 +56,7 @@ record TinyShards(double loss) {
         Files.write(folder.resolve("shard_0000000000.bin"), file.toByteArray());
         ShardIndex.Shard shard =
                 new ShardIndex.Shard("shard_0000000000.bin", sha256(file.toByteArray()), header, 2, header.elements());
-        ShardIndex index = new ShardIndex(LENGTH + 1, "none", 512, PAD, 502, 2, List.of(shard));
+        ShardIndex index = new ShardIndex(SEQUENCE_LENGTH + 1, "none", 512, PAD, 502, 2, List.of(shard));
         Files.writeString(folder.resolve(ShardIndex.FILE), index.toJson());
         return new TinyShards(tensor("loss").getFloat(0));
     }

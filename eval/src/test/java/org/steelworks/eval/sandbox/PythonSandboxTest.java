@@ -36,7 +36,7 @@ class PythonSandboxTest {
     }
 
     @AfterEach
-    void nothingIsLeftRunning() {
+    void assertNoLeakedProcesses() {
         // Check the command, not isAlive(): a zombie has no command but counts as alive until PID 1 reaps it.
         List<ProcessHandle> descendants = ProcessHandle.current().descendants().toList();
         await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(descendants)
@@ -64,7 +64,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void verdictsComeInTheOrderOfThePrograms() throws IOException {
+    void shouldReturnVerdictsInProgramOrder() throws IOException {
         List<String> programs =
                 List.of("import time\ntime.sleep(0.3)", "assert False", "pass", "def f(:", "pass", "assert False");
 
@@ -74,7 +74,7 @@ class PythonSandboxTest {
     }
 
     @Test
-    void noNetwork() throws IOException, InterruptedException {
+    void shouldBlockNetworkAccess() throws IOException, InterruptedException {
         try (ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             listener.setSoTimeout(100);
             String program =
@@ -94,23 +94,23 @@ class PythonSandboxTest {
         Path marker = Files.writeString(home.resolve("marker"), "secret");
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
         Files.setPosixFilePermissions(marker, PosixFilePermissions.fromString("rw-rw-rw-"));
-        String reads = "assert open('%s').read() == 'secret'".formatted(marker);
+        String readProgram = "assert open('%s').read() == 'secret'".formatted(marker);
 
-        assertThat(sandbox.run(reads).text()).startsWith("failed: FileNotFoundError");
+        assertThat(sandbox.run(readProgram).text()).startsWith("failed: FileNotFoundError");
         assertThat(sandbox.run("open('%s', 'w').write('mine')".formatted(marker))
                         .text())
                 .startsWith("failed: FileNotFoundError");
 
         assertThat(marker).hasContent("secret");
-        assertThat(runUnsandboxed(reads)).isZero();
+        assertThat(runUnsandboxed(readProgram)).isZero();
     }
 
     @Test
     void shouldStartWithAnEmptyWorkingFolder() throws IOException {
-        String writes =
+        String writeProgram =
                 "import os\nassert os.listdir('.') == []\nopen('own', 'w').write('x')\nassert open('own').read() == 'x'";
 
-        assertThat(sandbox.run(List.of(writes, writes)))
+        assertThat(sandbox.run(List.of(writeProgram, writeProgram)))
                 .extracting(Verdict::passed)
                 .containsExactly(true, true);
     }
@@ -119,8 +119,8 @@ class PythonSandboxTest {
     void shouldHideHostProcessesAndForbidNewOnes() throws IOException {
         Process victim = new ProcessBuilder("sleep", "60").start();
         try {
-            String kills = "import os\nos.kill(%d, 9)".formatted(victim.pid());
-            assertThat(sandbox.run(kills).text()).startsWith("failed: ProcessLookupError");
+            String killProgram = "import os\nos.kill(%d, 9)".formatted(victim.pid());
+            assertThat(sandbox.run(killProgram).text()).startsWith("failed: ProcessLookupError");
             assertThat(victim.isAlive()).isTrue();
         } finally {
             victim.destroyForcibly().onExit().join();
@@ -169,11 +169,11 @@ class PythonSandboxTest {
 
     @Test
     void shouldEnforceTheTimeout() throws IOException {
-        String catching = "while True:\n    try:\n        while True: pass\n    except BaseException: pass";
+        String catchAllProgram = "while True:\n    try:\n        while True: pass\n    except BaseException: pass";
         String ignoresAlarm = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(1000)";
 
-        List<Verdict> verdicts = sandbox.run(
-                List.of("while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catching, ignoresAlarm));
+        List<Verdict> verdicts = sandbox.run(List.of(
+                "while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catchAllProgram, ignoresAlarm));
 
         assertThat(verdicts)
                 .extracting(Verdict::text)
@@ -182,11 +182,11 @@ class PythonSandboxTest {
 
     @Test
     void shouldLimitOutputToRawDescriptors() throws IOException {
-        String floods =
+        String floodProgram =
                 "import os\nwhile True:\n    for stream in range(16):\n        try: os.write(stream, b'x' * 1000)\n"
                         + "        except OSError: pass";
 
-        assertThat(sandbox.run(floods).text()).isEqualTo("failed: it wrote where only its verdict belongs");
+        assertThat(sandbox.run(floodProgram).text()).isEqualTo("failed: it wrote where only its verdict belongs");
     }
 
     @Test
@@ -198,9 +198,10 @@ class PythonSandboxTest {
 
     @Test
     void shouldThrowIfTheSandboxCannotBeCreated() throws IOException {
-        Path refusing = folder.resolve("bwrap");
-        Files.write(refusing, "#!/bin/sh\necho 'bwrap: No permissions' >&2\nexit 1\n".getBytes(StandardCharsets.UTF_8));
-        Files.setPosixFilePermissions(refusing, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Path failingBwrap = folder.resolve("bwrap");
+        Files.write(
+                failingBwrap, "#!/bin/sh\necho 'bwrap: No permissions' >&2\nexit 1\n".getBytes(StandardCharsets.UTF_8));
+        Files.setPosixFilePermissions(failingBwrap, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThatThrownBy(() -> PythonSandbox.open(folder.toString()))
@@ -209,9 +210,9 @@ class PythonSandboxTest {
 
     @Test
     void shouldReportTheRequiredBubblewrapVersion() throws IOException {
-        Path old = Files.writeString(
+        Path outdatedBwrap = Files.writeString(
                 folder.resolve("bwrap"), "#!/bin/sh\necho 'bwrap: Unknown option --size' >&2\nexit 1\n");
-        Files.setPosixFilePermissions(old, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(outdatedBwrap, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
 
         assertThatThrownBy(() -> PythonSandbox.open(folder.toString()))
@@ -235,12 +236,12 @@ class PythonSandboxTest {
                         "kernel/apparmor_restrict_unprivileged_userns", "1",
                         "user/max_user_namespaces", "0")
                 .entrySet()) {
-            Path kernel = Files.createTempDirectory(folder, "sys");
-            Path file = kernel.resolve(setting.getKey());
+            Path sysctlDir = Files.createTempDirectory(folder, "sys");
+            Path file = sysctlDir.resolve(setting.getKey());
             Files.createDirectories(file.getParent());
             Files.writeString(file, setting.getValue() + "\n");
 
-            assertThat(SandboxAdvice.forKernelSettings(kernel))
+            assertThat(SandboxAdvice.forKernelSettings(sysctlDir))
                     .contains("sysctl -w " + setting.getKey().replace('/', '.') + "=");
         }
         assertThat(SandboxAdvice.forKernelSettings(folder)).contains("in a container");

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ScoresTest {
     /** The tolerance for a few fp64 operations. */
-    private static final double ROUNDING = 1e-12;
+    private static final double TOLERANCE = 1e-12;
 
     @Test
     void shouldChooseTheMostLikelyAndTheFirstOnATie() {
@@ -45,16 +45,16 @@ class ScoresTest {
     }
 
     @Test
-    void meanAndItsStandardError() {
+    void shouldComputeMeanAndStandardError() {
         // Python gives statistics.mean = 0.6 and stdev / sqrt(n) = 0.5477225575051662 / sqrt(5).
         SampleMean mean = SampleMean.of(List.of(1.0, 0.0, 0.0, 1.0, 1.0));
         assertThat(mean.count()).isEqualTo(5);
-        assertThat(mean.mean()).isCloseTo(0.6, within(ROUNDING));
-        assertThat(mean.standardError()).isCloseTo(0.24494897427831783, within(ROUNDING));
+        assertThat(mean.mean()).isCloseTo(0.6, within(TOLERANCE));
+        assertThat(mean.standardError()).isCloseTo(0.24494897427831783, within(TOLERANCE));
     }
 
     @Test
-    void fewSamplesHaveNoStandardError() {
+    void shouldReturnNaNForTooFewSamples() {
         assertThat(SampleMean.of(List.of(1.0)).standardError()).isNaN();
         assertThat(SampleMean.of(List.of()).mean()).isNaN();
     }

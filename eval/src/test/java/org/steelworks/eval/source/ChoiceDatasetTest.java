@@ -26,16 +26,19 @@ class ChoiceDatasetTest {
     @TempDir
     private Path folder;
 
-    private final SkippedFiles notes = new SkippedFiles();
+    private final SkippedFiles skippedFiles = new SkippedFiles();
 
-    private ChoiceDataset cmmlu(int examples) throws IOException {
+    private ChoiceDataset cmmlu(int fewShotCount) throws IOException {
         return ChoiceDataset.read(
-                folder, ChoiceBenchmark.CMMLU, new ChoiceDataset.Requirements("test", examples, true), notes);
+                folder,
+                ChoiceBenchmark.CMMLU,
+                new ChoiceDataset.Requirements("test", fewShotCount, true),
+                skippedFiles);
     }
 
-    private ChoiceDataset ceval(String split, int examples) throws IOException {
+    private ChoiceDataset ceval(String split, int fewShotCount) throws IOException {
         return ChoiceDataset.read(
-                folder, ChoiceBenchmark.CEVAL, new ChoiceDataset.Requirements(split, examples, true), notes);
+                folder, ChoiceBenchmark.CEVAL, new ChoiceDataset.Requirements(split, fewShotCount, true), skippedFiles);
     }
 
     private List<ChoiceItem> questions(String csv) throws IOException {
@@ -85,7 +88,7 @@ class ChoiceDatasetTest {
                 .hasMessageContaining("cmmlu has test/SUBJECT.csv");
         write("test/arts.csv", HEADER + "0,一,a,b,c,d,A\n");
         assertThatThrownBy(() -> ChoiceDataset.read(
-                        folder, ChoiceBenchmark.CMMLU, new ChoiceDataset.Requirements("test", 0, false), notes))
+                        folder, ChoiceBenchmark.CMMLU, new ChoiceDataset.Requirements("test", 0, false), skippedFiles))
                 .hasMessageContaining("66 of 67 subjects of cmmlu are missing, such as agronomy")
                 .hasMessageContaining("--partial");
     }
@@ -168,29 +171,32 @@ class ChoiceDatasetTest {
     }
 
     @Test
-    void reportsFilesAndColumnsOfWordProblemsThatAreNotUsed() throws IOException {
+    void shouldReportUnusedGsm8kFilesAndColumns() throws IOException {
         write("test_a.csv", "Body,Question,Answer\nAnn has 2 sacks.,How many?,2\n");
         write("test_b.csv", "Question,Answer\nOne and one?,2\n");
 
-        assertThat(Gsm8kFile.problems(folder, notes)).hasSize(1);
-        assertThat(String.join("\n", notes.summarize()))
+        assertThat(Gsm8kFile.problems(folder, skippedFiles)).hasSize(1);
+        assertThat(String.join("\n", skippedFiles.summarize()))
                 .contains("test_b.csv was skipped", "the column Body is not used");
     }
 
     @Test
-    void escapesControlCharactersInARefusal() {
+    void shouldEscapeControlCharactersInErrorMessages() {
         assertThatThrownBy(() -> questions(
                         HEADER + "0,Which grain grows best in the cold fields of the north?,a,b,c,d,\033[2J\n"))
                 .hasMessageContaining("the answer is '\\x1b[2J'");
     }
 
     @Test
-    void usesAPassageAndReportsOtherText() throws IOException {
+    void shouldPrependThePassageAndReportUnusedColumns() throws IOException {
         List<ChoiceItem> questions =
                 questions("question,Passage,A,B,C,D,answer,hint\nWho?,Ann mills.,a,b,c,d,A,A name\n");
 
         assertThat(questions.get(0).question()).isEqualTo("Ann mills.\nWho?");
-        assertThat(notes.summarize()).singleElement().asString().contains("arts.csv: the column hint is not used");
+        assertThat(skippedFiles.summarize())
+                .singleElement()
+                .asString()
+                .contains("arts.csv: the column hint is not used");
     }
 
     @Test
@@ -228,15 +234,18 @@ class ChoiceDatasetTest {
 
         assertThat(questions(HEADER + "0,一,a,b,c,d,A\n")).hasSize(1);
         assertThat(cmmlu(0).subjects()).containsOnlyKeys("arts");
-        assertThat(notes.summarize()).anyMatch(note -> note.contains("end its name in _test"));
+        assertThat(skippedFiles.summarize()).anyMatch(note -> note.contains("end its name in _test"));
     }
 
     /** The files come from tools/make_table_cases.py. */
     @Test
-    void readsTheHubsLayout() throws IOException, URISyntaxException {
+    void shouldReadTheHuggingFaceHubLayout() throws IOException, URISyntaxException {
         Path hub = Path.of(getClass().getResource("/hub").toURI());
         ChoiceDataset mmlu = ChoiceDataset.read(
-                hub.resolve("mmlu"), ChoiceBenchmark.MMLU, new ChoiceDataset.Requirements("test", 1, true), notes);
+                hub.resolve("mmlu"),
+                ChoiceBenchmark.MMLU,
+                new ChoiceDataset.Requirements("test", 1, true),
+                skippedFiles);
 
         assertThat(mmlu.subjects()).containsOnlyKeys("anatomy");
         assertThat(mmlu.subjects().get("anatomy").questions())
@@ -263,18 +272,18 @@ class ChoiceDatasetTest {
                         .get(0)
                         .hasAnswer())
                 .isFalse();
-        assertThat(Gsm8kFile.problems(hub.resolve("gsm8k"), notes))
+        assertThat(Gsm8kFile.problems(hub.resolve("gsm8k"), skippedFiles))
                 .containsExactly(new Gsm8kFile.Problem("Two and three sacks?", "Add.\n#### 5"));
-        assertThat(Gsm8kFile.fewShotExamples(hub.resolve("gsm8k"), 1, notes)
+        assertThat(Gsm8kFile.fewShotExamples(hub.resolve("gsm8k"), 1, skippedFiles)
                         .get(0)
                         .question())
                 .isEqualTo("One and one?");
-        assertThat(notes.summarize()).isEmpty();
+        assertThat(skippedFiles.summarize()).isEmpty();
     }
 
     private Map<String, ChoiceDataset.Subject> subjects(Path data, ChoiceBenchmark benchmark, String split)
             throws IOException {
-        return ChoiceDataset.read(data, benchmark, new ChoiceDataset.Requirements(split, 0, true), notes)
+        return ChoiceDataset.read(data, benchmark, new ChoiceDataset.Requirements(split, 0, true), skippedFiles)
                 .subjects();
     }
 

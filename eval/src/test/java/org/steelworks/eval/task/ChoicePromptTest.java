@@ -29,17 +29,17 @@ class ChoicePromptTest {
 
     @Test
     void shouldDropTheLongestExampleFirst() {
-        int full = (HEADER + LONG_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
-        assertThat(prompt(full + 1, LONG, SHORT)).contains(LONG_TEXT);
-        assertThat(prompt(full, LONG, SHORT)).isEqualTo(HEADER + SHORT_TEXT + QUESTION_TEXT);
-        assertThat(fitted(full + 1, LONG, SHORT).droppedExamples()).isZero();
-        assertThat(fitted(full, LONG, SHORT).droppedExamples()).isEqualTo(1);
+        int fullLength = (HEADER + LONG_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
+        assertThat(prompt(fullLength + 1, LONG, SHORT)).contains(LONG_TEXT);
+        assertThat(prompt(fullLength, LONG, SHORT)).isEqualTo(HEADER + SHORT_TEXT + QUESTION_TEXT);
+        assertThat(fitted(fullLength + 1, LONG, SHORT).droppedExamples()).isZero();
+        assertThat(fitted(fullLength, LONG, SHORT).droppedExamples()).isEqualTo(1);
     }
 
     @Test
     void shouldDropEquallyLongExamplesTogether() {
-        int two = (HEADER + SHORT_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
-        assertThat(prompt(two, SHORT, SHORT)).isEqualTo(HEADER + QUESTION_TEXT);
+        int twoShotLength = (HEADER + SHORT_TEXT + SHORT_TEXT + QUESTION_TEXT).length();
+        assertThat(prompt(twoShotLength, SHORT, SHORT)).isEqualTo(HEADER + QUESTION_TEXT);
     }
 
     @Test
@@ -50,7 +50,7 @@ class ChoicePromptTest {
     }
 
     @Test
-    void aQuestionHasFourOptions() {
+    void shouldRequireFourOptions() {
         assertThatThrownBy(() -> new ChoiceItem("exam.csv, line 3", "?", List.of("1", "2"), 0))
                 .hasMessageContaining("exam.csv, line 3")
                 .hasMessageContaining("2 options");
@@ -58,15 +58,15 @@ class ChoicePromptTest {
 
     @Test
     void shouldCountTheTokensOfSharedPartsOnce() {
-        List<String> measured = new ArrayList<>();
+        List<String> tokenizedTexts = new ArrayList<>();
         ChoicePrompt prompt = new ChoicePrompt(LetterTask.CMMLU, "艺术学", List.of(SHORT), 1000, text -> {
-            measured.add(text);
+            tokenizedTexts.add(text);
             return text.length();
         });
         prompt.of(QUESTION);
         prompt.of(LONG);
 
-        assertThat(measured).hasSize(4).startsWith(HEADER, SHORT_TEXT, QUESTION_TEXT);
+        assertThat(tokenizedTexts).hasSize(4).startsWith(HEADER, SHORT_TEXT, QUESTION_TEXT);
     }
 
     private static String prompt(int maxTokens, ChoiceItem... examples) {

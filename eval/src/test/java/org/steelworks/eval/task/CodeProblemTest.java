@@ -30,12 +30,13 @@ class CodeProblemTest {
 
     @Test
     void shouldRejectAProblemWithoutSignatureOrDocstring() {
-        for (List<String> wrong : List.of(
+        for (List<String> promptAndEntryPoint : List.of(
                 List.of("def shrink(n):\n    \"\"\"x\"\"\"\n", "grow"),
                 List.of("def grow(n):\n    # x\n", "grow"),
                 List.of(PROMPT, "grow.*"))) {
-            assertThatThrownBy(() -> new CodeProblem("t/0", wrong.get(0), wrong.get(1), "x", "y"))
-                    .hasMessageContaining("t/0: the prompt needs a line  def " + wrong.get(1));
+            assertThatThrownBy(() ->
+                            new CodeProblem("t/0", promptAndEntryPoint.get(0), promptAndEntryPoint.get(1), "x", "y"))
+                    .hasMessageContaining("t/0: the prompt needs a line  def " + promptAndEntryPoint.get(1));
         }
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class EvalTaskTest {
     @Test
-    void tasksByName() {
+    void shouldLookUpTasksByName() {
         assertThat(EvalTask.of("cmmlu")).isEqualTo(EvalTask.CMMLU);
         assertThat(EvalTask.of("humaneval")).isEqualTo(EvalTask.HUMANEVAL);
         assertThat(EvalTask.of("ppl")).isEqualTo(EvalTask.PERPLEXITY);

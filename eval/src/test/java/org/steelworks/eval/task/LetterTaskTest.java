@@ -25,18 +25,19 @@ class LetterTaskTest {
         "MMLU, high_school_physics,"
                 + " The following are multiple choice questions (with answers) about high school physics., Answer:"
     })
-    void shouldMatchLmEvalPrompts(ChoiceBenchmark benchmark, String subject, String header, String cue) {
+    void shouldMatchLmEvalPrompts(ChoiceBenchmark benchmark, String subject, String header, String answerPrefix) {
         LetterTask task = LetterTask.of(benchmark, Style.LM_EVAL).orElseThrow();
         assertThat(prompt(task, benchmark.nameOf(subject)))
-                .isEqualTo(header + "\n\n" + EXAMPLE_TEXT + cue + " A\n\n" + QUESTION_TEXT + cue);
+                .isEqualTo(header + "\n\n" + EXAMPLE_TEXT + answerPrefix + " A\n\n" + QUESTION_TEXT + answerPrefix);
         assertThat(task.answer("B")).isEqualTo(" B");
     }
 
     @Test
     void shouldMatchSteelLlmBaseModelPrompt() {
-        String lead = "以下是一道单项选择题，请直接给出答案。";
+        String instruction = "以下是一道单项选择题，请直接给出答案。";
         assertThat(prompt(LetterTask.CEVAL, "法学"))
-                .isEqualTo(lead + EXAMPLE_TEXT + "答案：A\n\n" + lead + QUESTION_TEXT.replace("？", "？\u3000") + "答案：");
+                .isEqualTo(instruction + EXAMPLE_TEXT + "答案：A\n\n" + instruction + QUESTION_TEXT.replace("？", "？\u3000")
+                        + "答案：");
         assertThat(LetterTask.CEVAL.answer("B")).isEqualTo("B");
     }
 
@@ -56,13 +57,13 @@ class LetterTaskTest {
         assertThat(ChoiceBenchmark.CMMLU.subjects()).hasSize(67);
         assertThat(ChoiceBenchmark.CEVAL.subjects()).hasSize(52);
         assertThat(ChoiceBenchmark.MMLU.subjects()).hasSize(57);
-        assertThat(sizes(ChoiceBenchmark.CMMLU)).containsExactly(17L, 13L, 22L, 15L, 15L);
-        assertThat(sizes(ChoiceBenchmark.CEVAL)).containsExactly(20L, 10L, 11L, 11L, 8L);
-        assertThat(sizes(ChoiceBenchmark.MMLU)).containsExactly(19L, 13L, 12L, 13L);
+        assertThat(subjectCountsByCategory(ChoiceBenchmark.CMMLU)).containsExactly(17L, 13L, 22L, 15L, 15L);
+        assertThat(subjectCountsByCategory(ChoiceBenchmark.CEVAL)).containsExactly(20L, 10L, 11L, 11L, 8L);
+        assertThat(subjectCountsByCategory(ChoiceBenchmark.MMLU)).containsExactly(19L, 13L, 12L, 13L);
         assertThat(ChoiceBenchmark.CMMLU.nameOf("home_alchemy")).isEqualTo("home alchemy");
     }
 
-    private static List<Long> sizes(ChoiceBenchmark benchmark) {
+    private static List<Long> subjectCountsByCategory(ChoiceBenchmark benchmark) {
         return benchmark.categories().stream()
                 .map(category -> benchmark.subjects().stream()
                         .filter(subject -> benchmark.categoriesOf(subject).contains(category))

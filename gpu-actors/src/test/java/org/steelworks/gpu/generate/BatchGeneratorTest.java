@@ -24,37 +24,38 @@ import org.steelworks.gpu.vector.PackedWeights;
 import org.steelworks.gpu.vector.VectorModel;
 
 class BatchGeneratorTest {
-    private static final int ROWS = 4;
+    private static final int BATCH_SIZE = 4;
     private static final long CACHE_BYTES = 1 << 28;
 
     /** Records the events of one sequence. */
     private static class Recorder implements GenerationListener {
-        private final List<String> bits = new ArrayList<>();
+        private final List<String> exactOutput = new ArrayList<>();
         private final List<TopLogProbs> prompt = new ArrayList<>();
         private final List<Integer> ids = new ArrayList<>();
-        private Completion.FinishReason end;
+        private Completion.FinishReason finishReason;
         private RuntimeException failure;
 
         @Override
         public void onPrompt(List<TopLogProbs> scores) {
             prompt.addAll(scores);
-            scores.forEach(score -> bits.add(bits(score)));
+            scores.forEach(score -> exactOutput.add(exactOutput(score)));
         }
 
         @Override
         public boolean onToken(Completion.Token token) {
             ids.add(token.id());
-            bits.add(token.id() + " " + token.alternatives().map(Recorder::bits).orElse(""));
+            exactOutput.add(token.id() + " "
+                    + token.alternatives().map(Recorder::exactOutput).orElse(""));
             return true;
         }
 
-        private static String bits(TopLogProbs score) {
+        private static String exactOutput(TopLogProbs score) {
             return score.logProb() + Arrays.toString(score.ids()) + Arrays.toString(score.logProbs());
         }
 
         @Override
         public void onEnd(Completion.FinishReason reason) {
-            end = reason;
+            finishReason = reason;
         }
 
         @Override
@@ -73,9 +74,9 @@ class BatchGeneratorTest {
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights(variant))) {
-                long open = library.memory().openTensors();
+                long openTensorsBefore = library.memory().openTensors();
                 body.run(decoder, weights);
-                assertThat(library.memory().openTensors()).isEqualTo(open);
+                assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
             }
         });
     }
@@ -96,18 +97,18 @@ class BatchGeneratorTest {
         return prompts;
     }
 
-    private static Generator.Request request(int number, int promptAlternatives) {
-        Sampling sampling = number % 2 == 0 ? Sampling.GREEDY : new Sampling(1.2, 40, 0.95, 1.1, number);
-        return new Generator.Request(5 + 3 * number, sampling, Set.of(), 2, promptAlternatives);
+    private static Generator.Request request(int promptIndex, int promptTopLogProbs) {
+        Sampling sampling = promptIndex % 2 == 0 ? Sampling.GREEDY : new Sampling(1.2, 40, 0.95, 1.1, promptIndex);
+        return new Generator.Request(5 + 3 * promptIndex, sampling, Set.of(), 2, promptTopLogProbs);
     }
 
-    private static List<Recorder> generate(BatchGenerator<?> generator, int promptAlternatives, int... numbers) {
+    private static List<Recorder> generate(BatchGenerator<?> generator, int promptTopLogProbs, int... promptIndices) {
         List<int[]> prompts = prompts();
         List<Recorder> recorded = new ArrayList<>();
-        for (int number : numbers) {
+        for (int promptIndex : promptIndices) {
             Recorder recorder = new Recorder();
             recorded.add(recorder);
-            generator.add(prompts.get(number), request(number, promptAlternatives), recorder, () -> false);
+            generator.add(prompts.get(promptIndex), request(promptIndex, promptTopLogProbs), recorder, () -> false);
         }
         while (generator.activeCount() > 0) {
             generator.advance();
@@ -128,23 +129,24 @@ class BatchGeneratorTest {
     void shouldBeBitExactRegardlessOfOtherSequences(String variant) {
         withModel(variant, (decoder, weights) -> {
             List<List<String>> unbatched = new ArrayList<>();
-            for (int number = 0; number < prompts().size(); number++) {
-                try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), ROWS)) {
-                    Recorder recorded = generate(generator, 1, number).get(0);
+            for (int promptIndex = 0; promptIndex < prompts().size(); promptIndex++) {
+                try (BatchGenerator<?> generator =
+                        new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), BATCH_SIZE)) {
+                    Recorder recorded = generate(generator, 1, promptIndex).get(0);
                     assertThat(recorded.failure).isNull();
-                    assertThat(recorded.end).isEqualTo(Completion.FinishReason.LENGTH);
-                    assertThat(recorded.ids).hasSize(5 + 3 * number);
-                    unbatched.add(recorded.bits);
+                    assertThat(recorded.finishReason).isEqualTo(Completion.FinishReason.LENGTH);
+                    assertThat(recorded.ids).hasSize(5 + 3 * promptIndex);
+                    unbatched.add(recorded.exactOutput);
                 }
             }
             // use a different order and a prefix cache, which the second round hits
             try (BatchGenerator<?> generator =
-                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
+                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), BATCH_SIZE)) {
                 int[] order = {6, 2, 5, 4, 0, 7, 3, 1};
                 for (int round = 0; round < 2; round++) {
                     List<Recorder> batched = generate(generator, 1, order);
                     for (int i = 0; i < order.length; i++) {
-                        assertThat(batched.get(i).bits).isEqualTo(unbatched.get(order[i]));
+                        assertThat(batched.get(i).exactOutput).isEqualTo(unbatched.get(order[i]));
                     }
                 }
             }
@@ -153,25 +155,27 @@ class BatchGeneratorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 1})
-    void theCpuDecodersBitsDependNeitherOnNeighboursNorOnRowsThreadsOrCachedPrefixes(int scored) throws IOException {
+    void shouldBeBitExactOnCpuRegardlessOfBatchingThreadsAndPrefixCache(int promptTopLogProbs) throws IOException {
         PackedWeights weights = new PackedWeights(TinyModels.table("raw_raw_gqa2"), false);
         weights.fill(PackedWeights.Source.of(TinyModels.weights("raw_raw_gqa2")));
         try (VectorModel oneThread = new VectorModel(weights, 1);
                 VectorModel threeThreads = new VectorModel(weights, 3)) {
             List<Recorder> unbatched = IntStream.range(0, prompts().size())
-                    .mapToObj(
-                            number -> generate(new BatchGenerator<>(new VectorDecoder(oneThread, 0), 1), scored, number)
-                                    .get(0))
+                    .mapToObj(promptIndex -> generate(
+                                    new BatchGenerator<>(new VectorDecoder(oneThread, 0), 1),
+                                    promptTopLogProbs,
+                                    promptIndex)
+                            .get(0))
                     .toList();
             BatchGenerator<?> generator = new BatchGenerator<>(new VectorDecoder(threeThreads, CACHE_BYTES), 5);
             int[] order = {6, 2, 5, 5, 4, 0, 7, 3, 1, 7};
             for (int round = 0; round < 2; round++) {
-                List<Recorder> batched = generate(generator, scored, order);
+                List<Recorder> batched = generate(generator, promptTopLogProbs, order);
                 for (int i = 0; i < order.length; i++) {
                     assertThat(batched.get(i).ids).hasSize(5 + 3 * order[i]);
                     assertThat(batched.get(i).prompt)
-                            .hasSize(scored < 0 ? 0 : prompts().get(order[i]).length - 1);
-                    assertThat(batched.get(i).bits).isEqualTo(unbatched.get(order[i]).bits);
+                            .hasSize(promptTopLogProbs < 0 ? 0 : prompts().get(order[i]).length - 1);
+                    assertThat(batched.get(i).exactOutput).isEqualTo(unbatched.get(order[i]).exactOutput);
                 }
             }
         }
@@ -182,7 +186,7 @@ class BatchGeneratorTest {
         withModel("raw_raw_gqa2", (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
             try (BatchGenerator<?> generator =
-                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), ROWS)) {
+                    new BatchGenerator<>(new TorchDecoder(decoder, weights, CACHE_BYTES), BATCH_SIZE)) {
                 List<Recorder> recorded = generate(generator, 1, 5, 4);
                 for (int i = 0; i < recorded.size(); i++) {
                     int[] prompt = prompts().get(5 - i);
@@ -216,10 +220,10 @@ class BatchGeneratorTest {
                 }
             }
             TorchDecoder cached = new TorchDecoder(decoder, weights, CACHE_BYTES);
-            for (int number : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
-                assertThat(cached.prefillAll(prompts().get(number), -1, () -> false)
+            for (int promptIndex : new int[] {4, 5, 7, 0, 4, 2, 7, 5, 1, 3, 6}) {
+                assertThat(cached.prefillAll(prompts().get(promptIndex), -1, () -> false)
                                 .logits())
-                        .isEqualTo(unbatched.get(number));
+                        .isEqualTo(unbatched.get(promptIndex));
             }
             cached.clear();
         });
@@ -230,17 +234,17 @@ class BatchGeneratorTest {
         withModel("raw_raw", (decoder, weights) -> {
             List<Integer> finished = new ArrayList<>();
             try (BatchGenerator<?> generator = new BatchGenerator<>(new TorchDecoder(decoder, weights, 0), 2)) {
-                for (int number = 0; number < 6; number++) {
-                    int length = number == 5 ? 4 : 100;
-                    int name = number;
+                for (int promptIndex = 0; promptIndex < 6; promptIndex++) {
+                    int length = promptIndex == 5 ? 4 : 100;
+                    int sequenceId = promptIndex;
                     Recorder recorded = new Recorder() {
                         @Override
                         public void onEnd(Completion.FinishReason reason) {
-                            finished.add(name);
+                            finished.add(sequenceId);
                         }
                     };
                     generator.add(
-                            new int[] {number + 1},
+                            new int[] {promptIndex + 1},
                             new Generator.Request(length, Sampling.GREEDY, Set.of()),
                             recorded,
                             () -> false);
@@ -286,11 +290,11 @@ class BatchGeneratorTest {
         withModel("raw_raw", (decoder, weights) -> {
             int[] plain = generate(decoder, weights, LogitAdjustments.NONE);
             int[] forced = generate(decoder, weights, new LogitAdjustments(0, 0, Map.of(17, 100.0)));
-            int[] onceEach = generate(decoder, weights, new LogitAdjustments(0, 100, Map.of(17, 90.0)));
+            int[] penalized = generate(decoder, weights, new LogitAdjustments(0, 100, Map.of(17, 90.0)));
             assertThat(plain).isNotEqualTo(forced);
             assertThat(forced).containsOnly(17);
-            assertThat(onceEach[0]).isEqualTo(17);
-            assertThat(IntStream.of(onceEach).distinct().count()).isEqualTo(onceEach.length);
+            assertThat(penalized[0]).isEqualTo(17);
+            assertThat(IntStream.of(penalized).distinct().count()).isEqualTo(penalized.length);
         });
     }
 

@@ -64,20 +64,20 @@ class CudaGenerationSystemTest {
             .feedForward(FeedForwardSpec.swiGlu(14_336))
             .build();
 
-    private static final int ROWS = 4;
+    private static final int BATCH_SIZE = 4;
 
     @AfterEach
     void restoreGpu() {
-        StandIn.configure(StandIn.H800, StandIn.MEMORY);
+        StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
     }
 
     /** fp32 differs in summation order. bf16 is rounded at different points, by up to 0.4 % each time. */
     @ParameterizedTest
     @CsvSource({"FP32, 1e-5", "BF16_MIXED, 0.03"})
-    void aPromptOfTwoChunksGivesTheCpusScoresAndLogits(TrainSpec.Precision precision, double tolerance) {
+    void shouldMatchCpuLogProbsAndLogitsWithChunkedPrefill(TrainSpec.Precision precision, double tolerance) {
         List<List<float[]>> results = new ArrayList<>();
         for (Placement placement : List.of(Placement.HOST, Placement.CUDA)) {
-            withModel(placement, precision, tiny(1), (network, weights) -> {
+            withModel(placement, precision, tinyWeights(1), (network, weights) -> {
                 TorchDecoder decoder = new TorchDecoder(network, weights, 0);
                 int[] prompt = tokens(1, 1100);
                 List<TopLogProbs> scores =
@@ -96,8 +96,8 @@ class CudaGenerationSystemTest {
 
     /** Sequences of many sizes start and finish, so the KV pool grows, reuses gaps and compacts. */
     @Test
-    void aSequenceKeepsItsBitsWhileOthersComeAndGo() {
-        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+    void shouldStayBitExactAsOtherSequencesStartAndFinish() {
+        withModel(Placement.CUDA, BF16_MIXED, tinyWeights(1), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
             Random random = new Random(1);
             List<int[]> prompts = IntStream.range(0, 30)
@@ -106,29 +106,29 @@ class CudaGenerationSystemTest {
             List<float[]> expected = prompts.stream()
                     .map(prompt -> unbatchedLogits(decoder, prompt))
                     .toList();
-            List<SequenceState> open = new ArrayList<>();
+            List<SequenceState> active = new ArrayList<>();
             for (int[] prompt : prompts) {
-                open.add(prefilled(decoder, prompt));
-                if (open.size() == 2 * ROWS) {
-                    List<SequenceState> leaving = Stream.generate(() -> open.remove(random.nextInt(open.size())))
-                            .limit(1 + random.nextInt(ROWS))
+                active.add(prefilled(decoder, prompt));
+                if (active.size() == 2 * BATCH_SIZE) {
+                    List<SequenceState> finishing = Stream.generate(() -> active.remove(random.nextInt(active.size())))
+                            .limit(1 + random.nextInt(BATCH_SIZE))
                             .toList();
-                    List<float[]> logits = decoder.step(leaving, new int[leaving.size()], ROWS);
-                    for (int row = 0; row < leaving.size(); row++) {
+                    List<float[]> logits = decoder.step(finishing, new int[finishing.size()], BATCH_SIZE);
+                    for (int row = 0; row < finishing.size(); row++) {
                         assertThat(logits.get(row))
                                 .isEqualTo(expected.get(
-                                        prompts.indexOf(leaving.get(row).tokens())));
+                                        prompts.indexOf(finishing.get(row).tokens())));
                     }
-                    leaving.forEach(decoder::finish);
+                    finishing.forEach(decoder::finish);
                 }
             }
-            open.forEach(decoder::discard);
+            active.forEach(decoder::discard);
         });
     }
 
     @Test
-    void thePrefixCacheKeepsOnlyWholeChunksAndChangesNoBit() {
-        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+    void shouldCacheOnlyWholePrefixChunksAndStayBitExact() {
+        withModel(Placement.CUDA, BF16_MIXED, tinyWeights(1), (network, weights) -> {
             TorchDecoder decoder =
                     new TorchDecoder(network, weights, network.decoding().cacheBytes(1024));
             float[] first = decoder.prefillAll(tokens(1, 1030), -1, () -> false).logits();
@@ -144,30 +144,31 @@ class CudaGenerationSystemTest {
 
     /** The enlarged KV pool needs 98 MiB for each of its two layers, so allocation fails at the second layer. */
     @Test
-    void aCacheThatDoesNotFitLeavesTheOthersIntact() {
-        withModel(Placement.CUDA, BF16_MIXED, tiny(1), (network, weights) -> {
+    void shouldKeepExistingKvCachesAfterOutOfMemory() {
+        withModel(Placement.CUDA, BF16_MIXED, tinyWeights(1), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
             float[] expected = unbatchedLogits(decoder, tokens(1, 20));
-            SequenceState open = prefilled(decoder, tokens(1, 20));
-            double before = StandIn.figures().get("device bytes");
-            StandIn.configure(StandIn.H800, (long) before + (150 << 20));
+            SequenceState active = prefilled(decoder, tokens(1, 20));
+            double before = StandIn.stats().get("device bytes");
+            StandIn.configure(StandIn.H800_CAPABILITY, (long) before + (150 << 20));
 
             assertThatThrownBy(() -> network.cache(200_000)).hasStackTraceContaining("out of memory");
-            assertThat(StandIn.figures().get("device bytes")).isLessThanOrEqualTo(before);
-            assertThat(decoder.step(List.of(open), new int[1], ROWS).get(0)).isEqualTo(expected);
-            decoder.discard(open);
+            assertThat(StandIn.stats().get("device bytes")).isLessThanOrEqualTo(before);
+            assertThat(decoder.step(List.of(active), new int[1], BATCH_SIZE).get(0))
+                    .isEqualTo(expected);
+            decoder.discard(active);
         });
     }
 
     @Test
-    void aTiedHeadFollowsNewWeights() {
-        FlatVectors host = tiny(1);
-        FlatVectors updated = tiny(2);
-        withModel(Placement.CUDA, BF16_MIXED, host, (network, weights) -> {
+    void shouldRefreshTheTiedLmHeadAfterAWeightUpdate() {
+        FlatVectors hostWeights = tinyWeights(1);
+        FlatVectors updated = tinyWeights(2);
+        withModel(Placement.CUDA, BF16_MIXED, hostWeights, (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
             float[] before = unbatchedLogits(decoder, tokens(1, 5));
-            for (int v = 0; v < host.buffers().size(); v++) {
-                host.bytes(v).put(updated.bytes(v));
+            for (int v = 0; v < hostWeights.buffers().size(); v++) {
+                hostWeights.bytes(v).put(updated.bytes(v));
             }
             weights.markStale();
             weights.load();
@@ -181,7 +182,7 @@ class CudaGenerationSystemTest {
 
     /** The injected error is below 1 %, so the comparison with the CPU does not catch it. */
     @Test
-    void theSelfTestRefusesBitsThatDependOnTheLongestSequence() {
+    void shouldFailTheSelfTestIfAKernelIsNotBatchInvariant() {
         OnDevice.run(cpu -> {
             try (KernelLibrary gpu = new EditedKernels()
                     .replace(
@@ -202,14 +203,14 @@ class CudaGenerationSystemTest {
     void aLargeModelStaysWithinItsLaunches() {
         withModel(Placement.CUDA, BF16_MIXED, zeroWeights(LARGE, DType.BF16), (network, weights) -> {
             TorchDecoder decoder = new TorchDecoder(network, weights, 0);
-            StandIn.Figures step = step(decoder, 32);
-            assertThat(step.launches("")).isLessThanOrEqualTo(1365);
-            assertThat(step.launches("flash_fwd")).isEqualTo(LARGE.layers());
-            assertThat(step.launches("splitkv")).isZero();
+            StandIn.Stats decodeStepStats = decodeStepStats(decoder, 32);
+            assertThat(decodeStepStats.launches("")).isLessThanOrEqualTo(1365);
+            assertThat(decodeStepStats.launches("flash_fwd")).isEqualTo(LARGE.layers());
+            assertThat(decodeStepStats.launches("splitkv")).isZero();
 
             StandIn.resetCounters();
             decoder.prefillAll(new int[2048], -1, () -> false);
-            assertThat(StandIn.figures().launches("")).isLessThanOrEqualTo(2500);
+            assertThat(StandIn.stats().launches("")).isLessThanOrEqualTo(2500);
         });
     }
 
@@ -218,13 +219,13 @@ class CudaGenerationSystemTest {
     void aTiedHeadAddsNoLaunchToAStep() {
         List<Long> launches = new ArrayList<>();
         for (boolean tied : List.of(false, true)) {
-            FlatVectors host = zeroWeights(TINY.toBuilder().tied(tied).build(), DType.BF16);
+            FlatVectors hostWeights = zeroWeights(TINY.toBuilder().tied(tied).build(), DType.BF16);
             withModel(
                     Placement.CUDA,
                     BF16_MIXED,
-                    host,
-                    (network, weights) -> launches.add(
-                            step(new TorchDecoder(network, weights, 0), 1).launches("")));
+                    hostWeights,
+                    (network, weights) -> launches.add(decodeStepStats(new TorchDecoder(network, weights, 0), 1)
+                            .launches("")));
         }
         assertThat(launches.get(1)).isPositive().isEqualTo(launches.get(0));
     }
@@ -244,27 +245,29 @@ class CudaGenerationSystemTest {
                 zeroWeights(model, precision == BF16_MIXED ? DType.BF16 : DType.F32),
                 (network, weights) -> {
                     int positions = 40_000;
-                    long caches = network.decoding().cacheBytes(positions);
-                    long planned = caches + network.decoding().workingBytes(8, model.maxPositions(), caches);
-                    StandIn.configure(StandIn.H800, (long) StandIn.figures().get("device bytes") + planned);
+                    long kvCacheBytes = network.decoding().cacheBytes(positions);
+                    long plannedBytes =
+                            kvCacheBytes + network.decoding().workingBytes(8, model.maxPositions(), kvCacheBytes);
+                    StandIn.configure(
+                            StandIn.H800_CAPABILITY, (long) StandIn.stats().get("device bytes") + plannedBytes);
                     TorchDecoder decoder = new TorchDecoder(network, weights, 0);
                     Random random = new Random(1);
-                    List<SequenceState> open = new ArrayList<>();
+                    List<SequenceState> active = new ArrayList<>();
                     for (int request = 0; request < 25; request++) {
                         int length = 1 + random.nextInt(model.maxPositions() - 1);
-                        while (open.stream()
+                        while (active.stream()
                                                 .map(sequence -> sequence.cache)
                                                 .mapToInt(KvCache::capacity)
                                                 .sum()
                                         + length
                                 >= positions) {
-                            decoder.discard(open.remove(random.nextInt(open.size())));
+                            decoder.discard(active.remove(random.nextInt(active.size())));
                         }
-                        open.add(prefilled(decoder, new int[length]));
+                        active.add(prefilled(decoder, new int[length]));
                     }
-                    assertThat(decoder.step(open, new int[open.size()], open.size()))
-                            .hasSameSizeAs(open);
-                    open.forEach(decoder::discard);
+                    assertThat(decoder.step(active, new int[active.size()], active.size()))
+                            .hasSameSizeAs(active);
+                    active.forEach(decoder::discard);
                 });
     }
 
@@ -272,25 +275,25 @@ class CudaGenerationSystemTest {
     private static void withModel(
             Placement placement,
             TrainSpec.Precision precision,
-            FlatVectors host,
+            FlatVectors hostWeights,
             BiConsumer<SteelDecoder, DeviceVectors> body) {
         OnDevice.run(placement, library -> {
-            try (SteelDecoder network = new SteelDecoder(library, host.table(), precision);
-                    DeviceVectors weights = network.bind(host)) {
-                long open = library.memory().openTensors();
+            try (SteelDecoder network = new SteelDecoder(library, hostWeights.table(), precision);
+                    DeviceVectors weights = network.bind(hostWeights)) {
+                long openTensorsBefore = library.memory().openTensors();
                 body.accept(network, weights);
-                assertThat(library.memory().openTensors()).isEqualTo(open);
+                assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
             }
         });
     }
 
-    private static FlatVectors tiny(long seed) {
+    private static FlatVectors tinyWeights(long seed) {
         return FlatVectors.initial(ParameterTable.of(TINY), seed);
     }
 
-    private static FlatVectors zeroWeights(ModelSpec model, DType matrices) {
+    private static FlatVectors zeroWeights(ModelSpec model, DType matrixDtype) {
         ByteBuffer zeros = AlignedBuffers.allocate(1 << 16);
-        return FlatVectors.repeating(ParameterTable.of(model), matrices, zeros);
+        return FlatVectors.repeating(ParameterTable.of(model), matrixDtype, zeros);
     }
 
     private static int[] tokens(long seed, int count) {
@@ -309,19 +312,20 @@ class CudaGenerationSystemTest {
     /** Returns the logits of one decode step after the prompt, with no other sequence in the batch. */
     private static float[] unbatchedLogits(TorchDecoder decoder, int[] prompt) {
         try (SequenceState sequence = prefilled(decoder, prompt)) {
-            float[] logits = decoder.step(List.of(sequence), new int[1], ROWS).get(0);
+            float[] logits =
+                    decoder.step(List.of(sequence), new int[1], BATCH_SIZE).get(0);
             assertThat(logits).doesNotContain(Float.NaN);
             return logits;
         }
     }
 
-    private static StandIn.Figures step(TorchDecoder decoder, int rows) {
-        SequenceState[] open = new SequenceState[rows];
-        Arrays.setAll(open, row -> prefilled(decoder, new int[500 + row]));
+    private static StandIn.Stats decodeStepStats(TorchDecoder decoder, int rows) {
+        SequenceState[] active = new SequenceState[rows];
+        Arrays.setAll(active, row -> prefilled(decoder, new int[500 + row]));
         StandIn.resetCounters();
-        decoder.step(List.of(open), new int[rows], rows);
-        List.of(open).forEach(decoder::discard);
-        return StandIn.figures();
+        decoder.step(List.of(active), new int[rows], rows);
+        List.of(active).forEach(decoder::discard);
+        return StandIn.stats();
     }
 
     /** The L2 error relative to the norm of the expected values. */

@@ -67,14 +67,19 @@ class GenerationGoldenTest {
 
     private static void checkCached(Generator generator, int[] prompt, JsonNode expected) {
         int[] tokens = GoldenFiles.ints(expected.get("greedy_kv_cache"));
-        Completion all = generator.generate(
+        Completion fullCompletion = generator.generate(
                 prompt,
                 new Generator.Request(tokens.length, Sampling.GREEDY, Set.of(), 0, -1),
                 Generator.TokenListener.NEVER_STOP,
                 () -> false);
-        assertThat(all.ids()).isEqualTo(tokens);
+        assertThat(fullCompletion.ids()).isEqualTo(tokens);
         for (int t = 0; t < tokens.length; t++) {
-            assertThat(all.tokens().get(t).alternatives().orElseThrow().logProb())
+            assertThat(fullCompletion
+                            .tokens()
+                            .get(t)
+                            .alternatives()
+                            .orElseThrow()
+                            .logProb())
                     .isCloseTo(expected.get("logprob_of_chosen_kv").get(t).asDouble(), within(1e-4));
         }
         Completion stopped = generator.generate(

@@ -69,16 +69,21 @@ class GeneratorTest {
             Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             for (int i = 0; i < greedy.get(variant).size(); i++) {
                 JsonNode expected = greedy.get(variant).get(i);
-                Completion all = generator.generate(
+                Completion fullCompletion = generator.generate(
                         prompt(i),
                         new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of(), 0, -1),
                         Generator.TokenListener.NEVER_STOP,
                         () -> false);
-                assertThat(all.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
-                assertThat(all.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
+                assertThat(fullCompletion.ids()).isEqualTo(GoldenFiles.ints(expected.get("greedy_kv_cache")));
+                assertThat(fullCompletion.finishReason()).isEqualTo(Completion.FinishReason.LENGTH);
                 for (int t = 0; t < NEW_TOKENS; t++) {
                     // The measured fp32 noise in the golden logits is up to 1e-5.
-                    assertThat(all.tokens().get(t).alternatives().orElseThrow().logProb())
+                    assertThat(fullCompletion
+                                    .tokens()
+                                    .get(t)
+                                    .alternatives()
+                                    .orElseThrow()
+                                    .logProb())
                             .isCloseTo(
                                     expected.get("logprob_of_chosen_kv").get(t).asDouble(), within(1e-4));
                 }
@@ -95,7 +100,7 @@ class GeneratorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2"})
-    void greedyTokensWithoutACache(String variant) {
+    void shouldMatchGreedyTokensWithoutAKvCache(String variant) {
         withModel(variant, (decoder, weights) -> {
             SequenceScores scores = new SequenceScores(decoder, weights);
             for (int i = 0; i < greedy.get(variant).size(); i++) {
@@ -113,7 +118,7 @@ class GeneratorTest {
     }
 
     @Test
-    void aStopTokenEndsTheCompletionAndStaysInIt() {
+    void shouldStopAtAndIncludeTheStopToken() {
         withModel("raw_raw", (decoder, weights) -> {
             int[] expected = GoldenFiles.ints(greedy.get("raw_raw").get(0).get("greedy_kv_cache"));
             Completion stopped = new Generator(new TorchDecoder(decoder, weights, 0))
@@ -128,7 +133,7 @@ class GeneratorTest {
     }
 
     @Test
-    void drawsRepeatForASeedAndDifferForAnother() {
+    void shouldSampleDeterministicallyPerSeed() {
         withModel("raw_raw", (decoder, weights) -> {
             Generator generator = new Generator(new TorchDecoder(decoder, weights, 0));
             List<int[]> completions = new ArrayList<>();
@@ -218,14 +223,14 @@ class GeneratorTest {
             try (SteelDecoder decoder =
                             new SteelDecoder(library, TinyModels.table("raw_raw"), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights("raw_raw"))) {
-                long open = library.memory().openTensors();
+                long openTensorsBefore = library.memory().openTensors();
                 new Generator(new TorchDecoder(decoder, weights, 0))
                         .generate(
                                 prompt(2),
                                 new Generator.Request(NEW_TOKENS, Sampling.GREEDY, Set.of()),
                                 Generator.TokenListener.NEVER_STOP,
                                 () -> false);
-                assertThat(library.memory().openTensors()).isEqualTo(open);
+                assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
             }
         });
     }

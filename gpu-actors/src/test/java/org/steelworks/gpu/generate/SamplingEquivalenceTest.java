@@ -18,10 +18,10 @@ class SamplingEquivalenceTest {
 
     private static float[] logits(Random random) {
         float[] logits = new float[1 + random.nextInt(random.nextBoolean() ? 40 : 1500)];
-        double spread = new double[] {0, 0.01, 1, 4, 30, 400}[random.nextInt(6)];
+        double stdDev = new double[] {0, 0.01, 1, 4, 30, 400}[random.nextInt(6)];
         int kind = random.nextInt(6);
         for (int i = 0; i < logits.length; i++) {
-            logits[i] = (float) (random.nextGaussian() * spread);
+            logits[i] = (float) (random.nextGaussian() * stdDev);
             if (kind == 0) {
                 logits[i] = Math.round(logits[i]);
             } else if (kind == 1 && random.nextInt(10) > 0) {
@@ -48,19 +48,19 @@ class SamplingEquivalenceTest {
         Random random = new Random(1);
         for (int i = 0; i < 12_000; i++) {
             float[] logits = logits(random);
-            float[] given = logits.clone();
+            float[] logitsCopy = logits.clone();
             int[] context = random.ints(6, 0, logits.length).toArray();
             Sampling sampling = sampling(random);
 
-            assertThat(SamplingRule.next(given, context, sampling, i % 7))
+            assertThat(SamplingRule.next(logitsCopy, context, sampling, i % 7))
                     .as("case %d, %s", i, sampling)
                     .isEqualTo(SortingSampler.next(logits, context, sampling, i % 7));
-            assertThat(Arrays.equals(given, logits)).isTrue();
+            assertThat(Arrays.equals(logitsCopy, logits)).isTrue();
         }
     }
 
     @Test
-    void shouldChooseTheSameTokenNextToEveryBoundary() {
+    void shouldChooseTheSameTokenNearCdfBoundaries() {
         Random random = new Random(2);
         for (int i = 0; i < 400; i++) {
             float[] logits = logits(random);
@@ -79,12 +79,13 @@ class SamplingEquivalenceTest {
     }
 
     @Test
-    void shouldStayWithinTheStatedErrorOfTheExponential() {
-        double worst = 0;
+    void shouldKeepFastExpWithinItsErrorBound() {
+        double maxRelativeError = 0;
         for (int i = 0; i <= 40 * 1024; i++) {
-            worst = Math.max(worst, Math.abs(FastExp.expNegative(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
+            maxRelativeError = Math.max(
+                    maxRelativeError, Math.abs(FastExp.expNegative(i / 1024.0) / StrictMath.exp(-i / 1024.0) - 1));
         }
-        assertThat(worst).isLessThan(FastExp.MAX_RELATIVE_ERROR);
+        assertThat(maxRelativeError).isLessThan(FastExp.MAX_RELATIVE_ERROR);
     }
 
     @Test

@@ -39,7 +39,7 @@ class SamplingRuleTest {
     }
 
     @Test
-    void everyGoldenDistribution() {
+    void matchesHuggingFaceDistributions() {
         int checked = 0;
         for (JsonNode testCase : sampler.get("cases")) {
             String key = "sampler." + testCase.get("key").asText();
@@ -91,7 +91,7 @@ class SamplingRuleTest {
     }
 
     @Test
-    void aDrawDependsOnSeedAndPositionAlone() {
+    void randomDrawDependsOnlyOnSeedAndPosition() {
         assertThat(SamplingRule.uniform(1, 5)).isEqualTo(SamplingRule.uniform(1, 5));
         assertThat(SamplingRule.uniform(1, 5)).isNotEqualTo(SamplingRule.uniform(2, 5));
         assertThat(SamplingRule.uniform(1, 5)).isNotEqualTo(SamplingRule.uniform(1, 6));
@@ -114,7 +114,7 @@ class SamplingRuleTest {
     }
 
     @Test
-    void impossibleSettingsAreRefused() {
+    void rejectsInvalidSettings() {
         assertThatThrownBy(() -> new Sampling(-1, 0, 1, 1, 0)).hasMessageContaining("temperature -1.0");
         assertThatThrownBy(() -> new Sampling(1, -1, 1, 1, 0)).hasMessageContaining("top_k -1");
         assertThatThrownBy(() -> new Sampling(1, 0, 0, 1, 0)).hasMessageContaining("top_p 0.0");

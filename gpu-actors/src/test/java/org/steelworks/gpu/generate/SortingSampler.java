@@ -14,44 +14,44 @@ final class SortingSampler {
      * is the prompt.
      */
     static int next(float[] logits, int[] context, Sampling sampling, int generated) {
-        float[] penalised = penalise(logits, context, sampling.repetitionPenalty());
+        float[] penalised = applyRepetitionPenalty(logits, context, sampling.repetitionPenalty());
         if (!sampling.adjustments().equals(LogitAdjustments.NONE)) {
             sampling.adjustments()
                     .apply(penalised, Arrays.copyOfRange(context, context.length - generated, context.length));
         }
         if (sampling.greedy()) {
-            return largest(penalised);
+            return argmax(penalised);
         }
-        return choose(filtered(penalised, sampling), SamplingRule.uniform(sampling.seed(), generated));
+        return choose(filteredProbabilities(penalised, sampling), SamplingRule.uniform(sampling.seed(), generated));
     }
 
     /** Returns each token's probability, which is exactly 0 for filtered tokens. The temperature must not be 0. */
     static double[] probabilities(float[] logits, int[] context, Sampling sampling) {
-        return filtered(penalise(logits, context, sampling.repetitionPenalty()), sampling);
+        return filteredProbabilities(applyRepetitionPenalty(logits, context, sampling.repetitionPenalty()), sampling);
     }
 
-    private static double[] filtered(float[] penalised, Sampling sampling) {
+    private static double[] filteredProbabilities(float[] penalised, Sampling sampling) {
         float[] scaled = penalised;
         for (int i = 0; i < scaled.length; i++) {
             scaled[i] = (float) (scaled[i] / sampling.temperature());
         }
-        float largest = scaled[largest(scaled)];
+        float maxLogit = scaled[argmax(scaled)];
         boolean[] keep = new boolean[scaled.length];
-        float smallest = sampling.topK() > 0 && sampling.topK() < scaled.length
+        float topKThreshold = sampling.topK() > 0 && sampling.topK() < scaled.length
                 ? kthLargest(scaled, sampling.topK())
                 : Float.NEGATIVE_INFINITY;
         int kept = 0;
         for (int i = 0; i < scaled.length; i++) {
-            keep[i] = scaled[i] >= smallest;
+            keep[i] = scaled[i] >= topKThreshold;
             kept += keep[i] ? 1 : 0;
         }
         if (sampling.topP() < 1) {
-            dropTail(scaled, keep, kept, largest, sampling.topP());
+            applyTopP(scaled, keep, kept, maxLogit, sampling.topP());
         }
-        return softmax(scaled, keep, largest);
+        return softmax(scaled, keep, maxLogit);
     }
 
-    private static float[] penalise(float[] logits, int[] context, double penalty) {
+    private static float[] applyRepetitionPenalty(float[] logits, int[] context, double penalty) {
         float[] result = logits.clone();
         if (penalty != 1) {
             for (int id : context) {
@@ -72,21 +72,21 @@ final class SortingSampler {
      * Applies top-p filtering: drops the least likely tokens whose cumulative probability is at most 1 - topP. Always
      * keeps at least one token.
      */
-    private static void dropTail(float[] scaled, boolean[] keep, int kept, float largest, double topP) {
+    private static void applyTopP(float[] scaled, boolean[] keep, int kept, float maxLogit, double topP) {
         long[] order = new long[kept];
         double total = 0;
         int n = 0;
         for (int i = 0; i < scaled.length; i++) {
             if (keep[i]) {
                 order[n++] = (long) sortable(scaled[i]) << 32 | i;
-                total += StrictMath.exp((double) scaled[i] - largest);
+                total += StrictMath.exp((double) scaled[i] - maxLogit);
             }
         }
         Arrays.sort(order);
         double cumulative = 0;
         for (int i = 0; i < n - 1; i++) {
             int id = (int) order[i];
-            cumulative += StrictMath.exp((double) scaled[id] - largest);
+            cumulative += StrictMath.exp((double) scaled[id] - maxLogit);
             if (cumulative / total > 1 - topP) {
                 return;
             }
@@ -100,12 +100,12 @@ final class SortingSampler {
         return bits ^ (bits >> 31 & Integer.MAX_VALUE);
     }
 
-    private static double[] softmax(float[] scaled, boolean[] keep, float largest) {
+    private static double[] softmax(float[] scaled, boolean[] keep, float maxLogit) {
         double[] probabilities = new double[scaled.length];
         double total = 0;
         for (int i = 0; i < scaled.length; i++) {
             if (keep[i]) {
-                probabilities[i] = StrictMath.exp((double) scaled[i] - largest);
+                probabilities[i] = StrictMath.exp((double) scaled[i] - maxLogit);
                 total += probabilities[i];
             }
         }
@@ -132,7 +132,7 @@ final class SortingSampler {
     }
 
     /** Returns the index of the first maximum. */
-    static int largest(float[] values) {
+    static int argmax(float[] values) {
         int best = 0;
         for (int i = 1; i < values.length; i++) {
             if (values[i] > values[best]) {

@@ -13,17 +13,17 @@ class DeviceThreadTest {
     @Test
     void tasksRunInOrderOnOneThread() {
         try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
-            StringBuilder seen = new StringBuilder();
+            StringBuilder executionOrder = new StringBuilder();
             CompletableFuture<Thread> first = device.submit("a", () -> {
-                seen.append('a');
+                executionOrder.append('a');
                 return Thread.currentThread();
             });
             CompletableFuture<Thread> second = device.submit("b", () -> {
-                seen.append('b');
+                executionOrder.append('b');
                 return Thread.currentThread();
             });
             assertThat(second.join()).isSameAs(first.join()).isNotSameAs(Thread.currentThread());
-            assertThat(seen).hasToString("ab");
+            assertThat(executionOrder).hasToString("ab");
         }
     }
 
@@ -44,7 +44,7 @@ class DeviceThreadTest {
     }
 
     @Test
-    void aFullQueueRefusesAtOnce() throws InterruptedException {
+    void fullQueueRejectsWithoutBlocking() throws InterruptedException {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         try (DeviceThread device = DeviceThread.start(new DeviceSettings(1, 1))) {
@@ -73,7 +73,7 @@ class DeviceThreadTest {
     }
 
     @Test
-    void waitingForItselfIsRefused() {
+    void rejectsABlockingCallFromTheDeviceThread() {
         try (DeviceThread device = DeviceThread.start(DeviceSettings.DEFAULT)) {
             assertThatThrownBy(() -> device.call("outer", () -> device.call("inner", () -> 1)))
                     .hasMessageContaining("cannot wait for itself in inner");

@@ -46,7 +46,7 @@ class KernelLibraryTest {
     }
 
     @Test
-    void onlyTheOwningThreadCalls() {
+    void rejectsKernelCallsFromOtherThreads() {
         OnDevice.run(library -> {
             Kernel kernel = library.kernel("leaf");
             DeviceTensor tensor = library.memory().floats(1);
@@ -67,17 +67,17 @@ class KernelLibraryTest {
     @Test
     void aClosedTensorIsRefused() {
         OnDevice.run(library -> {
-            long open = library.memory().openTensors();
+            long openTensorsBefore = library.memory().openTensors();
             DeviceTensor tensor = library.memory().floats(1);
             tensor.close();
             tensor.close();
             assertThatThrownBy(() -> library.kernel("leaf").call(tensor)).hasMessageContaining("is closed");
-            assertThat(library.memory().openTensors()).isEqualTo(open);
+            assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
     }
 
     @Test
-    void shouldIncludeTheBuildAndCpuInDeviceFacts() {
+    void shouldIncludeTheBuildAndCpuInTheDeviceFingerprint() {
         OnDevice.run(library -> {
             Map<String, String> items = DeviceFingerprint.items(library);
             assertThat(items.get("libtorch")).startsWith("2.7.1");

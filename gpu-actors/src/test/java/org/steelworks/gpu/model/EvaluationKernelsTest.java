@@ -29,15 +29,15 @@ class EvaluationKernelsTest {
     void shouldKeepTheReleasedDigestUntilAUsedKernelChanges(String variant, Placement placement) {
         ModelSpec model = GoldenFiles.spec(variant);
         KernelSource released = KeptKernels.all().get(KeptKernels.LORA);
-        Map<String, String> texts = released.kernels();
-        texts.merge("head_loss", "  # a comment\n", String::concat);
-        texts.merge("adamw", "  pass\n", String::concat);
+        Map<String, String> kernelSources = released.kernels();
+        kernelSources.merge("head_loss", "  # a comment\n", String::concat);
+        kernelSources.merge("adamw", "  pass\n", String::concat);
 
-        assertThat(EvaluationKernels.name(KernelSource.of(texts), model, placement))
+        assertThat(EvaluationKernels.name(KernelSource.of(kernelSources), model, placement))
                 .isEqualTo(released.digest());
 
-        texts.merge("linear", "  pass\n", String::concat);
-        assertThat(EvaluationKernels.name(KernelSource.of(texts), model, placement))
+        kernelSources.merge("linear", "  pass\n", String::concat);
+        assertThat(EvaluationKernels.name(KernelSource.of(kernelSources), model, placement))
                 .isNotEqualTo(released.digest());
     }
 
@@ -48,11 +48,13 @@ class EvaluationKernelsTest {
         ModelSpec model = GoldenFiles.spec(variant);
         List<String> listed = new ArrayList<>(EvaluationKernels.of(model));
         listed.add("cpu_capability");
-        OnDevice.run(all -> {
-            try (KernelLibrary only = KernelLibrary.open(
-                    Placement.HOST_APART, KernelSource.of(all.source().kernels(listed)))) {
-                assertThat(evaluate(only, variant, precision)).isEqualTo(evaluate(all, variant, precision));
-                assertThat(EvaluationKernels.fingerprint(only, model)).containsEntry("kernels", KeptKernels.LORA);
+        OnDevice.run(fullLibrary -> {
+            try (KernelLibrary restrictedLibrary = KernelLibrary.open(
+                    Placement.HOST_APART, KernelSource.of(fullLibrary.source().kernels(listed)))) {
+                assertThat(evaluate(restrictedLibrary, variant, precision))
+                        .isEqualTo(evaluate(fullLibrary, variant, precision));
+                assertThat(EvaluationKernels.fingerprint(restrictedLibrary, model))
+                        .containsEntry("kernels", KeptKernels.LORA);
             }
         });
     }
@@ -67,13 +69,13 @@ class EvaluationKernelsTest {
                         decoder.bind(precision == TrainSpec.Precision.FP32 ? host : host.withBf16Matrices());
                 KvCache cache = decoder.cache(8);
                 KvCache copy = decoder.cache(8);
-                DeviceTensor before = decoder.dummyHiddenState();
+                DeviceTensor previousHiddenState = decoder.dummyHiddenState();
                 DeviceTensor h = decoder.prefill(ids, weights, cache, () -> false)) {
             decoder.copyCachePrefix(cache, copy, 2);
             decoder.decodeStep(new int[] {1}, weights, List.of(copy), 1, logits, () -> false);
             return List.of(
                     logits,
-                    decoder.topLogProbs(before, h, ids, weights, 1)[1][0],
+                    decoder.topLogProbs(previousHiddenState, h, ids, weights, 1)[1][0],
                     decoder.loss(
                                     MicroBatch.ofBlocks(ids, 1, 3),
                                     weights,

@@ -32,7 +32,7 @@ class FingerprintItemsTest {
     }
 
     @Test
-    void theShapeOfAMicroBatchIsAnItem() {
+    void fingerprintIncludesTheMicroBatchShape() {
         OnDevice.run(library -> {
             Map<String, String> items =
                     FingerprintItems.of(library, GoldenFiles.spec("raw_raw"), train(2), null, 48, Arithmetic.V1);

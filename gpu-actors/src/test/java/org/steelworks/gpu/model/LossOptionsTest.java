@@ -21,7 +21,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 /** Checks the loss against its fp64 formula on the model's logits, and the gradient against finite differences. */
 class LossOptionsTest {
-    private static final int IGNORED = 500;
+    private static final int IGNORE_INDEX = 500;
 
     private final ParameterTable table = TinyModels.table("raw_raw");
     private final FlatVectors weights = TinyModels.weights("raw_raw");
@@ -37,16 +37,17 @@ class LossOptionsTest {
         "MICRO_BATCH, 0.4, 0.5, 0.7",
         "TOKEN, 0.4, 0.5, 0.7"
     })
-    void lossAndSlope(Normalize normalize, double zLoss, double smoothing, double scale) {
-        CausalLmLoss loss = new CausalLmLoss(IGNORED, normalize, zLoss, smoothing, scale);
+    void lossMatchesTheFormulaAndGradientMatchesFiniteDifferences(
+            Normalize normalize, double zLoss, double smoothing, double scale) {
+        CausalLmLoss loss = new CausalLmLoss(IGNORE_INDEX, normalize, zLoss, smoothing, scale);
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors gradient = FlatVectors.zeros(table);
-                double value = value(decoder, loss, gradient);
-                double formula = formula(decoder, loss);
+                double lossValue = lossValue(decoder, loss, gradient);
+                double referenceLoss = referenceLoss(decoder, loss);
                 // fp32 log-softmax over 512 logits against fp64: 85 terms near 7 with errors near 1e-6.
-                assertThat(value).isCloseTo(formula, within(2e-6 * Math.abs(formula)));
-                checkSlope(decoder, loss, gradient);
+                assertThat(lossValue).isCloseTo(referenceLoss, within(2e-6 * Math.abs(referenceLoss)));
+                checkFiniteDifferences(decoder, loss, gradient);
             }
         });
     }
@@ -55,38 +56,40 @@ class LossOptionsTest {
      * Checks the gradient g of the LM head and of one layer by central differences: (L(w + h g) - L(w - h g)) / (2 h)
      * must equal |g|^2.
      */
-    private void checkSlope(SteelDecoder decoder, CausalLmLoss loss, FlatVectors gradient) {
+    private void checkFiniteDifferences(SteelDecoder decoder, CausalLmLoss loss, FlatVectors gradient) {
         for (String name : new String[] {"lm_head.weight", "model.layers.1.self_attn.q_proj.weight"}) {
             FloatBuffer w = weights.bytes(table.find(name)).asFloatBuffer();
             FloatBuffer g = gradient.bytes(table.find(name)).asFloatBuffer();
-            double square = 0;
+            double gradSquaredNorm = 0;
             for (int i = 0; i < g.limit(); i++) {
-                square += (double) g.get(i) * g.get(i);
+                gradSquaredNorm += (double) g.get(i) * g.get(i);
             }
-            double h = 0.02 / Math.sqrt(square);
-            double slope = (shifted(decoder, loss, w, g, h) - shifted(decoder, loss, w, g, -h)) / (2 * h);
+            double h = 0.02 / Math.sqrt(gradSquaredNorm);
+            double directionalDerivative =
+                    (perturbedLoss(decoder, loss, w, g, h) - perturbedLoss(decoder, loss, w, g, -h)) / (2 * h);
             // Central differences of a fp32 forward pass: curvature and rounding leave about three digits.
-            assertThat(slope / square).as(name).isCloseTo(1, within(5e-3));
+            assertThat(directionalDerivative / gradSquaredNorm).as(name).isCloseTo(1, within(5e-3));
         }
     }
 
-    private double shifted(SteelDecoder decoder, CausalLmLoss loss, FloatBuffer w, FloatBuffer g, double stepSize) {
+    private double perturbedLoss(
+            SteelDecoder decoder, CausalLmLoss loss, FloatBuffer w, FloatBuffer g, double stepSize) {
         float[] before = new float[w.limit()];
         w.get(0, before);
         for (int i = 0; i < before.length; i++) {
             w.put(i, (float) (before[i] + stepSize * g.get(i)));
         }
-        double value = value(decoder, loss, FlatVectors.zeros(table));
+        double lossValue = lossValue(decoder, loss, FlatVectors.zeros(table));
         w.put(0, before);
-        return value;
+        return lossValue;
     }
 
-    private double value(SteelDecoder decoder, CausalLmLoss loss, FlatVectors gradient) {
+    private double lossValue(SteelDecoder decoder, CausalLmLoss loss, FlatVectors gradient) {
         return decoder.forwardBackward(batch, weights, loss, gradient, 0, SectionListener.NONE, () -> false)
                 .value();
     }
 
-    private double formula(SteelDecoder decoder, CausalLmLoss loss) {
+    private double referenceLoss(SteelDecoder decoder, CausalLmLoss loss) {
         int vocabulary = table.spec().vocabSize();
         ByteBuffer out = AlignedBuffers.allocate(DType.F32, (long) batch.tokenCount() * vocabulary);
         try (DeviceVectors views = decoder.bind(weights)) {
@@ -96,7 +99,7 @@ class LossOptionsTest {
         int count = 0;
         for (int row = 0; row < batch.tokenCount(); row++) {
             int target = (int) batch.targets().getLong(row * Long.BYTES);
-            if (target != IGNORED) {
+            if (target != IGNORE_INDEX) {
                 sum += rowLoss(out.asFloatBuffer().slice(row * vocabulary, vocabulary), target, loss);
                 count++;
             }
@@ -105,34 +108,34 @@ class LossOptionsTest {
     }
 
     private static double rowLoss(FloatBuffer logits, int target, CausalLmLoss loss) {
-        double exponentials = 0;
-        double total = 0;
+        double sumExp = 0;
+        double logitSum = 0;
         for (int i = 0; i < logits.limit(); i++) {
             double logit = logits.get(i) * loss.logitScale();
-            exponentials += Math.exp(logit);
-            total += logit;
+            sumExp += Math.exp(logit);
+            logitSum += logit;
         }
-        double lse = Math.log(exponentials);
+        double lse = Math.log(sumExp);
         double nll = lse - logits.get(target) * loss.logitScale();
-        double uniformLoss = lse - total / logits.limit();
+        double uniformLoss = lse - logitSum / logits.limit();
         return (1 - loss.labelSmoothing()) * nll + loss.labelSmoothing() * uniformLoss + loss.zLoss() * lse * lse;
     }
 
     @Test
     void lossWithoutGradientsIsTheSame() {
-        CausalLmLoss loss = CausalLmLoss.plain(IGNORED);
+        CausalLmLoss loss = CausalLmLoss.plain(IGNORE_INDEX);
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
                     DeviceVectors views = decoder.bind(weights)) {
-                double trained = value(decoder, loss, FlatVectors.zeros(table));
+                double trainingLoss = lossValue(decoder, loss, FlatVectors.zeros(table));
                 assertThat(decoder.loss(batch, views, loss, () -> false).value())
-                        .isEqualTo(trained);
+                        .isEqualTo(trainingLoss);
             }
         });
     }
 
     @Test
-    void impossibleOptionsAreRefused() {
+    void rejectsInvalidOptions() {
         assertThatThrownBy(() -> new CausalLmLoss(0, Normalize.MICRO_BATCH, -1, 0, 1))
                 .hasMessageContaining("z_loss -1.0");
         assertThatThrownBy(() -> new CausalLmLoss(0, Normalize.MICRO_BATCH, 0, 1, 1))

@@ -22,18 +22,18 @@ import org.steelworks.gpu.tensor.Placement;
 
 class MaskedLogitsTest {
     /** The two LM head implementations sum the same fp32 terms in different orders, and the gradients are below 10. */
-    private static final float ROUNDING = 1e-5f;
+    private static final float TOLERANCE = 1e-5f;
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "softmoe_v3_senet"})
-    void shouldGatherTargetRowsOnlyInNewRunsAndGiveTheSameGradient(String variant) {
+    void shouldGatherTargetRowsInV3AndMatchTheV1Gradient(String variant) {
         OnDevice.run(library -> {
             Map<String, String> kernels = library.source().kernels();
             kernels.remove("take_rows");
-            try (KernelLibrary without = KernelLibrary.open(Placement.HOST, KernelSource.of(kernels))) {
+            try (KernelLibrary libraryWithoutGather = KernelLibrary.open(Placement.HOST, KernelSource.of(kernels))) {
                 assertThat(gradient(library, variant, Arithmetic.V3))
-                        .containsExactly(gradient(without, variant, Arithmetic.V1), within(ROUNDING));
-                assertThatThrownBy(() -> gradient(without, variant, Arithmetic.V3))
+                        .containsExactly(gradient(libraryWithoutGather, variant, Arithmetic.V1), within(TOLERANCE));
+                assertThatThrownBy(() -> gradient(libraryWithoutGather, variant, Arithmetic.V3))
                         .hasMessageContaining("take_rows");
             }
         });
@@ -55,8 +55,10 @@ class MaskedLogitsTest {
                     SectionListener.NONE,
                     () -> false);
         }
-        FloatBuffer all = FloatBuffer.allocate((int) weights.table().elements());
-        weights.table().pieces().forEach(piece -> all.put(gradient.bytes(piece).asFloatBuffer()));
-        return all.array();
+        FloatBuffer flatGradient = FloatBuffer.allocate((int) weights.table().elements());
+        weights.table()
+                .pieces()
+                .forEach(piece -> flatGradient.put(gradient.bytes(piece).asFloatBuffer()));
+        return flatGradient.array();
     }
 }

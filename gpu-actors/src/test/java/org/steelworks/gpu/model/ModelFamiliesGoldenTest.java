@@ -45,9 +45,9 @@ import org.steelworks.gpu.vector.VectorModel;
  */
 class ModelFamiliesGoldenTest {
     private static final String FOLDER = System.getProperty("steel.families", "families");
-    private static final int ROWS = 2;
-    private static final int LENGTH = 12;
-    private static final int SAMPLES = 24;
+    private static final int BATCH_SIZE = 2;
+    private static final int SEQUENCE_LENGTH = 12;
+    private static final int GRADIENT_SAMPLES = 24;
 
     @ParameterizedTest
     @EnumSource
@@ -59,14 +59,14 @@ class ModelFamiliesGoldenTest {
             for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 ModelSpec spec =
                         ModelConfigReader.read(testCase.getValue().get("config").toString(), testCase.getKey());
-                float[] numbers = GoldenFiles.floats(expected.get(testCase.getKey()));
-                new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), numbers, precision)
+                float[] goldenValues = GoldenFiles.floats(expected.get(testCase.getKey()));
+                new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), goldenValues, precision)
                         .check(library);
                 // exercises the splitting of embeddings above 2 GiB, here with blocks of two rows
                 ParameterTable splitTable = ParameterTable.of(spec, 4L * spec.hiddenSize());
                 assertThat(splitTable.pieces())
                         .hasSizeGreaterThan(splitTable.parameters().size());
-                new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), numbers, precision)
+                new Case(testCase.getKey() + " in blocks", splitTable, testCase.getValue(), goldenValues, precision)
                         .check(library);
             }
         });
@@ -83,52 +83,52 @@ class ModelFamiliesGoldenTest {
         private final float[] expected;
         private final TrainSpec.Precision precision;
         private final ParameterTable table;
-        private final List<Parameter> byName;
+        private final List<Parameter> sortedParameters;
         private final int[] ids;
-        private final int vocabulary;
-        private final double bound;
+        private final int vocabSize;
+        private final double tolerance;
 
         Case(String name, ParameterTable table, JsonNode golden, float[] expected, TrainSpec.Precision precision) {
             this.name = name;
             this.expected = expected;
             this.precision = precision;
             this.table = table;
-            this.byName = table.parameters().stream()
+            this.sortedParameters = table.parameters().stream()
                     .sorted(Comparator.comparing(Parameter::name))
                     .toList();
             this.ids = GoldenFiles.ints(golden.get("ids"));
-            this.vocabulary = table.spec().vocabSize();
-            this.bound = golden.get("error").get(precision.key()).asDouble()
+            this.vocabSize = table.spec().vocabSize();
+            this.tolerance = golden.get("error").get(precision.key()).asDouble()
                     * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
-            String names = byName.stream().map(Parameter::name).collect(Collectors.joining(" "));
+            String names = sortedParameters.stream().map(Parameter::name).collect(Collectors.joining(" "));
             assertThat(TinyModels.crc(names))
                     .as("%s has the parameters %s", name, names)
                     .isEqualTo(golden.get("parameters").asLong());
         }
 
         void check(KernelLibrary library) {
-            FlatVectors weights = TinyModels.fromNames(table);
+            FlatVectors weights = TinyModels.weightsSeededByName(table);
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
-                    DeviceVectors bound = decoder.bind(weights)) {
-                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
+                    DeviceVectors deviceWeights = decoder.bind(weights)) {
+                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabSize);
                 long[] longs = Arrays.stream(ids).asLongStream().toArray();
-                decoder.logits(MicroBatch.of(longs, longs, ROWS), bound, logits, () -> false);
+                decoder.logits(MicroBatch.of(longs, longs, BATCH_SIZE), deviceWeights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
-                checkCached(decoder, bound);
+                checkKvCacheDecoding(decoder, deviceWeights);
                 checkCpuDecoder(weights);
-                FlatVectors plain = gradient(decoder, weights, ROWS, 0);
+                FlatVectors plain = gradient(decoder, weights, BATCH_SIZE, 0);
                 checkGradient("gradient", plain);
                 checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
-                assertThat(gradient(decoder, weights, ROWS, table.spec().layers())
+                assertThat(gradient(decoder, weights, BATCH_SIZE, table.spec().layers())
                                 .buffers())
                         .as("%s: recomputed gradient", name)
                         .isEqualTo(plain.buffers());
             }
         }
 
-        private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recompute) {
+        private FlatVectors gradient(SteelDecoder decoder, FlatVectors weights, int rows, int recomputeLayers) {
             int[] tokens = IntStream.range(0, ids.length)
-                    .map(i -> i % LENGTH == 0
+                    .map(i -> i % SEQUENCE_LENGTH == 0
                             ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
@@ -138,27 +138,31 @@ class ModelFamiliesGoldenTest {
                     weights,
                     CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
                     gradient,
-                    recompute,
+                    recomputeLayers,
                     SectionListener.NONE,
                     () -> false);
             return gradient;
         }
 
         /** Prefills a prompt in two chunks, then decodes one token for two sequences of different lengths. */
-        private void checkCached(SteelDecoder decoder, DeviceVectors weights) {
-            ByteBuffer prefillLogits = AlignedBuffers.allocate(DType.F32, vocabulary);
-            ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 3L * vocabulary);
-            try (KvCache first = decoder.cache(LENGTH);
-                    KvCache second = decoder.cache(LENGTH)) {
+        private void checkKvCacheDecoding(SteelDecoder decoder, DeviceVectors weights) {
+            ByteBuffer prefillLogits = AlignedBuffers.allocate(DType.F32, vocabSize);
+            ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 3L * vocabSize);
+            try (KvCache first = decoder.cache(SEQUENCE_LENGTH);
+                    KvCache second = decoder.cache(SEQUENCE_LENGTH)) {
                 decoder.prefill(Arrays.copyOfRange(ids, 0, 5), weights, first, () -> false)
                         .close();
                 try (DeviceTensor h = decoder.prefill(Arrays.copyOfRange(ids, 5, 11), weights, first, () -> false)) {
                     decoder.nextTokenLogits(h, weights, prefillLogits, () -> false);
                 }
-                decoder.prefill(Arrays.copyOfRange(ids, LENGTH, LENGTH + 7), weights, second, () -> false)
+                decoder.prefill(
+                                Arrays.copyOfRange(ids, SEQUENCE_LENGTH, SEQUENCE_LENGTH + 7),
+                                weights,
+                                second,
+                                () -> false)
                         .close();
                 decoder.decodeStep(
-                        new int[] {ids[11], ids[LENGTH + 7]},
+                        new int[] {ids[11], ids[SEQUENCE_LENGTH + 7]},
                         weights,
                         List.of(first, second),
                         3,
@@ -166,11 +170,11 @@ class ModelFamiliesGoldenTest {
                         () -> false);
             }
             checkLogits("logits after a prompt", floats(prefillLogits), 10);
-            checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabulary), 11);
+            checkLogits("logits of a step", Arrays.copyOfRange(floats(stepLogits), 0, vocabSize), 11);
             checkLogits(
                     "logits of a step's second row",
-                    Arrays.copyOfRange(floats(stepLogits), vocabulary, 2 * vocabulary),
-                    LENGTH + 7);
+                    Arrays.copyOfRange(floats(stepLogits), vocabSize, 2 * vocabSize),
+                    SEQUENCE_LENGTH + 7);
         }
 
         /** Prefills the first sequence in two chunks, batching the second chunk with the other sequence. */
@@ -187,24 +191,25 @@ class ModelFamiliesGoldenTest {
                 model.logits(0, 5, (logits, row) -> checkLogits("CPU decoder", logits, row));
                 model.forward(
                         List.of(
-                                new VectorModel.SequenceChunk(first, Arrays.copyOfRange(ids, 5, LENGTH)),
+                                new VectorModel.SequenceChunk(first, Arrays.copyOfRange(ids, 5, SEQUENCE_LENGTH)),
                                 new VectorModel.SequenceChunk(
-                                        new PagedCache(table.spec()), Arrays.copyOfRange(ids, LENGTH, 2 * LENGTH))),
+                                        new PagedCache(table.spec()),
+                                        Arrays.copyOfRange(ids, SEQUENCE_LENGTH, 2 * SEQUENCE_LENGTH))),
                         () -> false);
-                model.logits(0, 2 * LENGTH - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));
+                model.logits(0, 2 * SEQUENCE_LENGTH - 5, (logits, row) -> checkLogits("CPU decoder", logits, 5 + row));
             }
         }
 
         private void checkLogits(String label, float[] actual, int firstPosition) {
-            double largest = IntStream.range(0, ids.length * vocabulary)
+            double maxMagnitude = IntStream.range(0, ids.length * vocabSize)
                     .mapToDouble(i -> Math.abs(expected[i]))
                     .max()
                     .orElseThrow();
             double difference = IntStream.range(0, actual.length)
-                    .mapToDouble(i -> Math.abs(actual[i] - expected[firstPosition * vocabulary + i]))
+                    .mapToDouble(i -> Math.abs(actual[i] - expected[firstPosition * vocabSize + i]))
                     .max()
                     .orElseThrow();
-            assertThat(difference / largest).as("%s: %s", name, label).isLessThanOrEqualTo(bound);
+            assertThat(difference / maxMagnitude).as("%s: %s", name, label).isLessThanOrEqualTo(tolerance);
         }
 
         /**
@@ -212,8 +217,8 @@ class ModelFamiliesGoldenTest {
          * maximum magnitude and evenly spaced sample elements.
          */
         private void checkGradient(String label, FlatVectors gradient) {
-            FloatBuffer golden = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
-            for (Parameter parameter : byName) {
+            FloatBuffer golden = FloatBuffer.wrap(expected).position(ids.length * vocabSize);
+            for (Parameter parameter : sortedParameters) {
                 float[] actual = new float[(int) parameter.length()];
                 table.pieces().stream()
                         .filter(piece -> piece.parameter().equals(parameter))
@@ -223,15 +228,15 @@ class ModelFamiliesGoldenTest {
                         .mapToDouble(i -> (double) actual[i] * actual[i])
                         .sum());
                 double difference = Math.abs(norm / golden.get() - 1);
-                float largest = golden.get();
-                int count = Math.min(SAMPLES, actual.length);
+                float maxMagnitude = golden.get();
+                int count = Math.min(GRADIENT_SAMPLES, actual.length);
                 for (int i = 0; i < count; i++) {
                     float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
-                    difference = Math.max(difference, Math.abs(sample - golden.get()) / largest);
+                    difference = Math.max(difference, Math.abs(sample - golden.get()) / maxMagnitude);
                 }
                 assertThat(difference)
                         .as("%s: %s of %s", name, label, parameter.name())
-                        .isLessThanOrEqualTo(bound);
+                        .isLessThanOrEqualTo(tolerance);
             }
             assertThat(golden.remaining()).isZero();
         }

@@ -23,8 +23,8 @@ import org.steelworks.gpu.tensor.TensorScope;
 
 /** Tests sequence packing: examples packed into one row must give the same loss and gradients as separate rows. */
 class PackedRowsTest {
-    private static final int WIDTH = 48;
-    private static final CausalLmLoss SUM =
+    private static final int ROW_LENGTH = 48;
+    private static final CausalLmLoss SUMMED_LOSS =
             new CausalLmLoss(MicroBatch.IGNORE_INDEX, TrainSpec.Loss.Normalize.TOKEN, 0, 0, 1);
 
     private static int[] example(int length, SplittableRandom random) {
@@ -36,7 +36,7 @@ class PackedRowsTest {
     }
 
     private static int[] row(List<int[]> examples) {
-        int[] row = new int[WIDTH];
+        int[] row = new int[ROW_LENGTH];
         Arrays.fill(row, MarkedToken.padding(7));
         int offset = 0;
         for (int[] example : examples) {
@@ -46,25 +46,25 @@ class PackedRowsTest {
         return row;
     }
 
-    private static int[] joined(int[]... rows) {
+    private static int[] concat(int[]... rows) {
         return Arrays.stream(rows).flatMapToInt(Arrays::stream).toArray();
     }
 
     private static MicroBatchLoss forwardBackward(
             SteelDecoder decoder, String variant, MicroBatch batch, FlatVectors gradient) {
         return decoder.forwardBackward(
-                batch, TinyModels.weights(variant), SUM, gradient, 0, SectionListener.NONE, () -> false);
+                batch, TinyModels.weights(variant), SUMMED_LOSS, gradient, 0, SectionListener.NONE, () -> false);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "raw_raw_gqa2", "softmoe_v1_raw"})
-    void shouldGiveTheLossAndGradientsOfTheSameExamplesOneByOne(String variant) {
+    void shouldMatchUnpackedLossAndGradients(String variant) {
         SplittableRandom random = new SplittableRandom(22);
         int[][] examples = IntStream.of(11, 20, 9, 30, 5)
                 .mapToObj(length -> example(length, random))
                 .toArray(int[][]::new);
         MicroBatch packed = MicroBatch.ofRows(
-                joined(
+                concat(
                         row(List.of(examples).subList(0, 3)),
                         row(List.of(examples).subList(3, 5))),
                 2);
@@ -115,7 +115,7 @@ class PackedRowsTest {
         SplittableRandom random = new SplittableRandom(1);
         int[] packed = row(List.of(example(11, random), example(20, random)));
         int[] single = row(List.of(example(6, random)));
-        RowLayout layout = MicroBatch.ofRows(joined(packed, single), 2).layout();
+        RowLayout layout = MicroBatch.ofRows(concat(packed, single), 2).layout();
 
         assertThat(layout.length()).isEqualTo(32);
         assertThat(layout.isPacked()).isTrue();

@@ -38,8 +38,8 @@ class RepeatabilityTest {
         DecayPlan decay = DecayPlan.of(table, buckets, optimizer.weightDecay(), optimizer.noDecay());
         FlatVectors weights = TinyModels.weights("raw_raw");
         FlatVectors gradient = FlatVectors.zeros(table);
-        FlatVectors moment = FlatVectors.zeros(table);
-        FlatVectors square = FlatVectors.zeros(table);
+        FlatVectors expAvg = FlatVectors.zeros(table);
+        FlatVectors expAvgSq = FlatVectors.zeros(table);
         AdamW adamW = new AdamW(library, optimizer);
         GradientMean mean = new GradientMean(1);
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
@@ -62,12 +62,12 @@ class RepeatabilityTest {
                             new AdamW.BucketState(
                                     weights.bytes(bucket),
                                     gradient.bytes(bucket),
-                                    moment.bytes(bucket),
-                                    square.bytes(bucket)),
+                                    expAvg.bytes(bucket),
+                                    expAvgSq.bytes(bucket)),
                             new AdamW.Step(1e-3, 0.37f, step),
                             decay.ranges(bucket.ordinal()));
                     sha.update(weights.bytes(bucket));
-                    sha.update(square.bytes(bucket));
+                    sha.update(expAvgSq.bytes(bucket));
                 }
             }
             return HexFormat.of().formatHex(sha.digest());
@@ -77,7 +77,7 @@ class RepeatabilityTest {
     }
 
     @Test
-    void anotherProcessComputesTheSameBits() throws IOException, InterruptedException {
+    void trainingIsBitwiseIdenticalAcrossProcesses() throws IOException, InterruptedException {
         String expected = OnDevice.compute(RepeatabilityTest::digest);
         assertThat(runInChildProcess("-Xmx300m")).isEqualTo("digest " + expected);
         assertThat(runInChildProcess("-XX:+UseSerialGC")).isEqualTo("digest " + expected);

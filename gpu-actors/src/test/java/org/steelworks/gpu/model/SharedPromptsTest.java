@@ -25,7 +25,7 @@ class SharedPromptsTest {
     }
 
     /** A pair with the prompt 1 2 3, a pair whose prompt is one token, and a pair whose prompts differ in their second token. */
-    private static MicroBatch pairs() {
+    private static MicroBatch preferencePairs() {
         int[][] rows = {
             {1, 2, 3, target(4), target(5)},
             {1, 2, 3, target(6), PAD},
@@ -39,27 +39,28 @@ class SharedPromptsTest {
     }
 
     @Test
-    void aPromptOccursOnceAndEachAnswerContinuesItsPositions() {
-        MicroBatch pairs = pairs().withGroupSize(2);
-        SharedPrompts shared = SharedPrompts.of(pairs);
-        MicroBatch row = shared.row(pairs);
+    void sharedPrefixIsStoredOnceAndAnswerPositionIdsFollowIt() {
+        MicroBatch preferencePairs = preferencePairs().withGroupSize(2);
+        SharedPrompts shared = SharedPrompts.of(preferencePairs);
+        MicroBatch row = shared.row(preferencePairs);
 
         assertThat(IntStream.range(0, row.length()).mapToLong(row::id).toArray())
                 .containsExactly(1, 2, 3, 4, 3, 7, 7, 9, 10, 1, 12, 3, 14, 3);
-        assertThat(shared.positionIds(pairs)).containsExactly(0, 1, 2, 3, 2, 0, 0, 1, 2, 0, 1, 2, 1, 2);
+        assertThat(shared.positionIds(preferencePairs)).containsExactly(0, 1, 2, 3, 2, 0, 0, 1, 2, 0, 1, 2, 1, 2);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v1_raw", "raw_senet", "softmoe_v3_senet"})
-    void groupsGiveTheGradientOfSeparateRows(String variant) {
+    void prefixSharingMatchesTheGradientOfSeparateRows(String variant) {
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table(variant), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(FlatVectors.initial(decoder.table(), 5))) {
-                long open = library.memory().openTensors();
-                FlatVectors expected = gradient(decoder, weights, pairs());
-                FlatVectors actual = gradient(decoder, weights, pairs().withGroupSize(2));
+                long openTensorsBefore = library.memory().openTensors();
+                FlatVectors expected = gradient(decoder, weights, preferencePairs());
+                FlatVectors actual =
+                        gradient(decoder, weights, preferencePairs().withGroupSize(2));
 
-                assertThat(library.memory().openTensors()).isEqualTo(open);
+                assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
                 for (Parameter parameter : decoder.table().parameters()) {
                     FloatBuffer expectedValues = expected.bytes(parameter).asFloatBuffer();
                     FloatBuffer actualValues = actual.bytes(parameter).asFloatBuffer();
@@ -82,9 +83,15 @@ class SharedPromptsTest {
     private static FlatVectors gradient(SteelDecoder decoder, DeviceVectors weights, MicroBatch rows) {
         FlatVectors gradient = FlatVectors.zeros(decoder.table());
         DpoLoss loss = new DpoLoss(new ObjectiveSpec.Dpo(0.1, 0, false, 0.5, "", true), new double[rows.batch()]);
-        try (DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
+        try (DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient)) {
             decoder.forwardBackward(
-                    rows, weights, loss, new GradientTarget(sums, false, 1), 1, SectionListener.NONE, () -> false);
+                    rows,
+                    weights,
+                    loss,
+                    new GradientTarget(deviceGradient, false, 1),
+                    1,
+                    SectionListener.NONE,
+                    () -> false);
         }
         return gradient;
     }

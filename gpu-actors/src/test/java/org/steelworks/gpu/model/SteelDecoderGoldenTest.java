@@ -57,9 +57,9 @@ class SteelDecoderGoldenTest {
                 MicroBatchLoss result =
                         decoder.forwardBackward(batch, weights, loss, gradient, 0, SectionListener.NONE, () -> false);
 
-                double lossBound = tolerances.get("loss").get("atol").asDouble();
+                double lossAtol = tolerances.get("loss").get("atol").asDouble();
                 double expected = GoldenFiles.floats(io.get("loss"))[0];
-                assertThat(Math.abs(result.value() - expected)).isLessThanOrEqualTo(lossBound);
+                assertThat(Math.abs(result.value() - expected)).isLessThanOrEqualTo(lossAtol);
                 assertThat(result.targetCount())
                         .isEqualTo(manifest.get("n_valid_targets").asLong());
                 checkGradients(gradient, GoldenFiles.tensors(variant + "/grads.safetensors"), tolerances);
@@ -96,12 +96,12 @@ class SteelDecoderGoldenTest {
         float[] golden = GoldenFiles.floats(expected);
         float[] actual = new float[golden.length];
         out.asFloatBuffer().get(actual);
-        assertThat(largestDifference(actual, golden))
+        assertThat(maxAbsDifference(actual, golden))
                 .isLessThanOrEqualTo(tolerances.get("logits").get("atol").asDouble());
     }
 
     private static void checkGradients(FlatVectors gradient, Map<String, HostTensor> golden, JsonNode tolerances) {
-        double bound = tolerances
+        double tolerance = tolerances
                 .get("grads")
                 .get("per_tensor_max_abs_diff_over_max_abs")
                 .asDouble();
@@ -113,13 +113,13 @@ class SteelDecoderGoldenTest {
             for (float value : expected) {
                 largest = Math.max(largest, Math.abs(value));
             }
-            assertThat(largestDifference(GoldenFiles.floats(actual.get(name)), expected) / largest)
+            assertThat(maxAbsDifference(GoldenFiles.floats(actual.get(name)), expected) / largest)
                     .as(name)
-                    .isLessThanOrEqualTo(bound);
+                    .isLessThanOrEqualTo(tolerance);
         }
     }
 
-    private static double largestDifference(float[] a, float[] b) {
+    private static double maxAbsDifference(float[] a, float[] b) {
         assertThat(a).hasSameSizeAs(b);
         double largest = 0;
         for (int i = 0; i < a.length; i++) {

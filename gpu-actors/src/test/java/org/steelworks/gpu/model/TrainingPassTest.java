@@ -39,29 +39,29 @@ class TrainingPassTest {
         OnDevice.run(placement(), body);
     }
 
-    private MicroBatchLoss pass(SteelDecoder decoder, FlatVectors gradient) {
+    private MicroBatchLoss forwardBackward(SteelDecoder decoder, FlatVectors gradient) {
         return decoder.forwardBackward(batch, weights, LOSS, gradient, 0, SectionListener.NONE, () -> false);
     }
 
-    /** Accumulates gradients over one forward and backward pass for each loss scale in {@code factors}. */
-    private FlatVectors sum(SteelDecoder decoder, double... factors) {
+    /** Accumulates gradients over one forward and backward pass for each loss scale in {@code lossScales}. */
+    private FlatVectors accumulateGradients(SteelDecoder decoder, double... lossScales) {
         FlatVectors gradient = FlatVectors.zeros(table);
-        try (DeviceVectors bound = decoder.bind(weights);
-                DeviceVectors sums = placement().sharesHostMemory()
+        try (DeviceVectors deviceWeights = decoder.bind(weights);
+                DeviceVectors deviceGradient = placement().sharesHostMemory()
                         ? decoder.bindWithoutLoading(gradient)
                         : decoder.deviceOnlyGradient()) {
-            for (int i = 0; i < factors.length; i++) {
-                GradientTarget target = new GradientTarget(sums, i > 0, factors[i]);
-                decoder.forwardBackward(batch, bound, LOSS, target, 0, SectionListener.NONE, () -> false);
+            for (int i = 0; i < lossScales.length; i++) {
+                GradientTarget target = new GradientTarget(deviceGradient, i > 0, lossScales[i]);
+                decoder.forwardBackward(batch, deviceWeights, LOSS, target, 0, SectionListener.NONE, () -> false);
             }
             for (int section = 0; section < table.sections(); section++) {
-                sums.store(section, gradient);
+                deviceGradient.store(section, gradient);
             }
         }
         return gradient;
     }
 
-    private FlatVectors dirty() {
+    private FlatVectors nanFilled() {
         FlatVectors vectors = FlatVectors.zeros(table);
         for (int i = 0; i < table.vectors().size(); i++) {
             FloatBuffer floats = vectors.bytes(i).asFloatBuffer();
@@ -77,20 +77,20 @@ class TrainingPassTest {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors clean = FlatVectors.zeros(table);
-                FlatVectors dirty = dirty();
-                pass(decoder, clean);
-                pass(decoder, dirty);
-                assertSameBits(dirty, clean);
+                FlatVectors nanFilled = nanFilled();
+                forwardBackward(decoder, clean);
+                forwardBackward(decoder, nanFilled);
+                assertSameBits(nanFilled, clean);
             }
         });
     }
 
     @Test
-    void addingTwiceDoublesTheGradient() {
+    void accumulatingTwiceDoublesTheGradient() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
-                FlatVectors once = sum(decoder, 1);
-                FlatVectors twice = sum(decoder, 1, 1);
+                FlatVectors once = accumulateGradients(decoder, 1);
+                FlatVectors twice = accumulateGradients(decoder, 1, 1);
                 // g + g is exact, but the LM head and embedding gradients accumulate row by row, which adds rounding
                 // error.
                 assertClose(twice, once, 2, 1e-6);
@@ -99,28 +99,28 @@ class TrainingPassTest {
     }
 
     @Test
-    void aFactorThatIsAPowerOfTwoScalesExactly() {
+    void powerOfTwoLossScaleIsExact() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
-                FlatVectors whole = sum(decoder, 1);
-                FlatVectors half = sum(decoder, 0.5);
-                assertClose(half, whole, 0.5, 0);
+                FlatVectors unscaled = accumulateGradients(decoder, 1);
+                FlatVectors half = accumulateGradients(decoder, 0.5);
+                assertClose(half, unscaled, 0.5, 0);
             }
         });
     }
 
     @Test
-    void recomputedLayersGiveTheSameBits() {
+    void activationCheckpointingIsBitwiseIdentical() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
-                FlatVectors kept = FlatVectors.zeros(table);
-                double loss = pass(decoder, kept).value();
+                FlatVectors baseline = FlatVectors.zeros(table);
+                double loss = forwardBackward(decoder, baseline).value();
                 for (int layers = 1; layers <= table.spec().layers(); layers++) {
                     FlatVectors recomputed = FlatVectors.zeros(table);
-                    MicroBatchLoss again = decoder.forwardBackward(
+                    MicroBatchLoss recomputedLoss = decoder.forwardBackward(
                             batch, weights, LOSS, recomputed, layers, SectionListener.NONE, () -> false);
-                    assertThat(again.value()).isEqualTo(loss);
-                    assertSameBits(recomputed, kept);
+                    assertThat(recomputedLoss.value()).isEqualTo(loss);
+                    assertSameBits(recomputed, baseline);
                 }
             }
         });
@@ -131,11 +131,11 @@ class TrainingPassTest {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors expected = FlatVectors.zeros(table);
-                pass(decoder, expected);
-                FlatVectors late = FlatVectors.zeros(table);
+                forwardBackward(decoder, expected);
+                FlatVectors lazyWeights = FlatVectors.zeros(table);
                 FlatVectors gradient = FlatVectors.zeros(table);
                 List<Integer> sections = new ArrayList<>();
-                SectionListener arriving = new SectionListener() {
+                SectionListener loadWeightsHook = new SectionListener() {
                     @Override
                     public void onGradient(int section) {}
 
@@ -144,10 +144,11 @@ class TrainingPassTest {
                         sections.add(section);
                         table.vectors().stream()
                                 .filter(vector -> vector.section() == section)
-                                .forEach(vector -> late.bytes(vector.ordinal()).put(weights.bytes(vector.ordinal())));
+                                .forEach(vector ->
+                                        lazyWeights.bytes(vector.ordinal()).put(weights.bytes(vector.ordinal())));
                     }
                 };
-                decoder.forwardBackward(batch, late, LOSS, gradient, 1, arriving, () -> false);
+                decoder.forwardBackward(batch, lazyWeights, LOSS, gradient, 1, loadWeightsHook, () -> false);
                 assertThat(sections)
                         .isEqualTo(java.util.stream.IntStream.range(0, table.sections())
                                 .boxed()
@@ -158,11 +159,11 @@ class TrainingPassTest {
     }
 
     @Test
-    void sectionsAreFinalWhenTheyAreReported() {
+    void sectionGradientIsCompleteWhenItsHookFires() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors expected = FlatVectors.zeros(table);
-                pass(decoder, expected);
+                forwardBackward(decoder, expected);
                 FlatVectors gradient = FlatVectors.zeros(table);
                 List<Integer> sections = new ArrayList<>();
                 decoder.forwardBackward(
@@ -185,13 +186,13 @@ class TrainingPassTest {
     }
 
     @Test
-    void aTiedMatrixGetsTheGradientsOfBothItsUses() {
+    void tiedWeightGradientSumsEmbeddingAndLmHeadGradients() {
         ParameterTable tiedTable = ParameterTable.of(TinyModels.tied(table.spec()));
-        Map<String, HostTensor> named = new HashMap<>(weights.tensors());
-        HostTensor embedding = named.get("model.embed_tokens.weight");
-        named.put("lm_head.weight", embedding);
-        FlatVectors untiedWeights = FlatVectors.of(table, named);
-        FlatVectors tiedWeights = FlatVectors.of(tiedTable, named);
+        Map<String, HostTensor> stateDict = new HashMap<>(weights.tensors());
+        HostTensor embedding = stateDict.get("model.embed_tokens.weight");
+        stateDict.put("lm_head.weight", embedding);
+        FlatVectors untiedWeights = FlatVectors.of(table, stateDict);
+        FlatVectors tiedWeights = FlatVectors.of(tiedTable, stateDict);
         onDevice(library -> {
             FlatVectors untied = FlatVectors.zeros(table);
             FlatVectors tied = FlatVectors.zeros(tiedTable);
@@ -218,13 +219,13 @@ class TrainingPassTest {
     }
 
     @Test
-    void withoutTargetsTheLossIsNotANumberAndTheGradientZero() {
+    void allIgnoredTargetsGiveNanLossAndZeroGradient() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 long[] ids = new long[2 * 48];
                 long[] targets = new long[ids.length];
                 Arrays.fill(targets, 500);
-                FlatVectors gradient = dirty();
+                FlatVectors gradient = nanFilled();
                 MicroBatchLoss loss = decoder.forwardBackward(
                         MicroBatch.of(ids, targets, 2), weights, LOSS, gradient, 0, SectionListener.NONE, () -> false);
                 assertThat(loss.value()).isNaN();
@@ -239,8 +240,8 @@ class TrainingPassTest {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors target = FlatVectors.zeros(table);
-                pass(decoder, target);
-                long open = library.memory().openTensors();
+                forwardBackward(decoder, target);
+                long openTensorsBefore = library.memory().openTensors();
                 // There are 8 cancellation checks: 3 forward layers, 1 LM head chunk, 3 backward layers and the
                 // embedding.
                 for (int calls = 0; calls < 8; calls++) {
@@ -254,7 +255,7 @@ class TrainingPassTest {
                                     SectionListener.NONE,
                                     () -> remainingChecks[0]-- == 0))
                             .isInstanceOf(ComputeCancelled.class);
-                    assertThat(library.memory().openTensors()).isEqualTo(open);
+                    assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
                 }
                 int[] remainingChecks = {8};
                 decoder.forwardBackward(
@@ -284,19 +285,19 @@ class TrainingPassTest {
     }
 
     @Test
-    void twoHundredPassesDoNotGrowTheProcess() {
+    void repeatedPassesDoNotLeakMemory() {
         onDevice(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
                 FlatVectors target = FlatVectors.zeros(table);
                 for (int i = 0; i < 50; i++) {
-                    pass(decoder, target);
+                    forwardBackward(decoder, target);
                 }
-                long open = library.memory().openTensors();
+                long openTensorsBefore = library.memory().openTensors();
                 long before = ProcessMemory.residentBytes();
                 for (int i = 0; i < 200; i++) {
-                    pass(decoder, target);
+                    forwardBackward(decoder, target);
                 }
-                assertThat(library.memory().openTensors()).isEqualTo(open);
+                assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
                 // One pass allocates over 1 MB of native tensors, so 200 leaked passes would exceed this bound. The
                 // Java heap varies by less.
                 assertThat(ProcessMemory.residentBytes() - before).isLessThan(64L << 20);
@@ -317,8 +318,8 @@ class TrainingPassTest {
         }
     }
 
-    /** Asserts actual = factor x expected, within {@code bound} relative to each vector's largest magnitude. */
-    private void assertClose(FlatVectors actual, FlatVectors expected, double factor, double bound) {
+    /** Asserts actual = factor x expected, within {@code tolerance} relative to each vector's largest magnitude. */
+    private void assertClose(FlatVectors actual, FlatVectors expected, double factor, double tolerance) {
         for (int v = 0; v < table.vectors().size(); v++) {
             FloatBuffer a = actual.bytes(v).asFloatBuffer();
             FloatBuffer b = expected.bytes(v).asFloatBuffer();
@@ -328,7 +329,7 @@ class TrainingPassTest {
                 largest = Math.max(largest, Math.abs(factor * b.get(i)));
                 difference = Math.max(difference, Math.abs(a.get(i) - factor * b.get(i)));
             }
-            assertThat(difference).as("flat vector %d", v).isLessThanOrEqualTo(bound * largest);
+            assertThat(difference).as("flat vector %d", v).isLessThanOrEqualTo(tolerance * largest);
         }
     }
 }

@@ -43,7 +43,7 @@ class ObjectiveGoldenTest {
     }
 
     /** Converts labels to targets by shifting them left by one. */
-    private static long[] shifted(long[] labels, int rows) {
+    private static long[] shiftLabels(long[] labels, int rows) {
         int length = labels.length / rows;
         long[] targets = new long[labels.length];
         for (int i = 0; i < labels.length; i++) {
@@ -53,34 +53,34 @@ class ObjectiveGoldenTest {
     }
 
     private static MicroBatch rows(HostTensor ids, HostTensor labels, int[] order) {
-        long[] from = GoldenFiles.longs(ids);
-        long[] targets = shifted(GoldenFiles.longs(labels), order.length);
-        int length = from.length / order.length;
-        long[] orderedIds = new long[from.length];
-        long[] orderedTargets = new long[from.length];
+        long[] inputIds = GoldenFiles.longs(ids);
+        long[] targets = shiftLabels(GoldenFiles.longs(labels), order.length);
+        int length = inputIds.length / order.length;
+        long[] orderedIds = new long[inputIds.length];
+        long[] orderedTargets = new long[inputIds.length];
         for (int row = 0; row < order.length; row++) {
-            System.arraycopy(from, order[row] * length, orderedIds, row * length, length);
+            System.arraycopy(inputIds, order[row] * length, orderedIds, row * length, length);
             System.arraycopy(targets, order[row] * length, orderedTargets, row * length, length);
         }
         return MicroBatch.of(orderedIds, orderedTargets, order.length);
     }
 
     private static void checkGradients(FlatVectors gradient, JsonNode expected, double relativeTolerance) {
-        double totalSquares = 0;
+        double totalSquaredNorm = 0;
         for (Parameter parameter : gradient.table().parameters()) {
-            double squares = 0;
+            double squaredNorm = 0;
             var values = gradient.bytes(parameter).asFloatBuffer();
             while (values.hasRemaining()) {
                 double value = values.get();
-                squares += value * value;
+                squaredNorm += value * value;
             }
-            totalSquares += squares;
+            totalSquaredNorm += squaredNorm;
             JsonNode norm = expected.path("per_param_l2").path(parameter.name());
-            assertThat(Math.sqrt(squares))
+            assertThat(Math.sqrt(squaredNorm))
                     .as(parameter.name())
                     .isCloseTo(norm.asDouble(), within(Math.max(1e-6, relativeTolerance * norm.asDouble())));
         }
-        assertThat(Math.sqrt(totalSquares))
+        assertThat(Math.sqrt(totalSquaredNorm))
                 .isCloseTo(expected.path("total_l2").asDouble(), Percentage.withPercentage(100 * relativeTolerance));
     }
 
@@ -143,7 +143,7 @@ class ObjectiveGoldenTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"clip0.2_kl0.001", "clip0.2_kl0.04", "clip0.1_kl0.0", "clip0.3_kl0.5"})
-    void shouldGiveTheClippedObjective(String setting) {
+    void shouldMatchTheClippedGrpoObjective(String setting) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path(setting);
         float[] mask = GoldenFiles.floats(golden.get("obj.mask"));
@@ -168,21 +168,21 @@ class ObjectiveGoldenTest {
 
         assertThat(actual.loss() / actual.count())
                 .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
-        TokenObjective.LossGradients byAnswer = new GrpoLoss(
+        TokenObjective.LossGradients sequenceMean = new GrpoLoss(
                         grpo(settings.clip(), settings.kl(), 0, ObjectiveSpec.Mean.SEQUENCE),
                         advantages,
                         oldLogProbs,
                         reference)
                 .evaluate(new TokenObjective.TokenScores(8, 11, lossMask, logProbs, new float[logProbs.length]));
-        assertThat(byAnswer.loss() / byAnswer.count())
+        assertThat(sequenceMean.loss() / sequenceMean.count())
                 .isCloseTo(expected.path("loss_seq_mean_of_token_means").asDouble(), within(1e-5));
         assertThat(actual.metrics()[GrpoLoss.Metric.CLIPPED.ordinal()] / actual.count())
                 .isCloseTo(expected.path("pg_clipfrac").asDouble(), within(1e-6));
-        float[] slopes = GoldenFiles.floats(golden.get("obj." + setting + ".dloss_dlogp"));
-        for (int i = 0; i < slopes.length; i++) {
+        float[] expectedLogProbGradients = GoldenFiles.floats(golden.get("obj." + setting + ".dloss_dlogp"));
+        for (int i = 0; i < expectedLogProbGradients.length; i++) {
             assertThat(actual.logProbGradients()[i] / actual.count())
                     .as("token " + i)
-                    .isCloseTo(slopes[i], within(1e-7f));
+                    .isCloseTo(expectedLogProbGradients[i], within(1e-7f));
         }
     }
 
@@ -191,25 +191,25 @@ class ObjectiveGoldenTest {
     void shouldMatchGrpoLossAndGradientsWithEntropy(boolean sharedPrompt) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path("model");
-        int prompt = expected.path("prompt_len").asInt();
+        int promptLength = expected.path("prompt_len").asInt();
         long[] ids = GoldenFiles.longs(golden.get("model.input_ids"));
         float[] mask = GoldenFiles.floats(golden.get("model.response_mask"));
         int length = ids.length / 4;
-        int answer = mask.length / 4;
+        int responseLength = mask.length / 4;
         long[] targets = new long[ids.length];
         Arrays.fill(targets, MicroBatch.IGNORE_INDEX);
         float[] oldLogProbs = new float[ids.length];
         float[] reference = new float[ids.length];
-        float[] old = GoldenFiles.floats(golden.get("model.old_logp"));
+        float[] goldenOldLogProbs = GoldenFiles.floats(golden.get("model.old_logp"));
         float[] goldenReference = GoldenFiles.floats(golden.get("model.ref_logp"));
         for (int row = 0; row < 4; row++) {
-            for (int i = 0; i < answer; i++) {
-                int index = row * length + prompt - 1 + i;
-                if (mask[row * answer + i] != 0) {
+            for (int i = 0; i < responseLength; i++) {
+                int index = row * length + promptLength - 1 + i;
+                if (mask[row * responseLength + i] != 0) {
                     targets[index] = ids[index + 1];
                 }
-                oldLogProbs[index] = old[row * answer + i];
-                reference[index] = goldenReference[row * answer + i];
+                oldLogProbs[index] = goldenOldLogProbs[row * responseLength + i];
+                reference[index] = goldenReference[row * responseLength + i];
             }
         }
         float[] rewards = GoldenFiles.floats(golden.get("model.rewards"));
@@ -234,13 +234,13 @@ class ObjectiveGoldenTest {
                         .isCloseTo(expected.path("loss").asDouble(), within(1e-5));
                 assertThat(loss.metricSums()[GrpoLoss.Metric.ENTROPY.ordinal()] / tokens)
                         .isCloseTo(expected.path("entropy").asDouble(), within(1e-4));
-                JsonNode norms = expected.has("grad") ? expected.path("grad") : renamed(expected);
+                JsonNode norms = expected.has("grad") ? expected.path("grad") : expectedGradNorms(expected);
                 checkGradients(gradient, norms, 2e-4);
             }
         });
     }
 
-    private static JsonNode renamed(JsonNode expected) {
+    private static JsonNode expectedGradNorms(JsonNode expected) {
         var norms = com.fasterxml.jackson.databind.node.JsonNodeFactory.instance.objectNode();
         norms.set("per_param_l2", expected.path("grad_per_param_l2"));
         norms.set("total_l2", expected.path("grad_total_l2"));
@@ -248,7 +248,7 @@ class ObjectiveGoldenTest {
     }
 
     @Test
-    void shouldGiveAdvantagesWithinGroups() {
+    void shouldMatchGroupNormalizedAdvantages() {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         float[] rewards = GoldenFiles.floats(golden.get("adv.rewards"));
         long[] groups = GoldenFiles.longs(golden.get("adv.group"));
@@ -275,12 +275,12 @@ class ObjectiveGoldenTest {
         JsonNode expected = GoldenFiles.json("tuning/sft.json").path(variant);
         long[] mask = GoldenFiles.longs(golden.get("attention_mask"));
         int length = mask.length / 3;
-        int[] ends = IntStream.range(0, 3)
+        int[] sequenceLengths = IntStream.range(0, 3)
                 .map(row -> (int)
                         Arrays.stream(mask, row * length, (row + 1) * length).sum())
                 .toArray();
         MicroBatch batch = rows(golden.get("input_ids"), golden.get("labels"), new int[] {0, 1, 2})
-                .padded(ends);
+                .padded(sequenceLengths);
 
         OnDevice.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table(variant));
@@ -296,7 +296,7 @@ class ObjectiveGoldenTest {
                 assertThat(loss.targetCount())
                         .isEqualTo(expected.path("n_label_tokens").asLong());
                 assertThat(loss.value()).isCloseTo(expected.path("loss").asDouble(), within(2e-5));
-                checkGradients(gradient, renamed(expected), 2e-4);
+                checkGradients(gradient, expectedGradNorms(expected), 2e-4);
             }
         });
     }

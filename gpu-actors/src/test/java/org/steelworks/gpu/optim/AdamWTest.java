@@ -39,31 +39,34 @@ class AdamWTest {
     void shouldMatchTheFormulaForOneUpdate() {
         ByteBuffer weight = random(-1, 1);
         ByteBuffer gradient = random(-1, 1);
-        ByteBuffer moment = random(-0.1, 0.1);
-        ByteBuffer square = random(0, 0.1);
+        ByteBuffer expAvg = random(-0.1, 0.1);
+        ByteBuffer expAvgSq = random(0, 0.1);
         float[] w = floats(weight);
         float[] g = floats(gradient);
-        float[] m = floats(moment);
-        float[] v = floats(square);
-        double rate = 3e-4;
-        float clip = 0.4f;
-        int applied = 7;
+        float[] m = floats(expAvg);
+        float[] v = floats(expAvgSq);
+        double learningRate = 3e-4;
+        float clipScale = 0.4f;
+        int previousSteps = 7;
         OnDevice.run(library -> new AdamW(library, OPTIMIZER)
                 .apply(
-                        new AdamW.BucketState(weight, gradient, moment, square),
-                        new AdamW.Step(rate, clip, applied),
+                        new AdamW.BucketState(weight, gradient, expAvg, expAvgSq),
+                        new AdamW.Step(learningRate, clipScale, previousSteps),
                         List.of(new DecayPlan.DecayRange(0, 1024, 0.05), new DecayPlan.DecayRange(1024, N - 1024, 0))));
         assertThat(floats(gradient)).as("the gradient is only read").isEqualTo(g);
         for (int i = 0; i < N; i++) {
-            double x = (double) g[i] * clip;
+            double x = (double) g[i] * clipScale;
             double mean = 0.9 * m[i] + 0.1 * x;
             double variance = 0.95 * v[i] + 0.05 * x * x;
-            double decayed = w[i] * (1 - rate * (i < 1024 ? 0.05 : 0));
+            double decayed = w[i] * (1 - learningRate * (i < 1024 ? 0.05 : 0));
             double expected = decayed
-                    - rate * mean / (1 - Math.pow(0.9, 8)) / (Math.sqrt(variance / (1 - Math.pow(0.95, 8))) + 1e-8);
+                    - learningRate
+                            * mean
+                            / (1 - Math.pow(0.9, 8))
+                            / (Math.sqrt(variance / (1 - Math.pow(0.95, 8))) + 1e-8);
             // fp32 against fp64: two roundings of values below 1.
-            assertThat((double) floats(moment)[i]).isCloseTo(mean, within(1e-7));
-            assertThat((double) floats(square)[i]).isCloseTo(variance, within(1e-7));
+            assertThat((double) floats(expAvg)[i]).isCloseTo(mean, within(1e-7));
+            assertThat((double) floats(expAvgSq)[i]).isCloseTo(variance, within(1e-7));
             assertThat((double) floats(weight)[i]).isCloseTo(expected, within(2e-7));
         }
     }

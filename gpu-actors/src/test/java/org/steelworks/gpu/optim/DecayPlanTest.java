@@ -17,7 +17,7 @@ class DecayPlanTest {
     private final BucketPlan buckets = BucketPlan.of(table);
 
     @Test
-    void withoutExceptionsABucketIsOneRun() {
+    void bucketIsOneRangeWithoutNoDecayPatterns() {
         DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of());
         for (Bucket bucket : buckets.buckets()) {
             assertThat(plan.ranges(bucket.ordinal()))
@@ -26,7 +26,7 @@ class DecayPlanTest {
     }
 
     @Test
-    void biasesCutALayerIntoThreeRuns() {
+    void excludingBiasesSplitsALayerIntoThreeRanges() {
         DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of("*.bias"));
         int vector = table.find("model.layers.0.self_attn.q_proj.bias").vector();
         Bucket layer = buckets.buckets().stream()
@@ -43,17 +43,17 @@ class DecayPlanTest {
     }
 
     @Test
-    void runsCoverEveryElementOnce() {
+    void rangesCoverEveryElementOnce() {
         DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of("*norm*", "*k_proj*", "lm_head.weight"));
         for (Bucket bucket : buckets.buckets()) {
-            List<Integer> borders = new ArrayList<>();
+            List<Integer> boundaries = new ArrayList<>();
             int next = 0;
-            for (DecayPlan.DecayRange run : plan.ranges(bucket.ordinal())) {
-                assertThat(run.from()).isEqualTo(next);
-                next = run.from() + run.length();
-                borders.add(next);
+            for (DecayPlan.DecayRange range : plan.ranges(bucket.ordinal())) {
+                assertThat(range.from()).isEqualTo(next);
+                next = range.from() + range.length();
+                boundaries.add(next);
             }
-            assertThat(next).as("range boundaries %s", borders).isEqualTo(bucket.length());
+            assertThat(next).as("range boundaries %s", boundaries).isEqualTo(bucket.length());
         }
     }
 
@@ -69,7 +69,7 @@ class DecayPlanTest {
         "lm_head.weight, lm_head.weight, true",
         "*, anything, true"
     })
-    void globs(String glob, String name, boolean matches) {
+    void matchesParameterNamesByGlob(String glob, String name, boolean matches) {
         assertThat(DecayPlan.matches(glob, name)).isEqualTo(matches);
     }
 }

@@ -36,7 +36,7 @@ class LearningRateScheduleTest {
     }
 
     @Test
-    void everyStepOfTheFineTuningSchedule() {
+    void shouldMatchHuggingFaceCosineWithWarmupAtEveryStep() {
         for (JsonNode setting : GoldenFiles.json("lr/lr.json").get("hf_cosine_with_warmup")) {
             LearningRateSchedule schedule = new LearningRateSchedule(
                     new Schedule(
@@ -60,7 +60,7 @@ class LearningRateScheduleTest {
     }
 
     @Test
-    void linearFallsFromPeakToFloor() {
+    void linearDecaysFromPeakToMinLr() {
         LearningRateSchedule schedule =
                 new LearningRateSchedule(new Schedule(Schedule.Shape.LINEAR, 0, 1e-4, 1), 1e-3, 10);
         assertThat(schedule.at(0)).isEqualTo(1e-3);
@@ -70,7 +70,7 @@ class LearningRateScheduleTest {
     }
 
     @Test
-    void constantStaysAfterTheWarmUp() {
+    void constantKeepsThePeakLrAfterWarmup() {
         LearningRateSchedule schedule =
                 new LearningRateSchedule(new Schedule(Schedule.Shape.CONSTANT, 2, 0, 1), 1e-3, 10);
         assertThat(schedule.at(1)).isEqualTo(5e-4);
@@ -79,7 +79,7 @@ class LearningRateScheduleTest {
     }
 
     @Test
-    void warmUpStableDecayFallsOverTheLastTenth() {
+    void wsdDecaysOverTheLastTenthOfTheSteps() {
         LearningRateSchedule schedule = new LearningRateSchedule(new Schedule(Schedule.Shape.WSD, 0, 0, 1), 1e-3, 100);
         assertThat(schedule.at(0)).isEqualTo(1e-3);
         assertThat(schedule.at(90)).isEqualTo(1e-3);

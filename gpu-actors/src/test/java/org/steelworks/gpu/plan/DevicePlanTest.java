@@ -16,15 +16,15 @@ import org.steelworks.gpu.tensor.Placement;
 class DevicePlanTest {
     private final ParameterTable table = TinyModels.table("raw_raw_gqa2");
 
-    private static TrainSpec train(TrainSpec.Precision precision, TrainSpec.Device device) {
-        return MemoryPlanTest.train(precision, 0, device);
+    private static TrainSpec trainSpec(TrainSpec.Precision precision, TrainSpec.Device device) {
+        return MemoryPlanTest.trainSpec(precision, 0, device);
     }
 
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
-    void shouldCountTheTensorsThatTheDeviceHas(TrainSpec.Precision precision) {
+    void shouldMatchTheActualDeviceAllocations(TrainSpec.Precision precision) {
         DevicePlan plan =
-                DevicePlan.of(table, train(precision, TrainSpec.Device.CUDA), 4, 48, null, 256, Long.MAX_VALUE);
+                DevicePlan.of(table, trainSpec(precision, TrainSpec.Device.CUDA), 4, 48, null, 256, Long.MAX_VALUE);
 
         OnDevice.run(Placement.HOST_APART, library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
@@ -41,9 +41,9 @@ class DevicePlanTest {
 
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
-    void shouldKeepOptimizerStateAndRootsOnTheHost(TrainSpec.Precision precision) {
-        MemoryPlan cpu = MemoryPlan.of(table, train(precision, TrainSpec.Device.CPU), 2, 1, 48, null, 256, false);
-        MemoryPlan cuda = MemoryPlan.of(table, train(precision, TrainSpec.Device.CUDA), 2, 1, 48, null, 256, false);
+    void shouldKeepOptimizerStateAndGradientSumsOnTheHost(TrainSpec.Precision precision) {
+        MemoryPlan cpu = MemoryPlan.of(table, trainSpec(precision, TrainSpec.Device.CPU), 2, 1, 48, null, 256, false);
+        MemoryPlan cuda = MemoryPlan.of(table, trainSpec(precision, TrainSpec.Device.CUDA), 2, 1, 48, null, 256, false);
 
         assertThat(cuda.activations()).isZero();
         assertThat(cuda.gradients()).isEqualTo(table.elements() * 4);

@@ -13,7 +13,7 @@ import org.steelworks.core.spec.TrainSpec;
 
 class GpuBudgetTest {
     private static final long GIB = 1L << 30;
-    private static final GpuBudget CARD = GpuBudget.ofSize(24 * GIB);
+    private static final GpuBudget GPU_24_GIB = GpuBudget.ofSize(24 * GIB);
     private static final ObjectiveSpec SFT = new ObjectiveSpec(8193, new ObjectiveSpec.Sft());
 
     /** Llama 3.1 8B, with biases for query, key and value. */
@@ -26,24 +26,24 @@ class GpuBudgetTest {
             .feedForward(FeedForwardSpec.swiGlu(14_336))
             .build();
 
-    private static TrainingFit training(int length, ObjectiveSpec objective) {
+    private static TrainingFit trainingFit(int length, ObjectiveSpec objective) {
         return new TrainingFit(
                 ParameterTable.of(MODEL),
-                MemoryPlanTest.train(BF16_MIXED, 0, TrainSpec.Device.CUDA),
+                MemoryPlanTest.trainSpec(BF16_MIXED, 0, TrainSpec.Device.CUDA),
                 length,
                 objective,
                 4096);
     }
 
     @Test
-    void shouldGiveTheRemainingMemoryToCaches() {
+    void shouldGiveTheRemainingMemoryToTheKvCache() {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 8);
-        long caches = fit.cacheBudget(CARD.usableBytes());
+        long kvCacheBytes = fit.cacheBudget(GPU_24_GIB.usableBytes());
 
         // Llama 3.1 8B's published parameter count, plus the QKV biases.
         assertThat(InferenceFit.weightBytes(MODEL, FP32)).isEqualTo(4 * (8_030_261_248L + 32 * 6144));
-        assertThat(caches).isBetween(5 * GIB, 7 * GIB);
-        assertThat(fit.peakBytes(caches)).isLessThanOrEqualTo(23 * GIB);
+        assertThat(kvCacheBytes).isBetween(5 * GIB, 7 * GIB);
+        assertThat(fit.peakBytes(kvCacheBytes)).isLessThanOrEqualTo(23 * GIB);
         assertThat(fit.cacheBudget(8 * GIB)).isZero();
     }
 
@@ -52,8 +52,9 @@ class GpuBudgetTest {
         InferenceFit fp32 = new InferenceFit(MODEL, FP32, 1);
         InferenceFit bf16 = new InferenceFit(MODEL, BF16_MIXED, 1);
 
-        assertThat(bf16.rejectionReason(CARD, 64)).isEmpty();
-        assertThat(fp32.rejectionReason(CARD, 64).orElseThrow()).endsWith("has 24.00 GiB: use --precision bf16-mixed");
+        assertThat(bf16.rejectionReason(GPU_24_GIB, 64)).isEmpty();
+        assertThat(fp32.rejectionReason(GPU_24_GIB, 64).orElseThrow())
+                .endsWith("has 24.00 GiB: use --precision bf16-mixed");
         assertThat(fp32.rejectionReason(new GpuBudget(75, 24 * GIB, 24 * GIB), 64)
                         .orElseThrow())
                 .endsWith("(this one has no bf16)");
@@ -66,18 +67,18 @@ class GpuBudgetTest {
     }
 
     @Test
-    void aSequenceIsRefusedOnlyIfItsCacheCannotFit() {
+    void aSequenceIsRejectedOnlyIfItsKvCacheCannotFit() {
         InferenceFit fit = new InferenceFit(MODEL, BF16_MIXED, 1);
 
         // The KV cache takes 128 KiB per token, on top of 15.94 GiB of weights.
-        assertThat(fit.sequenceRejectionReason(CARD, 65_536)).isEmpty();
-        assertThat(fit.sequenceRejectionReason(CARD, 67_000).orElseThrow())
+        assertThat(fit.sequenceRejectionReason(GPU_24_GIB, 65_536)).isEmpty();
+        assertThat(fit.sequenceRejectionReason(GPU_24_GIB, 67_000).orElseThrow())
                 .contains("limit the prompt and the new tokens to");
     }
 
     @Test
-    void aRunJustAboveTheEstimateIsNotRefused() {
-        TrainingFit fit = training(2048, null);
+    void aRunEstimatedSlightlyOverBudgetIsWarnedAboutButAccepted() {
+        TrainingFit fit = trainingFit(2048, null);
         GpuBudget tight = GpuBudget.ofSize(fit.bytes() - GIB);
 
         assertThat(fit.fits(tight)).isFalse();
@@ -86,13 +87,14 @@ class GpuBudgetTest {
     }
 
     @Test
-    void shouldRejectFineTuningOnlyForActualRowLengths() {
-        GpuBudget card = GpuBudget.ofSize(80 * GIB);
+    void shouldCheckFineTuningAgainstActualRatherThanMaximumSequenceLength() {
+        GpuBudget gpu = GpuBudget.ofSize(80 * GIB);
 
-        assertThat(training(8192, SFT).rejectionReason(card, 0)).isEmpty();
-        assertThat(training(8192, SFT).rejectionReason(card, 8192).orElseThrow())
+        assertThat(trainingFit(8192, SFT).rejectionReason(gpu, 0)).isEmpty();
+        assertThat(trainingFit(8192, SFT).rejectionReason(gpu, 8192).orElseThrow())
                 .contains("train.recompute_layers=32");
-        assertThat(training(8192, null).rejectionReason(card, 0)).isPresent();
-        assertThat(training(512, SFT).rejectionReason(CARD, 0).orElseThrow()).contains("lora.rank");
+        assertThat(trainingFit(8192, null).rejectionReason(gpu, 0)).isPresent();
+        assertThat(trainingFit(512, SFT).rejectionReason(GPU_24_GIB, 0).orElseThrow())
+                .contains("lora.rank");
     }
 }

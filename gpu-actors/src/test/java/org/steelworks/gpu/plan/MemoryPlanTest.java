@@ -15,16 +15,16 @@ import org.steelworks.gpu.fixture.TinyModels;
 
 class MemoryPlanTest {
     /** The parameter count of the tiny model, from its golden manifest. */
-    private static final long ELEMENTS = 126_080;
+    private static final long PARAMETER_COUNT = 126_080;
 
     private final ParameterTable table = TinyModels.table("raw_raw");
 
-    private static TrainSpec train(TrainSpec.Precision precision, int recompute) {
-        return train(precision, recompute, TrainSpec.Device.CPU);
+    private static TrainSpec trainSpec(TrainSpec.Precision precision, int recomputeLayers) {
+        return trainSpec(precision, recomputeLayers, TrainSpec.Device.CPU);
     }
 
     /** Returns a training config whose global batch is 8 leaves of 8 sequences. */
-    static TrainSpec train(TrainSpec.Precision precision, int recompute, TrainSpec.Device device) {
+    static TrainSpec trainSpec(TrainSpec.Precision precision, int recomputeLayers, TrainSpec.Device device) {
         return new TrainSpec(
                 10,
                 64,
@@ -39,19 +39,19 @@ class MemoryPlanTest {
                 TrainSpec.NonFinite.STOP,
                 0,
                 0,
-                recompute,
+                recomputeLayers,
                 device,
                 List.of());
     }
 
     @Test
-    void oneWorkerHoldsEverything() {
-        MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 1, 1, 48, null, 256, true);
-        assertThat(plan.masterWeights()).isEqualTo(4 * ELEMENTS);
+    void aSingleWorkerStoresAllWeightsAndOptimizerState() {
+        MemoryPlan plan = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, null, 256, true);
+        assertThat(plan.masterWeights()).isEqualTo(4 * PARAMETER_COUNT);
         assertThat(plan.computeWeights()).isZero();
-        assertThat(plan.moments()).isEqualTo(8 * ELEMENTS);
+        assertThat(plan.moments()).isEqualTo(8 * PARAMETER_COUNT);
         // With 8 leaves, there is one gradient buffer for the current leaf and at most 3 for partial sums.
-        assertThat(plan.gradients()).isEqualTo(4 * 4 * ELEMENTS);
+        assertThat(plan.gradients()).isEqualTo(4 * 4 * PARAMETER_COUNT);
         assertThat(plan.receivedGradients()).isZero();
         assertThat(plan.total())
                 .isEqualTo(plan.masterWeights()
@@ -64,41 +64,42 @@ class MemoryPlanTest {
     }
 
     @Test
-    void fewerReplicasHoldLess() {
-        MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 4, 2, 48, null, 256, true);
-        assertThat(plan.masterWeights()).isEqualTo(2 * ELEMENTS);
-        assertThat(plan.moments()).isEqualTo(4 * ELEMENTS);
+    void shardingReducesTheStatePerWorker() {
+        MemoryPlan plan = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 4, 2, 48, null, 256, true);
+        assertThat(plan.masterWeights()).isEqualTo(2 * PARAMETER_COUNT);
+        assertThat(plan.moments()).isEqualTo(4 * PARAMETER_COUNT);
         // The half of the weights that has no master copy on this worker, plus a shared-memory copy of the quarter that
         // the worker broadcasts.
-        assertThat(plan.computeWeights()).isEqualTo(2 * ELEMENTS + ELEMENTS);
+        assertThat(plan.computeWeights()).isEqualTo(2 * PARAMETER_COUNT + PARAMETER_COUNT);
         // Gradient sums from the three other workers for a quarter of the buckets, plus the reduced gradients of the
         // quarter that this worker replicates.
-        assertThat(plan.receivedGradients()).isEqualTo(3 * ELEMENTS + ELEMENTS);
+        assertThat(plan.receivedGradients()).isEqualTo(3 * PARAMETER_COUNT + PARAMETER_COUNT);
         // The current leaf's gradient, one partial sum, and the quarter of the reduced buckets that other workers read.
-        assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS + ELEMENTS);
+        assertThat(plan.gradients()).isEqualTo(2 * 4 * PARAMETER_COUNT + PARAMETER_COUNT);
     }
 
     @Test
-    void withoutReplicasNobodyReadsReducedBuckets() {
-        MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 4, 1, 48, null, 256, true);
-        assertThat(plan.receivedGradients()).isEqualTo(3 * ELEMENTS);
-        assertThat(plan.gradients()).isEqualTo(2 * 4 * ELEMENTS);
+    void aSingleReplicaNeedsNoBuffersForSharingReducedGradients() {
+        MemoryPlan plan = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 4, 1, 48, null, 256, true);
+        assertThat(plan.receivedGradients()).isEqualTo(3 * PARAMETER_COUNT);
+        assertThat(plan.gradients()).isEqualTo(2 * 4 * PARAMETER_COUNT);
     }
 
     @Test
     void shouldAddABf16CopyOfMatmulWeights() {
-        MemoryPlan plan = MemoryPlan.of(table, train(TrainSpec.Precision.BF16_MIXED, 0), 1, 1, 48, null, 256, true);
-        long fp32 = 512 * 64 + 3 * 2 * 64 + 64;
-        assertThat(plan.computeWeights()).isEqualTo(2 * (ELEMENTS - fp32) + 4 * fp32);
+        MemoryPlan plan = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.BF16_MIXED, 0), 1, 1, 48, null, 256, true);
+        long fp32ParameterCount = 512 * 64 + 3 * 2 * 64 + 64;
+        assertThat(plan.computeWeights())
+                .isEqualTo(2 * (PARAMETER_COUNT - fp32ParameterCount) + 4 * fp32ParameterCount);
     }
 
     @Test
-    void recomputingKeepsLess() {
-        long kept = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 1, 1, 48, null, 256, true)
+    void activationCheckpointingReducesActivationMemory() {
+        long withoutRecompute = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, null, 256, true)
                 .activations();
-        long recomputed = MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 2), 1, 1, 48, null, 256, true)
+        long recomputed = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 2), 1, 1, 48, null, 256, true)
                 .activations();
-        assertThat(recomputed).isLessThan(kept);
+        assertThat(recomputed).isLessThan(withoutRecompute);
     }
 
     @ParameterizedTest
@@ -113,8 +114,8 @@ class MemoryPlanTest {
         assertThat(MemoryPlan.maxRoots(leaves, workers)).isEqualTo(roots);
     }
 
-    private MemoryPlan tuned(ObjectiveSpec objective) {
-        return MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 1, 1, 48, objective, 256, true);
+    private MemoryPlan planFor(ObjectiveSpec objective) {
+        return MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 1, 1, 48, objective, 256, true);
     }
 
     private static ObjectiveSpec dpo(boolean storedReference) {
@@ -143,24 +144,24 @@ class MemoryPlanTest {
 
     @Test
     void shouldCountTwoRowsPerPairAndAnOptionalReference() {
-        MemoryPlan plain = tuned(null);
-        assertThat(tuned(dpo(true)).reference()).isZero();
-        assertThat(tuned(dpo(false)).reference()).isEqualTo(4 * ELEMENTS);
+        MemoryPlan plain = planFor(null);
+        assertThat(planFor(dpo(true)).reference()).isZero();
+        assertThat(planFor(dpo(false)).reference()).isEqualTo(4 * PARAMETER_COUNT);
         // A plain micro-batch has 2 sequences. A DPO pass has one pair with precomputed reference log-probs, and two
         // pairs without.
-        assertThat(tuned(dpo(true)).activations()).isEqualTo(plain.activations());
-        assertThat(tuned(dpo(false)).activations()).isEqualTo(2 * plain.activations());
+        assertThat(planFor(dpo(true)).activations()).isEqualTo(plain.activations());
+        assertThat(planFor(dpo(false)).activations()).isEqualTo(2 * plain.activations());
     }
 
     @Test
-    void aGroupHasItsPromptOnce() {
-        PassShape shape = PassShape.of(table.spec(), train(TrainSpec.Precision.FP32, 0), grpo(4, 16), 48);
+    void aGrpoGroupSharesItsPromptTokens() {
+        PassShape shape = PassShape.of(table.spec(), trainSpec(TrainSpec.Precision.FP32, 0), grpo(4, 16), 48);
 
         assertThat(shape.tokens()).isEqualTo(32 + 4 * 16);
         assertThat(shape.logitRows()).isEqualTo(4 * 16);
         assertThat(PassShape.of(
                                 GoldenFiles.spec("softmoe_v3_senet"),
-                                train(TrainSpec.Precision.FP32, 0),
+                                trainSpec(TrainSpec.Precision.FP32, 0),
                                 grpo(4, 16),
                                 48)
                         .tokens())
@@ -170,10 +171,10 @@ class MemoryPlanTest {
     /** The KV cache and logits of one completion take 75,776 bytes, so 14,169 completions fit in 1 GiB. */
     @ParameterizedTest
     @CsvSource({"8, 4, 4", "4000, 4, 3", "20000, 4, 1"})
-    void groupsAreGeneratedTogetherWithinABound(int completions, int prompts, int expectedGroups) {
+    void rolloutGroupsAreBatchedUpToAMemoryLimit(int completions, int prompts, int expectedGroups) {
         assertThat(RolloutRule.groupsPerBatch(
                         table.spec(),
-                        train(TrainSpec.Precision.FP32, 0),
+                        trainSpec(TrainSpec.Precision.FP32, 0),
                         grpo(completions, 16).grpo(),
                         prompts))
                 .isEqualTo(expectedGroups);
@@ -183,7 +184,7 @@ class MemoryPlanTest {
     @ParameterizedTest
     @CsvSource({"20000, 4, 4", "200000, 4, 2"})
     void aGpuGeneratesAWholeMicroBatchIfItsLogitsFit(int completions, int prompts, int expectedGroups) {
-        TrainSpec onGpu = train(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
+        TrainSpec onGpu = trainSpec(TrainSpec.Precision.BF16_MIXED, 0, TrainSpec.Device.CUDA);
 
         assertThat(RolloutRule.groupsPerBatch(
                         table.spec(), onGpu, grpo(completions, 16).grpo(), prompts))
@@ -193,7 +194,7 @@ class MemoryPlanTest {
     /** Each completion needs a KV cache (3 layers of width 64) and 512 logits. */
     @Test
     void shouldCountRolloutMemory() {
-        TrainSpec recomputing = train(TrainSpec.Precision.FP32, 3);
+        TrainSpec recomputing = trainSpec(TrainSpec.Precision.FP32, 3);
         PassShape shape = PassShape.of(table.spec(), recomputing, grpo(1000, 16), 48);
 
         assertThat(shape.rolloutBytes(table.spec(), recomputing)).isEqualTo(2 * 1000L * (48 * 2 * 3 * 64 + 512) * 4);
@@ -203,7 +204,8 @@ class MemoryPlanTest {
 
     @Test
     void moreReplicasThanWorkersAreRefused() {
-        assertThatThrownBy(() -> MemoryPlan.of(table, train(TrainSpec.Precision.FP32, 0), 2, 3, 48, null, 256, true))
+        assertThatThrownBy(
+                        () -> MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 2, 3, 48, null, 256, true))
                 .hasMessageContaining("3 replicas over 2 workers");
     }
 }

@@ -11,7 +11,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 @Faults(23)
 class MemoryRuleTest {
     private final ParameterTable table = TinyModels.table("raw_raw");
-    private final TrainSpec train = MemoryPlanTest.train(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU);
+    private final TrainSpec train = MemoryPlanTest.trainSpec(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU);
 
     @Test
     void shouldRejectAMachineBelowTheMinimumMemory() {

@@ -17,11 +17,11 @@ import org.steelworks.gpu.plan.ThroughputPlan.Times;
  * so the plan must recover the known coefficients.
  */
 class ThroughputPlanTest {
-    private static final double BASE = 0.01;
-    private static final double LAYER = 0.2;
-    private static final double ROW = 1e-3;
-    private static final double PARAMETER = 2e-7;
-    private static final int LENGTH = 16;
+    private static final double BASE_SECONDS = 0.01;
+    private static final double SECONDS_PER_LAYER = 0.2;
+    private static final double SECONDS_PER_VOCAB_ROW = 1e-3;
+    private static final double UPDATE_SECONDS_PER_PARAMETER = 2e-7;
+    private static final int SEQUENCE_LENGTH = 16;
 
     private final ModelSpec model = TinyModels.table("raw_raw").spec().withSize(7, 300);
 
@@ -45,16 +45,18 @@ class ThroughputPlanTest {
                 List.of());
     }
 
-    private double measured(int layers, int vocab, int leaves) {
-        return leaves * (BASE + LAYER * layers + ROW * vocab) + update(layers, vocab);
+    private double syntheticStepSeconds(int layers, int vocab, int leaves) {
+        return leaves * (BASE_SECONDS + SECONDS_PER_LAYER * layers + SECONDS_PER_VOCAB_ROW * vocab)
+                + updateSeconds(layers, vocab);
     }
 
-    private double update(int layers, int vocab) {
-        return PARAMETER * ParameterTable.of(model.withSize(layers, vocab)).elements();
+    private double updateSeconds(int layers, int vocab) {
+        return UPDATE_SECONDS_PER_PARAMETER
+                * ParameterTable.of(model.withSize(layers, vocab)).elements();
     }
 
-    private ThroughputPlan plan(TrainSpec train, int workers, int replicas, double share, boolean validates) {
-        return plan(train, ThroughputPlan.ComputedFractions.ALL, workers, replicas, share, validates);
+    private ThroughputPlan plan(TrainSpec train, int workers, int replicas, double coresPerThread, boolean validates) {
+        return plan(train, ThroughputPlan.ComputedFractions.ALL, workers, replicas, coresPerThread, validates);
     }
 
     private ThroughputPlan plan(
@@ -62,70 +64,75 @@ class ThroughputPlanTest {
             ThroughputPlan.ComputedFractions computed,
             int workers,
             int replicas,
-            double share,
+            double coresPerThread,
             boolean validates) {
-        BenchmarkShape shape = new BenchmarkShape(4, LENGTH, 50, 200);
-        Times times = new Times(measured(1, 50, 1), measured(2, 50, 1), measured(1, 200, 1), measured(1, 50, 2));
+        BenchmarkShape shape = new BenchmarkShape(4, SEQUENCE_LENGTH, 50, 200);
+        Times times = new Times(
+                syntheticStepSeconds(1, 50, 1),
+                syntheticStepSeconds(2, 50, 1),
+                syntheticStepSeconds(1, 200, 1),
+                syntheticStepSeconds(1, 50, 2));
         return ThroughputPlan.of(
                 model,
                 train,
-                LENGTH,
+                SEQUENCE_LENGTH,
                 computed,
                 shape,
                 times,
                 workers,
                 replicas,
-                share,
-                new ThroughputPlan.Validation(validates ? train.validateBatches() : 0, LENGTH));
+                coresPerThread,
+                new ThroughputPlan.Validation(validates ? train.validateBatches() : 0, SEQUENCE_LENGTH));
     }
 
     @Test
-    void aStepIsItsLeavesAndItsUpdate() {
-        double microBatch = BASE + 7 * LAYER + 300 * ROW;
+    void stepTimeIsMicroBatchTimePlusOptimizerTime() {
+        double microBatchSeconds = BASE_SECONDS + 7 * SECONDS_PER_LAYER + 300 * SECONDS_PER_VOCAB_ROW;
 
         ThroughputPlan plan = plan(train(24, 0), 1, 1, 1, true);
 
         // three leaves of two micro-batches
-        assertThat(plan.stepSeconds()).isCloseTo(6 * microBatch + update(7, 300), withinPercentage(1e-6));
-        assertThat(plan.tokensPerSecond()).isCloseTo(24 * LENGTH / plan.stepSeconds(), withinPercentage(1e-6));
+        assertThat(plan.stepSeconds()).isCloseTo(6 * microBatchSeconds + updateSeconds(7, 300), withinPercentage(1e-6));
+        assertThat(plan.tokensPerSecond()).isCloseTo(24 * SEQUENCE_LENGTH / plan.stepSeconds(), withinPercentage(1e-6));
         assertThat(plan.totalSeconds()).isCloseTo(10 * plan.stepSeconds(), withinPercentage(1e-6));
         assertThat(plan.validationSeconds()).isZero();
     }
 
     @Test
-    void theBusiestWorkerCountsAndThreadsShareCores() {
-        double microBatch = BASE + 7 * LAYER + 300 * ROW;
+    void stepTimeFollowsTheBusiestWorkerAndCpuOversubscription() {
+        double microBatchSeconds = BASE_SECONDS + 7 * SECONDS_PER_LAYER + 300 * SECONDS_PER_VOCAB_ROW;
 
         ThroughputPlan plan = plan(train(24, 0), 2, 1, 0.5, false);
 
         // the busier worker has two of three leaves and half of the buckets, and each thread gets half a core
-        assertThat(plan.stepSeconds()).isCloseTo(2 * (4 * microBatch + update(7, 300) / 2), withinPercentage(1e-6));
+        assertThat(plan.stepSeconds())
+                .isCloseTo(2 * (4 * microBatchSeconds + updateSeconds(7, 300) / 2), withinPercentage(1e-6));
     }
 
     @Test
-    void sharedPromptsShortenTheLayersAndTheHead() {
-        double microBatch = (BASE + 7 * LAYER) / 2 + 300 * ROW / 4;
+    void sharedPromptsReduceLayerAndLmHeadTime() {
+        double microBatchSeconds = (BASE_SECONDS + 7 * SECONDS_PER_LAYER) / 2 + 300 * SECONDS_PER_VOCAB_ROW / 4;
 
         ThroughputPlan plan = plan(train(24, 0), new ThroughputPlan.ComputedFractions(0.5, 0.25), 1, 1, 1, false);
 
-        assertThat(plan.stepSeconds()).isCloseTo(6 * microBatch + update(7, 300), withinPercentage(1e-6));
+        assertThat(plan.stepSeconds()).isCloseTo(6 * microBatchSeconds + updateSeconds(7, 300), withinPercentage(1e-6));
     }
 
     @Test
-    void validationsAreForwardPasses() {
-        double microBatch = BASE + 7 * LAYER + 300 * ROW;
+    void validationCostsOnlyForwardPasses() {
+        double microBatchSeconds = BASE_SECONDS + 7 * SECONDS_PER_LAYER + 300 * SECONDS_PER_VOCAB_ROW;
 
         ThroughputPlan plan = plan(train(24, 4), 1, 1, 1, true);
 
         // Validation runs before the first step, after steps 4 and 8, and after the last step, with five batches each
         // time.
-        assertThat(plan.validationSeconds()).isCloseTo(4 * 5 * microBatch / 3, withinPercentage(1e-6));
+        assertThat(plan.validationSeconds()).isCloseTo(4 * 5 * microBatchSeconds / 3, withinPercentage(1e-6));
         assertThat(plan.totalSeconds())
                 .isCloseTo(10 * plan.stepSeconds() + plan.validationSeconds(), withinPercentage(1e-6));
     }
 
     @Test
-    void theMeasuredModelIsNoLargerThanTheRunsOwn() {
+    void theBenchmarkModelIsNoLargerThanTheTrainedModel() {
         assertThat(BenchmarkShape.of(train(24, 0), model, 4096)).isEqualTo(new BenchmarkShape(2, 512, 75, 300));
         assertThat(BenchmarkShape.of(train(24, 0), model.withSize(7, 150_000), 8))
                 .isEqualTo(new BenchmarkShape(4, 8, 2048, 8192));

@@ -11,14 +11,14 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.TinyModels;
 
 class TrafficPlanTest {
-    private final ParameterTable table = TinyModels.raw();
+    private final ParameterTable table = TinyModels.smallDenseTable();
 
     private TrafficPlan plan(int leaves, int machines, int workers, int replicas) {
-        return TrafficPlan.of(table, train(leaves), Machines.even(machines, workers), replicas);
+        return TrafficPlan.of(table, trainSpec(leaves), Machines.even(machines, workers), replicas);
     }
 
-    private static TrainSpec train(int leaves) {
-        return MemoryPlanTest.train(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU)
+    private static TrainSpec trainSpec(int leaves) {
+        return MemoryPlanTest.trainSpec(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CPU)
                 .withBatch(2 * leaves, 2);
     }
 
@@ -36,22 +36,24 @@ class TrafficPlanTest {
         "12, 3, 3, 2, 2",
         "12, 3, 12, 1, 2"
     })
-    void shouldScaleTrafficWithMachinesAndNotWorkers(int leaves, int machines, int workers, int replicas, int times) {
-        assertThat(plan(leaves, machines, workers, replicas).totalBytes()).isEqualTo(2L * times * table.elements() * 4);
+    void shouldScaleTrafficWithMachinesAndNotWorkers(
+            int leaves, int machines, int workers, int replicas, int remoteMachines) {
+        assertThat(plan(leaves, machines, workers, replicas).totalBytes())
+                .isEqualTo(2L * remoteMachines * table.elements() * 4);
     }
 
     @Test
-    void bf16SumsHalveGradientsButNotWeights() {
-        TrainSpec train = train(8).withReduceDtype(TrainSpec.ReduceDtype.BF16);
+    void bf16ReductionHalvesGradientTrafficButNotWeightTraffic() {
+        TrainSpec trainSpec = trainSpec(8).withReduceDtype(TrainSpec.ReduceDtype.BF16);
 
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 2).totalBytes())
+        assertThat(TrafficPlan.of(table, trainSpec, Machines.even(2, 2), 2).totalBytes())
                 .isEqualTo(table.elements() * (2 + 2));
-        assertThat(TrafficPlan.of(table, train, Machines.even(2, 2), 1).totalBytes())
+        assertThat(TrafficPlan.of(table, trainSpec, Machines.even(2, 2), 1).totalBytes())
                 .isEqualTo(table.elements() * (2 + 4));
     }
 
     @Test
-    void nothingLeavesASingleMachine() {
+    void aSingleMachineHasNoNetworkTraffic() {
         assertThat(plan(8, 1, 4, 2)).isEqualTo(new TrafficPlan(0, 0, 0));
     }
 

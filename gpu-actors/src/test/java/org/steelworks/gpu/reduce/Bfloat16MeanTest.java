@@ -19,18 +19,18 @@ class Bfloat16MeanTest {
     private static final int ELEMENTS = 1_000_003;
 
     /** Every bit pattern, with subnormal numbers, infinities and NaNs. */
-    private final ByteBuffer x = words(ELEMENTS, i -> i);
+    private final ByteBuffer x = bf16Buffer(ELEMENTS, i -> i);
     /** Values of either sign within a factor of 2^10 of x, so that the sums include ties and cancellation. */
-    private final ByteBuffer y = words(ELEMENTS, i -> i + i % 2557 - 1278 + i % 3 * 0x8000);
+    private final ByteBuffer y = bf16Buffer(ELEMENTS, i -> i + i % 2557 - 1278 + i % 3 * 0x8000);
 
-    private final ByteBuffer result = words(ELEMENTS, i -> 0);
+    private final ByteBuffer result = bf16Buffer(ELEMENTS, i -> 0);
 
-    private static ByteBuffer words(int count, IntUnaryOperator bits) {
-        ByteBuffer words = AlignedBuffers.allocate(DType.BF16, count);
+    private static ByteBuffer bf16Buffer(int count, IntUnaryOperator bits) {
+        ByteBuffer buffer = AlignedBuffers.allocate(DType.BF16, count);
         for (int i = 0; i < count; i++) {
-            words.putShort(2 * i, (short) bits.applyAsInt(i));
+            buffer.putShort(2 * i, (short) bits.applyAsInt(i));
         }
-        return words;
+        return buffer;
     }
 
     private static long crc(ByteBuffer bytes) {
@@ -42,7 +42,7 @@ class Bfloat16MeanTest {
     /** The checksums are those of {@code (x + y) / leaves} on bfloat16 tensors in PyTorch 2.7.1, with 0x7fc0 for each NaN. */
     @ParameterizedTest
     @CsvSource({"1, 2280409787", "7, 383486422", "64, 129765659", "1001, 2171702046"})
-    void shouldRoundAsPyTorchWhereverTheSumIsMade(int leaves, long expected) {
+    void shouldRoundLikePyTorchOnEveryReductionPath(int leaves, long expected) {
         Bfloat16Mean mean = new Bfloat16Mean(leaves);
 
         assertThat(mean.meanInto(result, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0))
@@ -64,15 +64,15 @@ class Bfloat16MeanTest {
     }
 
     @Test
-    void shouldSquareTheRoundedMeanAndStayWithinTheRange() {
+    void shouldSumSquaresOfTheRoundedMeanAndWriteOnlyTheSlice() {
         int count = 5001;
-        ByteBuffer ones = words(count + 2, i -> Bfloat16.of(1));
-        ByteBuffer range = ones.duplicate().order(ones.order()).position(2).limit(2 + 2 * count);
+        ByteBuffer ones = bf16Buffer(count + 2, i -> Bfloat16.of(1));
+        ByteBuffer slice = ones.duplicate().order(ones.order()).position(2).limit(2 + 2 * count);
 
-        double squares = new Bfloat16Mean(3).meanInto(range, range, GradientMean.NO_ADDEND, 7);
+        double sumOfSquares = new Bfloat16Mean(3).meanInto(slice, slice, GradientMean.NO_ADDEND, 7);
 
         double third = 171.0 / 512;
-        assertThat(squares).isEqualTo(7 + count * third * third);
+        assertThat(sumOfSquares).isEqualTo(7 + count * third * third);
         assertThat(Bfloat16.value(ones.getShort(0))).isOne();
         assertThat(Bfloat16.value(ones.getShort(2 + 2 * count))).isOne();
     }

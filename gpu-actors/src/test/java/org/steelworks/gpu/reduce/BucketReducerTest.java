@@ -45,7 +45,7 @@ class BucketReducerTest {
         LeafTree tree = new LeafTree(4);
         List<LeafRange> ranges = new ArrayList<>();
         RootMemory roots = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
-        ReadableSource others = new ReadableSource();
+        FakeSharedMemory remoteMemory = new FakeSharedMemory();
         SplittableRandom random = new SplittableRandom(3);
         for (int member = 0; member < 4; member++) {
             ranges.add(new LeafRange(member, member + 1));
@@ -55,14 +55,14 @@ class BucketReducerTest {
             }
             for (int b = 0; b < buckets.size(); b++) {
                 int length = buckets.bucket(b).length();
-                ByteBuffer to = member == 2
+                ByteBuffer destination = member == 2
                         ? roots.local(b, node)
-                        : member == 3 ? roots.inbox(b, node) : others.allocate((long) length * Float.BYTES);
+                        : member == 3 ? roots.inbox(b, node) : remoteMemory.allocate((long) length * Float.BYTES);
                 for (int i = 0; i < length; i++) {
-                    to.putFloat(Float.BYTES * i, (float) random.nextDouble(-1, 1));
+                    destination.putFloat(Float.BYTES * i, (float) random.nextDouble(-1, 1));
                 }
                 if (member < 2) {
-                    roots.putRemote(b, node, others.send(to));
+                    roots.putRemote(b, node, remoteMemory.send(destination));
                 }
             }
         }
@@ -87,7 +87,7 @@ class BucketReducerTest {
     void shouldNotModifyRootsIfTheResultHasADedicatedBuffer(int members) {
         LeafTree tree = new LeafTree(members);
         List<LeafRange> ranges = new ArrayList<>();
-        ReadableSource source = new ReadableSource();
+        FakeSharedMemory source = new FakeSharedMemory();
         RootMemory roots = new RootMemory(buckets, DType.F32, source);
         int length = buckets.bucket(0).length();
         for (int member = 0; member < members; member++) {
@@ -96,9 +96,9 @@ class BucketReducerTest {
             if (member == 0) {
                 roots.putLocal(node, roots.newGradient(table));
             }
-            ByteBuffer to = member == 0 ? roots.local(0, node) : roots.inbox(0, node);
+            ByteBuffer destination = member == 0 ? roots.local(0, node) : roots.inbox(0, node);
             for (int i = 0; i < length; i++) {
-                to.putFloat(Float.BYTES * i, i + member);
+                destination.putFloat(Float.BYTES * i, i + member);
             }
         }
         ReducedMemory reduced = new ReducedMemory(buckets, roots, source);
@@ -120,7 +120,7 @@ class BucketReducerTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 8})
-    void theBitsDoNotDependOnTheNumberOfThreads(int threads) {
+    void resultsAreBitIdenticalForAnyThreadCount(int threads) {
         assertThat(buckets.size()).isGreaterThan(2);
         assertThat(reduce(threads)).isEqualTo(reduce(1));
     }
@@ -130,10 +130,10 @@ class BucketReducerTest {
     void shouldProcessEachPartOnceAndCompleteThemInOrder(int threads) {
         try (ReduceThreads pool = new ReduceThreads(threads)) {
             for (int parts : new int[] {0, 1, 2, 100}) {
-                AtomicIntegerArray done = new AtomicIntegerArray(parts);
+                AtomicIntegerArray callCounts = new AtomicIntegerArray(parts);
                 List<Integer> order = new ArrayList<>();
-                pool.run(parts, done::incrementAndGet, part -> {
-                    assertThat(done.get(part)).isOne();
+                pool.run(parts, callCounts::incrementAndGet, part -> {
+                    assertThat(callCounts.get(part)).isOne();
                     order.add(part);
                 });
                 assertThat(order).hasSize(parts).isSorted();
@@ -144,8 +144,8 @@ class BucketReducerTest {
     @Test
     void shouldRethrowOnlyAfterAllThreadsFinish() {
         try (ReduceThreads pool = new ReduceThreads(4)) {
-            for (int bad = 0; bad < 50; bad++) {
-                int part = bad;
+            for (int failingPart = 0; failingPart < 50; failingPart++) {
+                int part = failingPart;
                 AtomicIntegerArray running = new AtomicIntegerArray(1);
                 assertThatThrownBy(() -> pool.run(
                                 50,

@@ -42,11 +42,11 @@ class GradientMeanTest {
         return copy;
     }
 
-    private static ByteBuffer piece(ByteBuffer whole, int from, int to) {
+    private static ByteBuffer slice(ByteBuffer whole, int from, int to) {
         return whole.slice(Float.BYTES * from, Float.BYTES * (to - from)).order(whole.order());
     }
 
-    private static float at(ByteBuffer buffer, int i) {
+    private static float floatAt(ByteBuffer buffer, int i) {
         return buffer.getFloat(Float.BYTES * i);
     }
 
@@ -56,23 +56,25 @@ class GradientMeanTest {
         ByteBuffer x = random(N);
         ByteBuffer y = random(N);
         ByteBuffer mean = AlignedBuffers.allocate(DType.F32, N);
-        ByteBuffer alone = AlignedBuffers.allocate(DType.F32, N);
+        ByteBuffer meanWithoutAddend = AlignedBuffers.allocate(DType.F32, N);
 
-        double squares = new GradientMean(divisor).meanInto(mean, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0);
-        double squaresAlone = new GradientMean(divisor).meanInto(alone, x, GradientMean.NO_ADDEND, 0);
+        double sumOfSquares = new GradientMean(divisor).meanInto(mean, x.asReadOnlyBuffer(), y.asReadOnlyBuffer(), 0);
+        double sumOfSquaresWithoutAddend =
+                new GradientMean(divisor).meanInto(meanWithoutAddend, x, GradientMean.NO_ADDEND, 0);
 
         double expected = 0;
-        double expectedAlone = 0;
+        double expectedWithoutAddend = 0;
         for (int i = 0; i < N; i++) {
-            float sum = at(x, i) + at(y, i);
-            assertThat(Float.floatToRawIntBits(at(mean, i))).isEqualTo(Float.floatToRawIntBits(sum / divisor));
-            assertThat(Float.floatToRawIntBits(at(alone, i))).isEqualTo(Float.floatToRawIntBits(at(x, i) / divisor));
-            expected += (double) at(mean, i) * at(mean, i);
-            expectedAlone += (double) at(alone, i) * at(alone, i);
+            float sum = floatAt(x, i) + floatAt(y, i);
+            assertThat(Float.floatToRawIntBits(floatAt(mean, i))).isEqualTo(Float.floatToRawIntBits(sum / divisor));
+            assertThat(Float.floatToRawIntBits(floatAt(meanWithoutAddend, i)))
+                    .isEqualTo(Float.floatToRawIntBits(floatAt(x, i) / divisor));
+            expected += (double) floatAt(mean, i) * floatAt(mean, i);
+            expectedWithoutAddend += (double) floatAt(meanWithoutAddend, i) * floatAt(meanWithoutAddend, i);
         }
         // Both sums are fp64 and differ only in summation order.
-        assertThat(squares / expected).isCloseTo(1, within(1e-12));
-        assertThat(squaresAlone / expectedAlone).isCloseTo(1, within(1e-12));
+        assertThat(sumOfSquares / expected).isCloseTo(1, within(1e-12));
+        assertThat(sumOfSquaresWithoutAddend / expectedWithoutAddend).isCloseTo(1, within(1e-12));
     }
 
     @Test
@@ -81,41 +83,46 @@ class GradientMeanTest {
         ByteBuffer y = random(N);
         GradientMean mean = new GradientMean(6);
         ByteBuffer whole = AlignedBuffers.allocate(DType.F32, N);
-        double squares = mean.meanInto(whole, x, y, 0);
+        double sumOfSquares = mean.meanInto(whole, x, y, 0);
 
         ByteBuffer added = copy(x);
         new GradientMean(1).add(added, added, y);
-        assertThat(mean.meanInto(added, added, GradientMean.NO_ADDEND, 0)).isEqualTo(squares);
+        assertThat(mean.meanInto(added, added, GradientMean.NO_ADDEND, 0)).isEqualTo(sumOfSquares);
         assertThat(added).isEqualTo(whole);
 
-        ByteBuffer right = copy(y);
-        int cut = GradientMean.PART_ELEMENTS;
-        double first = mean.meanInto(piece(right, 0, cut), piece(x, 0, cut), piece(right, 0, cut), 0);
-        assertThat(mean.meanInto(piece(right, cut, N), piece(x, cut, N), piece(right, cut, N), first))
-                .isEqualTo(squares);
-        assertThat(right).isEqualTo(whole);
+        ByteBuffer aliasedAddend = copy(y);
+        int splitIndex = GradientMean.PART_ELEMENTS;
+        double firstSumOfSquares = mean.meanInto(
+                slice(aliasedAddend, 0, splitIndex), slice(x, 0, splitIndex), slice(aliasedAddend, 0, splitIndex), 0);
+        assertThat(mean.meanInto(
+                        slice(aliasedAddend, splitIndex, N),
+                        slice(x, splitIndex, N),
+                        slice(aliasedAddend, splitIndex, N),
+                        firstSumOfSquares))
+                .isEqualTo(sumOfSquares);
+        assertThat(aliasedAddend).isEqualTo(whole);
     }
 
     @Test
     void shouldPropagateNonFiniteValuesToTheSumOfSquares() {
         GradientMean mean = new GradientMean(1);
         for (int i : new int[] {0, 700, N - 1}) {
-            ByteBuffer bad = random(N);
-            bad.putFloat(Float.BYTES * i, Float.NaN);
-            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isNaN();
-            bad.putFloat(Float.BYTES * i, Float.MAX_VALUE);
-            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isFinite();
-            bad.putFloat(Float.BYTES * i, Float.NEGATIVE_INFINITY);
-            assertThat(mean.meanInto(bad, bad, GradientMean.NO_ADDEND, 0)).isInfinite();
+            ByteBuffer values = random(N);
+            values.putFloat(Float.BYTES * i, Float.NaN);
+            assertThat(mean.meanInto(values, values, GradientMean.NO_ADDEND, 0)).isNaN();
+            values.putFloat(Float.BYTES * i, Float.MAX_VALUE);
+            assertThat(mean.meanInto(values, values, GradientMean.NO_ADDEND, 0)).isFinite();
+            values.putFloat(Float.BYTES * i, Float.NEGATIVE_INFINITY);
+            assertThat(mean.meanInto(values, values, GradientMean.NO_ADDEND, 0)).isInfinite();
         }
     }
 
     @Test
-    void rangesThatDoNotFitAreRefused() {
+    void mismatchedBuffersAreRejected() {
         ByteBuffer x = random(10);
-        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, piece(x, 0, 9), GradientMean.NO_ADDEND, 0))
+        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, slice(x, 0, 9), GradientMean.NO_ADDEND, 0))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, x, piece(x, 0, 9), 0))
+        assertThatThrownBy(() -> new GradientMean(2).meanInto(x, x, slice(x, 0, 9), 0))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new GradientMean(1).add(x, x, ByteBuffer.allocate(40)))
                 .isInstanceOf(IllegalArgumentException.class);

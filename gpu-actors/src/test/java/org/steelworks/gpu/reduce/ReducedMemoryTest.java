@@ -15,18 +15,18 @@ import org.steelworks.gpu.fixture.TinyModels;
 
 class ReducedMemoryTest {
     private static final LeafTree.Node ROOT = new LeafTree.Node(0, 0);
-    private static final int B = 1;
+    private static final int BUCKET = 1;
 
-    private final ParameterTable table = TinyModels.raw();
+    private final ParameterTable table = TinyModels.smallDenseTable();
     private final BucketPlan buckets = BucketPlan.of(table);
-    private final ReadableSource source = new ReadableSource();
+    private final FakeSharedMemory source = new FakeSharedMemory();
     private final RootMemory roots = new RootMemory(buckets, DType.F32, source);
     private final ReducedMemory reduced = new ReducedMemory(buckets, roots, source);
 
     @BeforeEach
-    void keepRoot() {
+    void addLocalRoot() {
         roots.putLocal(ROOT, roots.newGradient(table));
-        roots.local(B, ROOT).putFloat(0, 1);
+        roots.local(BUCKET, ROOT).putFloat(0, 1);
     }
 
     private static BitSet bucket(int bucket) {
@@ -37,80 +37,80 @@ class ReducedMemoryTest {
 
     @Test
     void shouldReuseTheFirstLocalRootForUnsharedBuckets() {
-        reduced.reductionBuffer(B).putFloat(0, 2);
+        reduced.reductionBuffer(BUCKET).putFloat(0, 2);
 
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
-        assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(2);
-        assertThat(reduced.isValid(B)).isTrue();
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(2);
+        assertThat(roots.local(BUCKET, ROOT).getFloat(0)).isEqualTo(2);
+        assertThat(reduced.isValid(BUCKET)).isTrue();
     }
 
     @Test
     void shouldKeepASharedBucketUntilItsNextReduction() {
-        reduced.enterGeneration(bucket(B));
-        reduced.reductionBuffer(B).putFloat(0, 2);
-        ReadableSource.Sent sent = source.send(reduced.bytes(B));
+        reduced.enterGeneration(bucket(BUCKET));
+        reduced.reductionBuffer(BUCKET).putFloat(0, 2);
+        FakeSharedMemory.SentBuffer sent = source.send(reduced.bytes(BUCKET));
 
         reduced.releaseAll();
         roots.dropLocal();
         roots.putLocal(ROOT, roots.newGradient(table));
-        roots.local(B, ROOT).putFloat(0, 3);
+        roots.local(BUCKET, ROOT).putFloat(0, 3);
         assertThat(sent.open().intact()).isTrue();
         assertThat(sent.open().bytes().getFloat(0)).isEqualTo(2);
         reduced.reductionBuffer(0);
         assertThat(sent.open().intact()).isTrue();
 
-        reduced.reductionBuffer(B);
+        reduced.reductionBuffer(BUCKET);
         assertThat(sent.open().intact()).isFalse();
     }
 
     @Test
     void shouldNotOverwriteASharedBufferInAGenerationWithoutReaders() {
-        reduced.enterGeneration(bucket(B));
-        reduced.reductionBuffer(B).putFloat(0, 2);
-        ReadableSource.Sent sent = source.send(reduced.bytes(B));
+        reduced.enterGeneration(bucket(BUCKET));
+        reduced.reductionBuffer(BUCKET).putFloat(0, 2);
+        FakeSharedMemory.SentBuffer sent = source.send(reduced.bytes(BUCKET));
 
         reduced.enterGeneration(new BitSet());
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(2);
         reduced.releaseAll();
-        reduced.reductionBuffer(B).putFloat(0, 4);
+        reduced.reductionBuffer(BUCKET).putFloat(0, 4);
 
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(4);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(4);
         assertThat(sent.open().intact()).isTrue();
         assertThat(sent.open().bytes().getFloat(0)).isEqualTo(2);
     }
 
     @Test
     void shouldUseNoSharedMemoryUnlessAllBucketsFit() {
-        BitSet both = bucket(B);
-        both.set(0);
-        long totalBytes = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
-        int before = source.count();
+        BitSet bothBuckets = bucket(BUCKET);
+        bothBuckets.set(0);
+        long totalBytes = (buckets.bucket(0).length() + buckets.bucket(BUCKET).length()) * (long) Float.BYTES;
+        int allocationsBefore = source.allocationCount();
         source.capacity = totalBytes - 1;
-        reduced.enterGeneration(both);
+        reduced.enterGeneration(bothBuckets);
 
-        reduced.reductionBuffer(B).putFloat(0, 2);
+        reduced.reductionBuffer(BUCKET).putFloat(0, 2);
 
-        assertThat(source.count()).isEqualTo(before);
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(2);
+        assertThat(source.allocationCount()).isEqualTo(allocationsBefore);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(2);
         // The result goes to a private buffer, which is sent by copy. Other workers would read the shared gradient
         // buffer in place.
-        assertThat(source.isShared(reduced.bytes(B))).isFalse();
-        assertThat(roots.local(B, ROOT).getFloat(0)).isEqualTo(1);
+        assertThat(source.isShared(reduced.bytes(BUCKET))).isFalse();
+        assertThat(roots.local(BUCKET, ROOT).getFloat(0)).isEqualTo(1);
     }
 
     @Test
     void shouldUseSharedMemoryIfAllBucketsFit() {
-        BitSet both = bucket(B);
-        both.set(0);
-        int before = source.count();
-        source.capacity = (buckets.bucket(0).length() + buckets.bucket(B).length()) * (long) Float.BYTES;
-        reduced.enterGeneration(both);
+        BitSet bothBuckets = bucket(BUCKET);
+        bothBuckets.set(0);
+        int allocationsBefore = source.allocationCount();
+        source.capacity = (buckets.bucket(0).length() + buckets.bucket(BUCKET).length()) * (long) Float.BYTES;
+        reduced.enterGeneration(bothBuckets);
 
-        reduced.reductionBuffer(B);
+        reduced.reductionBuffer(BUCKET);
         source.capacity = 0;
         reduced.reductionBuffer(0);
 
-        assertThat(source.count()).isEqualTo(before + 2);
+        assertThat(source.allocationCount()).isEqualTo(allocationsBefore + 2);
         assertThat(source.isShared(reduced.bytes(0))).isTrue();
     }
 
@@ -119,53 +119,53 @@ class ReducedMemoryTest {
         RootMemory privateRoots = new RootMemory(buckets, DType.F32, BufferSource.PRIVATE);
         privateRoots.putLocal(ROOT, privateRoots.newGradient(table));
         ReducedMemory privateReduced = new ReducedMemory(buckets, privateRoots, BufferSource.PRIVATE);
-        privateReduced.enterGeneration(bucket(B));
+        privateReduced.enterGeneration(bucket(BUCKET));
 
-        privateReduced.reductionBuffer(B).putFloat(0, 2);
+        privateReduced.reductionBuffer(BUCKET).putFloat(0, 2);
 
-        assertThat(privateRoots.local(B, ROOT).getFloat(0)).isEqualTo(2);
+        assertThat(privateRoots.local(BUCKET, ROOT).getFloat(0)).isEqualTo(2);
     }
 
     @Test
     void shouldReadARemoteBucketInPlaceAndCloseItOnDrop() {
-        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
+        ByteBuffer remote = source.allocate(buckets.bucket(BUCKET).length() * (long) Float.BYTES);
         remote.putFloat(0, 5);
-        ReadableSource.Sent sent = source.send(remote);
+        FakeSharedMemory.SentBuffer sent = source.send(remote);
 
-        assertThat(reduced.attachRemote(B, sent)).isTrue();
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(5);
-        assertThat(reduced.isValid(B)).isTrue();
+        assertThat(reduced.attachRemote(BUCKET, sent)).isTrue();
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(5);
+        assertThat(reduced.isValid(BUCKET)).isTrue();
         assertThat(sent.open).isOne();
         source.invalidate(remote);
-        assertThat(reduced.isValid(B)).isFalse();
+        assertThat(reduced.isValid(BUCKET)).isFalse();
 
         reduced.releaseAll();
         assertThat(sent.open).isZero();
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(1);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(1);
     }
 
     @Test
     void shouldRejectAnInvalidatedRemoteBucket() {
-        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
-        ReadableSource.Sent sent = source.send(remote);
+        ByteBuffer remote = source.allocate(buckets.bucket(BUCKET).length() * (long) Float.BYTES);
+        FakeSharedMemory.SentBuffer sent = source.send(remote);
         source.invalidate(remote);
 
-        assertThat(reduced.attachRemote(B, sent)).isFalse();
-        assertThat(reduced.attachRemote(B, () -> null)).isFalse();
+        assertThat(reduced.attachRemote(BUCKET, sent)).isFalse();
+        assertThat(reduced.attachRemote(BUCKET, () -> null)).isFalse();
 
         assertThat(sent.open).isZero();
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(1);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(1);
     }
 
     @Test
     void shouldReplaceARemoteViewWithReceivedBytes() {
-        ByteBuffer remote = source.allocate(buckets.bucket(B).length() * (long) Float.BYTES);
-        ReadableSource.Sent sent = source.send(remote);
-        reduced.attachRemote(B, sent);
+        ByteBuffer remote = source.allocate(buckets.bucket(BUCKET).length() * (long) Float.BYTES);
+        FakeSharedMemory.SentBuffer sent = source.send(remote);
+        reduced.attachRemote(BUCKET, sent);
 
-        reduced.receiveBuffer(B).putFloat(0, 6);
+        reduced.receiveBuffer(BUCKET).putFloat(0, 6);
 
         assertThat(sent.open).isZero();
-        assertThat(reduced.bytes(B).getFloat(0)).isEqualTo(6);
+        assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(6);
     }
 }

@@ -16,8 +16,8 @@ class RootMemoryTest {
     private static final LeafTree.Node LEFT = new LeafTree.Node(0, 0);
     private static final LeafTree.Node RIGHT = new LeafTree.Node(0, 1);
 
-    private final ParameterTable table = TinyModels.raw();
-    private final ReadableSource source = new ReadableSource();
+    private final ParameterTable table = TinyModels.smallDenseTable();
+    private final FakeSharedMemory source = new FakeSharedMemory();
     private final RootMemory roots = new RootMemory(BucketPlan.of(table), DType.F32, source);
 
     @Test
@@ -25,14 +25,14 @@ class RootMemoryTest {
         roots.putLocal(LEFT, roots.newGradient(table));
         roots.inbox(0, RIGHT);
 
-        assertThat(source.count()).isEqualTo(table.vectors().size());
+        assertThat(source.allocationCount()).isEqualTo(table.vectors().size());
     }
 
     @Test
     void shouldInvalidateLocalRootsBeforeReuse() {
         FlatVectors gradient = roots.newGradient(table);
         roots.putLocal(LEFT, gradient);
-        ReadableSource.Sent sent = source.send(roots.local(0, LEFT));
+        FakeSharedMemory.SentBuffer sent = source.send(roots.local(0, LEFT));
         assertThat(sent.open().intact()).isTrue();
 
         roots.dropLocal();
@@ -43,7 +43,7 @@ class RootMemoryTest {
     @Test
     void shouldInvalidateSentRootsAndFreeUnusedOnesInANewGeneration() {
         roots.putLocal(LEFT, roots.newGradient(table));
-        ReadableSource.Sent sent = source.send(roots.local(0, LEFT));
+        FakeSharedMemory.SentBuffer sent = source.send(roots.local(0, LEFT));
         ByteBuffer left = roots.inbox(0, LEFT);
         ByteBuffer right = roots.inbox(0, RIGHT);
         left.putFloat(0, 3);

@@ -46,7 +46,7 @@ class CudaKernelsSystemTest {
     @BeforeEach
     @AfterEach
     void resetToH800() {
-        StandIn.configure(StandIn.H800, StandIn.MEMORY);
+        StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
         StandIn.resetCounters();
     }
 
@@ -54,61 +54,64 @@ class CudaKernelsSystemTest {
     @ParameterizedTest
     @EnumSource
     void everyPassOfEveryFamilyRunsAndFreesItsMemory(TrainSpec.Precision precision) {
-        Runnable all = () -> OnDevice.run(Placement.CUDA, gpu -> {
-            long open = gpu.memory().openTensors();
+        Runnable runAllCases = () -> OnDevice.run(Placement.CUDA, gpu -> {
+            long openTensorsBefore = gpu.memory().openTensors();
             SelfTestCase.all(precision).forEach(test -> SelfTestPasses.compute(gpu, test));
-            assertThat(gpu.memory().openTensors()).isEqualTo(open);
+            assertThat(gpu.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
-        all.run();
+        runAllCases.run();
 
-        StandIn.Figures figures = StandIn.figures();
-        assertThat(figures.launches("flash_bwd") > 0).isEqualTo(precision == BF16_MIXED);
-        assertThat(figures.launches("fmha_cutlassB") > 0).isEqualTo(precision == FP32);
-        all.run();
-        assertThat(StandIn.figures().get("device bytes"))
+        StandIn.Stats counters = StandIn.stats();
+        assertThat(counters.launches("flash_bwd") > 0).isEqualTo(precision == BF16_MIXED);
+        assertThat(counters.launches("fmha_cutlassB") > 0).isEqualTo(precision == FP32);
+        runAllCases.run();
+        assertThat(StandIn.stats().get("device bytes"))
                 .as("only the cuBLAS workspaces remain allocated")
-                .isEqualTo(figures.get("device bytes"));
+                .isEqualTo(counters.get("device bytes"));
     }
 
     @Test
-    void packedRowsTakeOneCallOfAttention() {
+    void packedSequencesNeedOneAttentionLaunch() {
         SelfTestCase qwen2 = SelfTestCase.all(BF16_MIXED).get(0);
         OnDevice.run(
                 Placement.CUDA,
                 gpu -> SelfTestPasses.compute(
                         gpu, new SelfTestCase("", qwen2.table(), BF16_MIXED, EnumSet.of(SelfTestCase.Pass.EXAMPLES))));
 
-        assertThat(StandIn.figures().launches("flash_fwd")).isEqualTo(1);
-        assertThat(StandIn.figures().launches("flash_bwd_dq_dk_dv")).isEqualTo(1);
+        assertThat(StandIn.stats().launches("flash_fwd")).isEqualTo(1);
+        assertThat(StandIn.stats().launches("flash_bwd_dq_dk_dv")).isEqualTo(1);
     }
 
     @Test
-    void aMicroBatchOfSteelLlmStaysWithinItsBounds() {
+    void aSteelLlmMicroBatchStaysWithinItsLaunchAndMemoryBudgets() {
         ModelSpec model = TrainingRate.STEEL_LLM;
         assertThat(ParameterTable.of(model).elements()).isEqualTo(1_122_922_770L);
-        Map<String, StandIn.Figures> snapshots = microBatch(model, 8, 2048);
-        StandIn.Figures all = snapshots.get("end");
-        double head = snapshots.get("after the head").traffic()
-                - snapshots.get("before the head").traffic();
+        Map<String, StandIn.Stats> snapshots = profileMicroBatch(model, 8, 2048);
+        StandIn.Stats totals = snapshots.get("end");
+        double lmHeadTraffic = snapshots.get("after the head").memoryTrafficBytes()
+                - snapshots.get("before the head").memoryTrafficBytes();
         System.out.printf(
                 "a micro-batch of 8 x 2048: %d launches, %.0f GB of traffic (%.0f GB in the head), %.1f GiB at the peak%n",
-                all.launches(""), all.traffic() / GB, head / GB, all.get("peak device bytes") / (1 << 30));
+                totals.launches(""),
+                totals.memoryTrafficBytes() / GB,
+                lmHeadTraffic / GB,
+                totals.get("peak device bytes") / (1 << 30));
 
         // Each of the 4 chunks reads or writes its 622 M logits 10 times, at 2 or 4 bytes each. With the LM head, that
         // makes 102 GB.
-        assertThat(head).isBetween(100 * GB, 130 * GB);
-        assertThat(all.traffic()).isLessThan(400 * GB);
-        assertThat(all.launches("")).isLessThan(4_000);
-        assertThat(all.get("peak device bytes")).isLessThan(24.0 * (1 << 30));
-        assertThat(all.get("waits"))
+        assertThat(lmHeadTraffic).isBetween(100 * GB, 130 * GB);
+        assertThat(totals.memoryTrafficBytes()).isLessThan(400 * GB);
+        assertThat(totals.launches("")).isLessThan(4_000);
+        assertThat(totals.get("peak device bytes")).isLessThan(24.0 * (1 << 30));
+        assertThat(totals.get("waits"))
                 .as("device syncs: IDs, targets, two RoPE tables, the loss and one per LM head chunk")
                 .isLessThanOrEqualTo(9);
-        assertThat(all.get("pageable bytes up") + all.get("pageable bytes down"))
+        assertThat(totals.get("pageable bytes up") + totals.get("pageable bytes down"))
                 .isLessThan(2e6);
         // Deterministic FlashAttention backward has one accumulator per thread block, and 8 x 32 heads fill the GPU
         // with one block each. The non-deterministic kernel would launch one block per 128 keys.
-        assertThat(all.launches("flash_bwd_dq_dk_dv")).isEqualTo(18);
-        assertThat(all.gridX("flash_bwd_dq_dk_dv")).isEqualTo(1);
+        assertThat(totals.launches("flash_bwd_dq_dk_dv")).isEqualTo(18);
+        assertThat(totals.gridX("flash_bwd_dq_dk_dv")).isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -124,7 +127,7 @@ class CudaKernelsSystemTest {
         // Attention has two matmuls forward and four backward. The causal mask halves each.
         double attention = 6 * 2.0 * model.attention().queryWidth() * length * length / 2;
 
-        assertThat(microBatch(model, 2, length).get("end").get("bf16 flops"))
+        assertThat(profileMicroBatch(model, 2, length).get("end").get("bf16 flops"))
                 .isEqualTo(2 * (FlopCount.ofSequence(model, length) - attention));
     }
 
@@ -132,18 +135,18 @@ class CudaKernelsSystemTest {
      * Runs a micro-batch that accumulates into existing gradients. Returns the GPU counters before the LM head, after
      * it and at the end.
      */
-    private static Map<String, StandIn.Figures> microBatch(ModelSpec model, int rows, int length) {
+    private static Map<String, StandIn.Stats> profileMicroBatch(ModelSpec model, int rows, int length) {
         ParameterTable table = ParameterTable.of(model);
-        Map<String, StandIn.Figures> snapshots = new HashMap<>();
+        Map<String, StandIn.Stats> snapshots = new HashMap<>();
         SectionListener listener = new SectionListener() {
             @Override
             public void beforeForward(int section) {
-                snapshots.put("before the head", StandIn.figures());
+                snapshots.put("before the head", StandIn.stats());
             }
 
             @Override
             public void onGradient(int section) {
-                snapshots.putIfAbsent("after the head", StandIn.figures());
+                snapshots.putIfAbsent("after the head", StandIn.stats());
             }
         };
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
@@ -152,11 +155,11 @@ class CudaKernelsSystemTest {
             try (SteelDecoder decoder =
                             new SteelDecoder(gpu, table, BF16_MIXED, Arithmetic.NEWEST.forRun(table.spec(), null));
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
-                    DeviceVectors sums = decoder.deviceOnlyGradient()) {
+                    DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 StandIn.resetCounters();
                 StandIn.countingTraffic(() -> decoder.forwardBackward(
-                        batch, weights, loss, new GradientTarget(sums, true, 1), 0, listener, () -> false));
-                snapshots.put("end", StandIn.figures());
+                        batch, weights, loss, new GradientTarget(gradients, true, 1), 0, listener, () -> false));
+                snapshots.put("end", StandIn.stats());
             }
         });
         return snapshots;
@@ -165,7 +168,7 @@ class CudaKernelsSystemTest {
     @Test
     void aCallThatRunsOutOfMemoryFreesItsArguments() {
         OnDevice.run(Placement.CUDA, gpu -> {
-            StandIn.configure(StandIn.H800, (long) StandIn.figures().get("device bytes") + (5L << 30));
+            StandIn.configure(StandIn.H800_CAPABILITY, (long) StandIn.stats().get("device bytes") + (5L << 30));
             for (int attempt = 0; attempt < 3; attempt++) {
                 try (DeviceTensor large = gpu.memory().empty(1L << 30)) {
                     Throwable failure =
@@ -178,7 +181,7 @@ class CudaKernelsSystemTest {
             }
         });
         assertThat(DeviceFault.fatal()).isNotDone();
-        assertThat(StandIn.figures().get("device bytes"))
+        assertThat(StandIn.stats().get("device bytes"))
                 .as("after the kernels are closed")
                 .isLessThan(GB);
     }
@@ -189,24 +192,24 @@ class CudaKernelsSystemTest {
         "12, BF16_MIXED, 90, 'multiple of 8, and this model has 12'",
         "64, BF16_MIXED, 75, 'this GPU has 7.5'"
     })
-    void refusesWhatAttentionDoesNotSupport(
+    void rejectsUnsupportedHeadSizesAndComputeCapabilities(
             int headSize, TrainSpec.Precision precision, int capability, String message) {
         OnDevice.run(Placement.CUDA, gpu -> {
-            StandIn.configure(capability, StandIn.MEMORY);
-            assertThatThrownBy(() -> SelfTestPasses.compute(gpu, withHeads(headSize, precision)))
+            StandIn.configure(capability, StandIn.MEMORY_BYTES);
+            assertThatThrownBy(() -> SelfTestPasses.compute(gpu, caseWithHeadSize(headSize, precision)))
                     .isInstanceOf(DeviceMissingException.class)
                     .hasMessageContaining(message);
         });
     }
 
-    static SelfTestCase withHeads(int headSize, TrainSpec.Precision precision) {
+    static SelfTestCase caseWithHeadSize(int headSize, TrainSpec.Precision precision) {
         SelfTestCase steel = SelfTestCase.ofRun(
                 TrainingRate.STEEL_LLM.toBuilder().headSize(headSize).build(), precision, null);
         return new SelfTestCase("", steel.table(), precision, EnumSet.allOf(SelfTestCase.Pass.class));
     }
 
     @Test
-    void theFingerprintHasWhatCublasResultsDependOn() {
+    void theFingerprintIncludesDeviceSmCountAndCublasVersion() {
         OnDevice.run(Placement.CUDA, gpu -> {
             Map<String, String> items = DeviceFingerprint.items(gpu);
 
@@ -217,12 +220,12 @@ class CudaKernelsSystemTest {
 
     @ParameterizedTest
     @CsvSource({"FP32, fp32 flops, bf16 flops", "BF16_MIXED, bf16 flops, fp32 flops"})
-    void measuresThePeakInTheRunsPrecision(TrainSpec.Precision precision, String used, String unused) {
+    void measuresPeakFlopsInTheTrainingPrecision(TrainSpec.Precision precision, String used, String unused) {
         OnDevice.run(Placement.CUDA, gpu -> GemmRate.measure(gpu, precision, System::nanoTime));
 
-        StandIn.Figures figures = StandIn.figures();
-        assertThat(figures.get(used)).isPositive();
-        assertThat(figures.get(unused)).isZero();
-        assertThat(figures.get("waits")).as("one device sync per GEMM").isEqualTo(figures.launches("cublas"));
+        StandIn.Stats counters = StandIn.stats();
+        assertThat(counters.get(used)).isPositive();
+        assertThat(counters.get(unused)).isZero();
+        assertThat(counters.get("waits")).as("one device sync per GEMM").isEqualTo(counters.launches("cublas"));
     }
 }

@@ -26,18 +26,18 @@ class CudaValuesSystemTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyPassOfEveryFamilyGivesTheCpusValues(TrainSpec.Precision precision) {
+    void everyPassOfEveryModelFamilyMatchesTheCpu(TrainSpec.Precision precision) {
         assertCloseToTheCpu(SelfTestCase.all(precision));
     }
 
     @ParameterizedTest
     @CsvSource({"4, FP32", "12, FP32", "8, BF16_MIXED", "80, BF16_MIXED", "192, BF16_MIXED", "264, BF16_MIXED"})
-    void computesTheOtherHeadSizes(int headSize, TrainSpec.Precision precision) {
+    void matchesTheCpuForUnusualHeadSizes(int headSize, TrainSpec.Precision precision) {
         StandIn.resetCounters();
 
-        assertCloseToTheCpu(List.of(CudaKernelsSystemTest.withHeads(headSize, precision)));
+        assertCloseToTheCpu(List.of(CudaKernelsSystemTest.caseWithHeadSize(headSize, precision)));
 
-        assertThat(StandIn.figures().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
+        assertThat(StandIn.stats().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
                 .isPositive();
     }
 
@@ -60,12 +60,17 @@ class CudaValuesSystemTest {
             the factor of the head is 10 % off | BF16_MIXED | store_scaled | alpha=factor | alpha=1.1 * factor | self-test: the norm of .*lm_head
             the head keeps its old gradient | BF16_MIXED | store_scaled | torch.zero_(sum) | pass | self-test: .*lm_head
             """)
-    void catchesAPlantedFault(
-            String fault, TrainSpec.Precision precision, String kernel, String right, String wrong, String message) {
+    void catchesAnInjectedKernelBug(
+            String fault,
+            TrainSpec.Precision precision,
+            String kernel,
+            String originalCode,
+            String buggyCode,
+            String message) {
         SelfTestCase qwen2 = SelfTestCase.all(precision).get(0);
         OnDevice.run(cpu -> {
             try (KernelLibrary gpu =
-                    new EditedKernels().replace(kernel, right, wrong).open(Placement.CUDA)) {
+                    new EditedKernels().replace(kernel, originalCode, buggyCode).open(Placement.CUDA)) {
                 assertThatThrownBy(() -> SelfTest.requirePass(cpu, gpu, qwen2), "%s", fault)
                         .hasMessageFindingMatch(message);
             }

@@ -58,7 +58,7 @@ class GpuBranchesTest {
             """;
 
     @Test
-    void flashAttentionGivesTheGradientsOfTheCpusAttention() {
+    void flashAttentionGradientsMatchCpuAttention() {
         // One model has GQA with QK-norm. The other has a Soft MoE layer, which depends on the attention output at
         // padding positions.
         List<SelfTestCase> cases = SelfTestCase.all(TrainSpec.Precision.FP32).stream()
@@ -87,15 +87,15 @@ class GpuBranchesTest {
     }
 
     @Test
-    void theHeadsSinglePassGivesTheSumOfItsThreePasses() {
+    void fusedLmHeadAccumulationMatchesTheUnfusedVersion() {
         SelfTestCase test = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, TrainSpec.Precision.BF16_MIXED, null);
         OnDevice.run(cpu -> {
-            try (KernelLibrary threePasses = withBf16Head().open();
-                    KernelLibrary singlePass = withBf16Head()
+            try (KernelLibrary unfused = withBf16Head().open();
+                    KernelLibrary fused = withBf16Head()
                             .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
                             .open()) {
                 // The only difference is an fp32 fused multiply-add.
-                assertThat(SelfTest.run(threePasses, singlePass, test).maxRelativeError())
+                assertThat(SelfTest.run(unfused, fused, test).maxRelativeError())
                         .isLessThan(1e-6);
             }
         });

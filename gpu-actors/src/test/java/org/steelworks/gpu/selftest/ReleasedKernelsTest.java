@@ -34,7 +34,7 @@ class ReleasedKernelsTest {
     }
 
     /**
-     * Returns all passes for LoRA models and only inference passes for the others. {@code SameResultsTest} covers
+     * Returns all passes for LoRA models and only inference passes for the others. {@code KernelCompatibilityTest} covers
      * training without an adapter.
      */
     private static List<SelfTestCase> cases(TrainSpec.Precision precision) {

@@ -20,19 +20,19 @@ import org.steelworks.gpu.tensor.Placement;
 
 /** Runs the self-test with real values, using a CPU with separate memory as the device. */
 class SelfTestTest {
-    private static final SelfTestCase STEEL = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, BF16_MIXED, null);
+    private static final SelfTestCase STEEL_LLM_CASE = SelfTestCase.ofRun(TrainingRate.STEEL_LLM, BF16_MIXED, null);
 
     @Test
-    void acceptsADeviceThatComputesAsTheCpuDoes() {
+    void acceptsADeviceThatMatchesTheCpu() {
         OnDevice.run(cpu -> {
             try (KernelLibrary device = KernelLibrary.open(Placement.HOST_APART)) {
-                long open = device.memory().openTensors();
-                SelfTestRule.Verdict verdict = SelfTest.run(cpu, device, STEEL);
+                long openTensorsBefore = device.memory().openTensors();
+                SelfTestRule.Verdict verdict = SelfTest.run(cpu, device, STEEL_LLM_CASE);
 
                 assertThat(verdict.failure()).isEmpty();
                 assertThat(verdict.maxRelativeError()).isZero();
-                assertThat(SelfTest.requirePass(cpu, device, STEEL)).isEqualTo(verdict.digest());
-                assertThat(device.memory().openTensors()).isEqualTo(open);
+                assertThat(SelfTest.requirePass(cpu, device, STEEL_LLM_CASE)).isEqualTo(verdict.digest());
+                assertThat(device.memory().openTensors()).isEqualTo(openTensorsBefore);
             }
         });
     }
@@ -42,16 +42,16 @@ class SelfTestTest {
      * either against fp32.
      */
     @Test
-    void leavesRoomForTheRoundingOfBf16() {
+    void toleranceAllowsForBf16Rounding() {
         List<SelfTestCase> cases = new ArrayList<>(SelfTestCase.all(BF16_MIXED));
-        cases.add(STEEL);
+        cases.add(STEEL_LLM_CASE);
         SoftAssertions softly = new SoftAssertions();
         OnDevice.run(cpu -> {
             for (SelfTestCase test : cases) {
-                Map<String, float[]> rounded = SelfTestPasses.compute(cpu, test);
-                Map<String, float[]> exact =
+                Map<String, float[]> bf16Results = SelfTestPasses.compute(cpu, test);
+                Map<String, float[]> fp32Results =
                         SelfTestPasses.compute(cpu, new SelfTestCase(test.name(), test.table(), FP32, test.passes()));
-                SelfTestRule.Verdict verdict = SelfTestRule.judge(rounded, rounded, exact, BF16_MIXED);
+                SelfTestRule.Verdict verdict = SelfTestRule.judge(bf16Results, bf16Results, fp32Results, BF16_MIXED);
 
                 softly.assertThat(verdict.maxRelativeError())
                         .as("%s: %s", test.name(), verdict.worstResult())
@@ -75,11 +75,11 @@ class SelfTestTest {
                 "add_rows | return sum_VD | return torch.div_(sum_VD, 0.) | embed_tokens",
                 "add_rows | return sum_VD | return torch.add_(sum_VD, torch.rand_like(sum_VD), alpha=1e-7) | different bits"
             })
-    void refusesADeviceWithAWrongKernel(String kernel, String text, String wrong, String message) {
+    void refusesADeviceWithAWrongKernel(String kernel, String originalCode, String buggyCode, String message) {
         OnDevice.run(cpu -> {
             try (KernelLibrary device =
-                    new EditedKernels().replace(kernel, text, wrong).open()) {
-                assertThatThrownBy(() -> SelfTest.requirePass(cpu, device, STEEL))
+                    new EditedKernels().replace(kernel, originalCode, buggyCode).open()) {
+                assertThatThrownBy(() -> SelfTest.requirePass(cpu, device, STEEL_LLM_CASE))
                         .isInstanceOf(DeviceMissingException.class)
                         .hasMessageContainingAll("failed its self-test", message, "steel doctor --gpu");
             }

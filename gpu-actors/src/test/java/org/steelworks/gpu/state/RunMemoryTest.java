@@ -14,7 +14,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 class RunMemoryTest {
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
-    void shouldReleaseUnheldStateOnceAndKeepComputeWeights(TrainSpec.Precision precision) {
+    void shouldReleaseTheStateOfUnownedBucketsOnceAndKeepComputeWeights(TrainSpec.Precision precision) {
         RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), precision);
         int buckets = memory.buckets().size();
         for (int bucket = 0; bucket < buckets; bucket++) {
@@ -23,15 +23,17 @@ class RunMemoryTest {
             memory.secondMoment(bucket).putInt(0, bucket);
             memory.computeWeight(bucket).putInt(0, -1);
         }
-        BitSet held = new BitSet();
-        held.set(0, 2);
-        int masters =
+        BitSet ownedBuckets = new BitSet();
+        ownedBuckets.set(0, 2);
+        int releasedMasterWeightCount =
                 (int) IntStream.range(2, buckets).filter(memory::hasBf16Copy).count();
 
-        List<ByteBuffer> unused = memory.retain(held);
+        List<ByteBuffer> unused = memory.retain(ownedBuckets);
 
-        assertThat(unused).hasSize(2 * (buckets - 2) + masters).allMatch(buffer -> buffer.getInt(0) >= 2);
+        assertThat(unused)
+                .hasSize(2 * (buckets - 2) + releasedMasterWeightCount)
+                .allMatch(buffer -> buffer.getInt(0) >= 2);
         assertThat(memory.firstMoment(1).getInt(0)).isOne();
-        assertThat(memory.retain(held)).isEmpty();
+        assertThat(memory.retain(ownedBuckets)).isEmpty();
     }
 }

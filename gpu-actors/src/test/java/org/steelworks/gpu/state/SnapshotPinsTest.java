@@ -23,38 +23,39 @@ class SnapshotPinsTest {
             .mapToInt(bucket -> bucket.ordinal())
             .toArray();
 
-    private void set(float value) {
+    private void setFirstWeights(float value) {
         for (int bucket : allBuckets) {
             memory.weight(bucket).putFloat(0, value);
         }
     }
 
-    private List<Float> written() throws IOException {
-        List<Float> first = new ArrayList<>();
+    private List<Float> snapshotFirstWeights() throws IOException {
+        List<Float> firstWeights = new ArrayList<>();
         for (int bucket : allBuckets) {
             pins.withBucket(
-                    memory.buckets().bucket(bucket), (weights, moment, square) -> first.add(weights.getFloat(0)));
+                    memory.buckets().bucket(bucket),
+                    (weights, firstMoment, secondMoment) -> firstWeights.add(weights.getFloat(0)));
         }
-        return first;
+        return firstWeights;
     }
 
     @Test
     @Faults(49)
-    void aDiskThatHangsHoldsUpAnUpdateUntilItsSnapshotIsAbandoned() throws Exception {
-        CountDownLatch writing = new CountDownLatch(1);
-        CountDownLatch hangs = new CountDownLatch(1);
+    void aHungSnapshotWriteBlocksTheUpdateUntilItIsAbandoned() throws Exception {
+        CountDownLatch writeStarted = new CountDownLatch(1);
+        CountDownLatch unblockWriter = new CountDownLatch(1);
         pins.pin(allBuckets);
-        CompletableFuture<Void> disk = CompletableFuture.runAsync(() -> {
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
             try {
-                pins.withBucket(memory.buckets().bucket(0), (weights, moment, square) -> {
-                    writing.countDown();
-                    await(hangs);
+                pins.withBucket(memory.buckets().bucket(0), (weights, firstMoment, secondMoment) -> {
+                    writeStarted.countDown();
+                    await(unblockWriter);
                 });
             } catch (IOException e) {
                 throw new IllegalStateException(e.getMessage(), e);
             }
         });
-        assertThat(writing.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(writeStarted.await(20, TimeUnit.SECONDS)).isTrue();
 
         CompletableFuture<Void> abandoner = CompletableFuture.runAsync(() -> {
             while (!pins.isWaiting()) {
@@ -67,22 +68,22 @@ class SnapshotPinsTest {
         abandoner.get(20, TimeUnit.SECONDS);
         assertThat(pins.waitCount()).isPositive();
         assertThatThrownBy(() -> pins.pin(allBuckets)).hasMessageContaining("still being written");
-        hangs.countDown();
-        assertThatThrownBy(disk::join).hasMessageContaining("changed before its snapshot was written");
+        unblockWriter.countDown();
+        assertThatThrownBy(writer::join).hasMessageContaining("changed before its snapshot was written");
         pins.release();
-        set(7);
+        setFirstWeights(7);
         pins.pin(allBuckets);
-        assertThat(written()).containsOnly(7f).hasSize(allBuckets.length);
+        assertThat(snapshotFirstWeights()).containsOnly(7f).hasSize(allBuckets.length);
     }
 
     @Test
     void shouldCopyABucketBeforeItIsOverwritten() throws Exception {
-        set(1);
+        setFirstWeights(1);
         pins.pin(allBuckets);
         pins.beforeUpdate(0);
         memory.weight(0).putFloat(0, 2);
 
-        assertThat(written()).containsOnly(1f).hasSize(allBuckets.length);
+        assertThat(snapshotFirstWeights()).containsOnly(1f).hasSize(allBuckets.length);
     }
 
     private static void await(CountDownLatch latch) throws IOException {

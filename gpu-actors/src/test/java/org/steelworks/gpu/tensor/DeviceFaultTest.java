@@ -15,7 +15,7 @@ class DeviceFaultTest {
         "CUDA error: CUBLAS_STATUS_ALLOC_FAILED when calling `cublasCreate(handle)`, true",
         "CUDA out of memory. Tried to allocate 2.00 GiB, true"
     })
-    void findsTheGpusErrorInACause(String line, boolean outOfMemory) {
+    void findsACudaErrorInTheCauseChain(String line, boolean outOfMemory) {
         Exception libtorch = new Exception("Traceback of TorchScript\nRuntimeError: " + line + "\nFor debugging");
 
         DeviceFault fault = DeviceFault.of(new Exception("step 3", libtorch)).orElseThrow();
@@ -25,7 +25,7 @@ class DeviceFaultTest {
     }
 
     @Test
-    void aWrongArgumentIsNotAFault() {
+    void aShapeErrorIsNotADeviceFault() {
         assertThat(DeviceFault.of(new Exception("RuntimeError: mat1 and mat2 shapes cannot be multiplied")))
                 .isEmpty();
         assertThat(DeviceFault.of(new Exception())).isEmpty();

@@ -53,7 +53,7 @@ class FlatVectorsTest {
     }
 
     @Test
-    void initialWeightsFollowTheSeed() {
+    void initialWeightsAreDeterminedByTheSeed() {
         FlatVectors weights = FlatVectors.initial(table, 1);
         assertThat(weights.bytes(1)).isEqualTo(FlatVectors.initial(table, 1).bytes(1));
         assertThat(weights.bytes(1)).isNotEqualTo(FlatVectors.initial(table, 2).bytes(1));
@@ -82,8 +82,8 @@ class FlatVectorsTest {
             ByteBuffer buffer = AlignedBuffers.allocate(DType.F32, 4);
             try (DeviceTensor view = library.memory().view(buffer, 2, 2);
                     DeviceTensor ones = library.memory().floats(1, 1, 1, 1)) {
-                try (DeviceTensor square = library.memory().view(buffer, 4)) {
-                    library.kernel("add_into").run(square, ones);
+                try (DeviceTensor flatView = library.memory().view(buffer, 4)) {
+                    library.kernel("add_into").run(flatView, ones);
                 }
                 buffer.putFloat(8, 5f);
                 assertThat(buffer.getFloat(0)).isEqualTo(1f);
@@ -105,17 +105,19 @@ class FlatVectorsTest {
     }
 
     @Test
-    void narrowingRoundsTheMatricesOnly() {
-        ParameterTable table = TinyModels.raw();
-        FlatVectors wide = FlatVectors.initial(table, 1);
-        int matrices = table.vector(1, VectorKind.MATMUL).ordinal();
-        wide.bytes(matrices).putFloat(4, 1.004f);
+    void bf16CastAffectsOnlyMatmulWeights() {
+        ParameterTable table = TinyModels.smallDenseTable();
+        FlatVectors fp32 = FlatVectors.initial(table, 1);
+        int matmulVectorIndex = table.vector(1, VectorKind.MATMUL).ordinal();
+        fp32.bytes(matmulVectorIndex).putFloat(4, 1.004f);
 
-        FlatVectors narrow = wide.withBf16Matrices();
+        FlatVectors mixedPrecision = fp32.withBf16Matrices();
 
-        assertThat(narrow.bytes(matrices).remaining())
-                .isEqualTo(wide.bytes(matrices).remaining() / 2);
-        assertThat(narrow.bytes(matrices).getShort(2)).as("1 + 1/128").isEqualTo((short) 0x3f81);
-        assertThat(narrow.bytes(0)).as("the embedding").isEqualTo(wide.bytes(0));
+        assertThat(mixedPrecision.bytes(matmulVectorIndex).remaining())
+                .isEqualTo(fp32.bytes(matmulVectorIndex).remaining() / 2);
+        assertThat(mixedPrecision.bytes(matmulVectorIndex).getShort(2))
+                .as("1 + 1/128")
+                .isEqualTo((short) 0x3f81);
+        assertThat(mixedPrecision.bytes(0)).as("the embedding").isEqualTo(fp32.bytes(0));
     }
 }

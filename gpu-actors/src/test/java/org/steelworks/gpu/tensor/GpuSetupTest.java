@@ -21,7 +21,7 @@ class GpuSetupTest {
     }
 
     @Test
-    void aNewerCardNeedsTheManualSetUp() {
+    void aNewerGpuNeedsManualSetup() {
         assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.INSTALLED).problem())
                 .contains("12.0", "Manual set-up");
         assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.MANUAL).ready())
@@ -29,7 +29,7 @@ class GpuSetupTest {
     }
 
     @Test
-    void findsACardWithoutItsDriver(@TempDir Path folder) throws IOException {
+    void detectsAGpuOnThePciBusWithoutADriver(@TempDir Path folder) throws IOException {
         Path device = Files.createDirectory(folder.resolve("0000:01:00.0"));
         Files.writeString(device.resolve("vendor"), "0x10de\n");
         Files.writeString(device.resolve("class"), "0x040300\n");

@@ -14,7 +14,7 @@ import org.steelworks.gpu.kernel.HostCopy;
 class PlacementTest {
     private final ByteBuffer host = AlignedBuffers.allocate(DType.F32, 3);
 
-    private float[] afterTheHostChanged(Placement placement) {
+    private float[] deviceValuesAfterHostWrite(Placement placement) {
         float[][] result = new float[1][];
         OnDevice.run(placement, library -> {
             host.asFloatBuffer().put(new float[] {1, 2, 3});
@@ -28,12 +28,12 @@ class PlacementTest {
 
     @Test
     void shouldViewSharedHostMemory() {
-        assertThat(afterTheHostChanged(Placement.HOST)).containsExactly(4, 5, 6);
+        assertThat(deviceValuesAfterHostWrite(Placement.HOST)).containsExactly(4, 5, 6);
     }
 
     @Test
     void shouldCopyToSeparateDeviceMemory() {
-        assertThat(afterTheHostChanged(Placement.HOST_APART)).containsExactly(1, 2, 3);
+        assertThat(deviceValuesAfterHostWrite(Placement.HOST_APART)).containsExactly(1, 2, 3);
     }
 
     @Test
@@ -46,17 +46,17 @@ class PlacementTest {
 
     @Test
     void shouldPinMemoryOnlyForCuda() {
-        try (PinnedMemory pages = PinnedMemory.of(Placement.HOST_APART)) {
-            pages.pin(host);
+        try (PinnedMemory pinnedMemory = PinnedMemory.of(Placement.HOST_APART)) {
+            pinnedMemory.pin(host);
 
-            assertThat(pages.pinning(BufferSource.PRIVATE)).isSameAs(BufferSource.PRIVATE);
+            assertThat(pinnedMemory.pinning(BufferSource.PRIVATE)).isSameAs(BufferSource.PRIVATE);
         }
     }
 
     @Test
     void shouldContinueUnpinnedWithoutADriver() {
-        try (PinnedMemory pages = PinnedMemory.of(Placement.CUDA)) {
-            ByteBuffer buffer = pages.pinning(BufferSource.PRIVATE).allocate(64);
+        try (PinnedMemory pinnedMemory = PinnedMemory.of(Placement.CUDA)) {
+            ByteBuffer buffer = pinnedMemory.pinning(BufferSource.PRIVATE).allocate(64);
 
             assertThat(buffer.remaining()).isEqualTo(64);
         }

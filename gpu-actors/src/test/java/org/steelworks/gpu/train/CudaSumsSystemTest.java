@@ -37,33 +37,37 @@ class CudaSumsSystemTest {
             .heads(8, 8)
             .feedForward(FeedForwardSpec.swiGlu(2816))
             .build();
-    private static final long ELEMENTS = ParameterTable.of(MODEL).elements();
+    private static final long PARAMETER_COUNT = ParameterTable.of(MODEL).elements();
 
     @AfterEach
     void restoreTheGpu() {
-        StandIn.configure(StandIn.H800, StandIn.MEMORY);
+        StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
     }
 
     @ParameterizedTest
     @EnumSource(TrainSpec.ReduceDtype.class)
-    void shouldMoveSumsToTheHostIfOnlyOneLeafFits(TrainSpec.ReduceDtype sums) {
-        long gradient = ELEMENTS * sums.dtype().bytes();
+    void shouldOffloadPartialSumsIfOnlyOneGradientFits(TrainSpec.ReduceDtype reduceDtype) {
+        long gradientBytes = PARAMETER_COUNT * reduceDtype.dtype().bytes();
         OnDevice.run(host -> {
-            long oneLeaf = (long) step(host, sums, 1).get("device bytes");
+            long singleLeafBytes = (long) runStep(host, reduceDtype, 1).get("device bytes");
 
-            StandIn.Figures roomy = step(host, sums, LEAVES);
-            assertThat(roomy.get("locked bytes down")).as("only the final sum is copied to the host").isEqualTo((double) gradient);
-            assertThat(roomy.get("device bytes")).isGreaterThan((double) (oneLeaf + gradient));
+            StandIn.Stats withAmpleMemory = runStep(host, reduceDtype, LEAVES);
+            assertThat(withAmpleMemory.get("locked bytes down"))
+                    .as("only the final sum is copied to the host")
+                    .isEqualTo((double) gradientBytes);
+            assertThat(withAmpleMemory.get("device bytes")).isGreaterThan((double) (singleLeafBytes + gradientBytes));
 
-            StandIn.configure(StandIn.H800, oneLeaf + gradient / 2);
-            StandIn.Figures tight = step(host, sums, LEAVES);
-            assertThat(tight.get("locked bytes down")).as("each leaf gradient is copied to the host").isEqualTo((double) LEAVES * gradient);
+            StandIn.configure(StandIn.H800_CAPABILITY, singleLeafBytes + gradientBytes / 2);
+            StandIn.Stats withLowMemory = runStep(host, reduceDtype, LEAVES);
+            assertThat(withLowMemory.get("locked bytes down"))
+                    .as("each leaf gradient is copied to the host")
+                    .isEqualTo((double) LEAVES * gradientBytes);
         });
     }
 
-    private static StandIn.Figures step(KernelLibrary host, TrainSpec.ReduceDtype sums, int leaves) {
-        TrainSpec template =
-                ApartDeviceTest.setup("tied", TrainSpec.Precision.BF16_MIXED).train();
+    private static StandIn.Stats runStep(KernelLibrary host, TrainSpec.ReduceDtype reduceDtype, int leaves) {
+        TrainSpec template = SeparateDeviceMemoryTest.setup("tied", TrainSpec.Precision.BF16_MIXED)
+                .train();
         TrainSpec train = new TrainSpec(
                 1,
                 LEAVES,
@@ -81,13 +85,13 @@ class CudaSumsSystemTest {
                 0,
                 TrainSpec.Device.CUDA,
                 List.of(),
-                sums);
+                reduceDtype);
         RunSetup setup = new RunSetup(new RunId("cuda"), MODEL, train, LENGTH, "", "", 1, 0);
         try (RunDevice device = RunDevice.open(host, setup, null, BufferSource.PRIVATE, null)) {
             device.reserve();
             StandIn.resetCounters();
             device.compute(1, new LeafRange(0, leaves), leaf -> new int[LENGTH + 1], () -> false, RootListener.NONE);
-            return StandIn.figures();
+            return StandIn.stats();
         }
     }
 }

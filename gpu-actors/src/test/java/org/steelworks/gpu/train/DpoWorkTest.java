@@ -38,7 +38,7 @@ class DpoWorkTest {
     private static final ObjectiveSpec.Dpo DPO = new ObjectiveSpec.Dpo(0.1, 0, false, 0, "", false);
 
     private final Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/dpo.safetensors");
-    private final double expected =
+    private final double expectedLoss =
             GoldenFiles.json("tuning/dpo.json").path("loss").asDouble();
 
     private int[] row(int row) {
@@ -68,7 +68,7 @@ class DpoWorkTest {
     }
 
     private static RunSetup setup() {
-        TrainSpec train = ApartDeviceTest.setup("raw_raw", TrainSpec.Precision.FP32)
+        TrainSpec train = SeparateDeviceMemoryTest.setup("raw_raw", TrainSpec.Precision.FP32)
                 .train()
                 .withBatch(PAIRS, PAIRS);
         return new RunSetup(
@@ -90,16 +90,16 @@ class DpoWorkTest {
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors policy = decoder.bind(
                             FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
-                    DeviceVectors initial = decoder.bind(TinyModels.weights("raw_raw"));
-                    DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
-                DpoWork computedReference = new DpoWork(decoder, setup(), () -> initial);
+                    DeviceVectors referenceWeights = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors gradients = decoder.bindWithoutLoading(gradient)) {
+                DpoWork computedReference = new DpoWork(decoder, setup(), () -> referenceWeights);
                 DpoWork storedReference = new DpoWork(decoder, setup(), null);
 
                 assertThat(computedReference.loss(samples(false), policy, () -> false))
-                        .isCloseTo(expected, within(1e-5));
+                        .isCloseTo(expectedLoss, within(1e-5));
                 assertThat(storedReference.loss(samples(true), policy, () -> false))
-                        .isCloseTo(expected, within(1e-5));
-                assertThat(computedReference.loss(samples(false), initial, () -> false))
+                        .isCloseTo(expectedLoss, within(1e-5));
+                assertThat(computedReference.loss(samples(false), referenceWeights, () -> false))
                         .as("loss when the policy equals the reference")
                         .isCloseTo(Math.log(2), within(1e-12));
                 double trainingLoss = computedReference
@@ -107,12 +107,12 @@ class DpoWorkTest {
                                         new long[] {0, 1},
                                         samples(false),
                                         policy,
-                                        new GradientTarget(sums, false, 1),
+                                        new GradientTarget(gradients, false, 1),
                                         SectionListener.NONE,
                                         () -> false)
                                 .sum()
                         / PAIRS;
-                assertThat(trainingLoss).isCloseTo(expected, within(1e-5));
+                assertThat(trainingLoss).isCloseTo(expectedLoss, within(1e-5));
             }
         });
     }
@@ -120,17 +120,18 @@ class DpoWorkTest {
     /** Precomputed reference log-probs come from one forward pass per pair and are rounded to fp32. */
     @ParameterizedTest
     @EnumSource
-    void shouldStartAtExactlyLn2WithStoredReferenceValues(TrainSpec.Precision precision) {
+    void shouldStartAtExactlyLn2WithPrecomputedReferenceLogprobs(TrainSpec.Precision precision) {
         OnDevice.run(library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, TinyModels.table("raw_raw"), precision);
-                    DeviceVectors initial = decoder.bind(TinyModels.weights("raw_raw"));
-                    DeviceVectors sums = decoder.deviceOnlyGradient()) {
+                    DeviceVectors referenceWeights = decoder.bind(TinyModels.weights("raw_raw"));
+                    DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 int[] samples = IntStream.range(0, PAIRS)
                         .flatMap(pair -> {
                             int[] sample = PairSample.of(row(pair), row(pair + PAIRS));
                             MicroBatch rows = MicroBatch.ofRows(PairSample.rows(sample, 1), 2)
                                     .withGroupSize(2);
-                            TokenObjective.TokenScores scores = decoder.tokenScores(rows, initial, () -> false);
+                            TokenObjective.TokenScores scores =
+                                    decoder.tokenScores(rows, referenceWeights, () -> false);
                             PairSample.setReferenceLogprobs(sample, (float) scores.sum(0), (float) scores.sum(1));
                             return Arrays.stream(sample);
                         })
@@ -140,8 +141,8 @@ class DpoWorkTest {
                         .run(
                                 new long[] {0, 1},
                                 samples,
-                                initial,
-                                new GradientTarget(sums, false, 1),
+                                referenceWeights,
+                                new GradientTarget(gradients, false, 1),
                                 SectionListener.NONE,
                                 () -> false);
 

@@ -31,12 +31,12 @@ import org.steelworks.gpu.tensor.FlatVectors;
 
 class GrpoWorkTest {
 
-    private static final int LENGTH = PromptSample.length(20, 8);
+    private static final int SAMPLE_LENGTH = PromptSample.length(20, 8);
 
     /** Gives distinct rewards to the completions of a five-token prompt, and equal rewards in every other group. */
-    private static final class Judge implements RewardFunction {
+    private static final class StubReward implements RewardFunction {
         @Override
-        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress) {
             return IntStream.range(0, answers.size())
                     .mapToObj(i -> new ScoredAnswer("", prompt.length == 5 ? i : 1, Verdict.RIGHT))
                     .toList();
@@ -63,26 +63,26 @@ class GrpoWorkTest {
     @EnumSource(ObjectiveSpec.Mean.class)
     void shouldMatchTheFullPassWhenSkippingEqualRewardGroups(ObjectiveSpec.Mean mean) {
         OnDevice.run(library -> {
-            Result full = leaf(library, mean, Double.MIN_VALUE);
+            Result full = runMicroBatch(library, mean, Double.MIN_VALUE);
 
-            Result shortened = leaf(library, mean, 0);
+            Result withSkipping = runMicroBatch(library, mean, 0);
 
-            assertThat(shortened).usingRecursiveComparison().isEqualTo(full);
+            assertThat(withSkipping).usingRecursiveComparison().isEqualTo(full);
             assertThat(full.tokens()).isGreaterThan(24);
             assertThat(full.gradient()).isNotEqualTo(new float[full.gradient().length]);
         });
     }
 
-    private static Result leaf(KernelLibrary library, ObjectiveSpec.Mean mean, double entropy) {
-        RunSetup plain = ApartDeviceTest.setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
-        ObjectiveSpec.Grpo grpo =
-                new ObjectiveSpec.Grpo(4, 20, 6, 1, 1, 0.2, 0, entropy, true, mean, "gsm8k", List.of(), false, false);
-        ObjectiveSpec objective = new ObjectiveSpec(LENGTH, grpo);
+    private static Result runMicroBatch(KernelLibrary library, ObjectiveSpec.Mean mean, double entropyCoefficient) {
+        RunSetup plain = SeparateDeviceMemoryTest.setup("raw_raw_gqa2", TrainSpec.Precision.FP32);
+        ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
+                4, 20, 6, 1, 1, 0.2, 0, entropyCoefficient, true, mean, "gsm8k", List.of(), false, false);
+        ObjectiveSpec objective = new ObjectiveSpec(SAMPLE_LENGTH, grpo);
         RunSetup setup = new RunSetup(plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, objective)
                 .withArithmetic(Arithmetic.V2);
         int[] samples = IntStream.of(9, 5, 1)
                 .flatMap(length -> Arrays.stream(
-                        PromptSample.of(IntStream.range(100, 100 + length).toArray(), "{}", LENGTH)))
+                        PromptSample.of(IntStream.range(100, 100 + length).toArray(), "{}", SAMPLE_LENGTH)))
                 .toArray();
         ParameterTable table = ParameterTable.of(setup.model());
         // Start with nonzero values, which the first group must overwrite.
@@ -90,14 +90,14 @@ class GrpoWorkTest {
         List<Integer> sections = new ArrayList<>();
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, Arithmetic.V2);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
-                DeviceVectors sums = decoder.bindWithoutLoading(gradient);
+                DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient);
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
-            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new Judge(), null, AnswerListener.NONE)
+            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE)
                     .run(
                             new long[] {0, 1, 2},
                             samples,
                             weights,
-                            new GradientTarget(sums, false, 1),
+                            new GradientTarget(deviceGradient, false, 1),
                             sections::add,
                             () -> false);
             return new Result(

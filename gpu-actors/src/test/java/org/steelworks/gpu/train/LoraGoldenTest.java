@@ -58,7 +58,7 @@ import org.steelworks.gpu.vector.VectorModel;
 class LoraGoldenTest {
     private static final int ROWS = 2;
     private static final int LENGTH = 12;
-    private static final int SAMPLES = 24;
+    private static final int SAMPLED_GRADIENT_ELEMENTS = 24;
     private static final int STEPS = 20;
 
     @ParameterizedTest
@@ -68,17 +68,17 @@ class LoraGoldenTest {
         JsonNode cases = GoldenFiles.json("lora/cases.json");
         assertThat(cases).isNotEmpty();
         OnDevice.run(library -> {
-            long open = library.memory().openTensors();
+            long openTensorsBefore = library.memory().openTensors();
             for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 Case golden = new Case(
                         testCase.getKey(),
                         testCase.getValue(),
                         GoldenFiles.floats(expected.get(testCase.getKey())),
                         precision);
-                golden.checkPasses(library);
+                golden.checkForwardAndBackward(library);
                 golden.checkTrajectory(library);
             }
-            assertThat(library.memory().openTensors()).isEqualTo(open);
+            assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
     }
 
@@ -89,7 +89,7 @@ class LoraGoldenTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"softmoe_v1_raw", "raw_senet", "softmoe_v2_raw_slots2", "softmoe_v3_senet"})
-    void shouldPassGradientsThroughFrozenMixtures(String variant) {
+    void shouldBackpropagateThroughFrozenMoeLayers(String variant) {
         ModelSpec model = GoldenFiles.spec(variant);
         FlatVectors base = TinyModels.weights(variant);
         FlatVectors adapter =
@@ -109,7 +109,7 @@ class LoraGoldenTest {
                 for (int i = 0; i < g.length; i++) {
                     expected[i / a.length] += 2 * g[i] * a[i % a.length];
                 }
-                assertThat(difference(values(lowRank, module + LoraAdapter.B_SUFFIX), expected))
+                assertThat(relativeError(values(lowRank, module + LoraAdapter.B_SUFFIX), expected))
                         .as(module)
                         .isLessThan(1e-4);
             }
@@ -128,13 +128,13 @@ class LoraGoldenTest {
         try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), precision);
                 DeviceVectors frozen = decoder.bind(base);
                 DeviceVectors weights = decoder.bind(adapter == null ? base : adapter);
-                DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
+                DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient)) {
             weights.attachToBase(frozen);
             MicroBatchLoss loss = decoder.forwardBackward(
                     batch,
                     weights,
                     CausalLmLoss.plain(MicroBatch.IGNORE_INDEX),
-                    new GradientTarget(sums, false, 1),
+                    new GradientTarget(deviceGradient, false, 1),
                     recompute,
                     SectionListener.NONE,
                     () -> false);
@@ -152,15 +152,15 @@ class LoraGoldenTest {
         return values;
     }
 
-    private static double difference(float[] actual, float[] expected) {
+    private static double relativeError(float[] actual, float[] expected) {
         assertThat(actual).hasSameSizeAs(expected);
-        double difference = 0;
+        double maxAbsError = 0;
         double largest = 0;
         for (int i = 0; i < actual.length; i++) {
-            difference = Math.max(difference, Math.abs(actual[i] - expected[i]));
+            maxAbsError = Math.max(maxAbsError, Math.abs(actual[i] - expected[i]));
             largest = Math.max(largest, Math.abs(expected[i]));
         }
-        return difference / largest;
+        return maxAbsError / largest;
     }
 
     private static final class Case {
@@ -172,7 +172,7 @@ class LoraGoldenTest {
         private final FlatVectors base;
         private final FlatVectors adapter;
         private final int[] ids;
-        private final int vocabulary;
+        private final int vocabSize;
 
         Case(String name, JsonNode golden, float[] expected, TrainSpec.Precision precision) {
             this.name = name;
@@ -186,13 +186,13 @@ class LoraGoldenTest {
             this.table = ParameterTable.of(
                     ModelConfigReader.read(golden.get("config").toString(), name)
                             .withLora(lora));
-            this.base = TinyModels.fromNames(table.base());
-            this.adapter = TinyModels.fromNames(table);
+            this.base = TinyModels.weightsSeededByName(table.base());
+            this.adapter = TinyModels.weightsSeededByName(table);
             this.ids = GoldenFiles.ints(golden.get("ids"));
-            this.vocabulary = table.spec().vocabSize();
+            this.vocabSize = table.spec().vocabSize();
         }
 
-        private double bound(String key) {
+        private double tolerance(String key) {
             return golden.get(key).get(precision.key()).asDouble() * (precision == TrainSpec.Precision.FP32 ? 10 : 4);
         }
 
@@ -200,7 +200,7 @@ class LoraGoldenTest {
             return table.parameters().stream().map(Parameter::name).sorted().toList();
         }
 
-        void checkPasses(KernelLibrary library) throws IOException {
+        void checkForwardAndBackward(KernelLibrary library) throws IOException {
             assertThat(TinyModels.crc(String.join(" ", names())))
                     .as("%s trains %s", name, names())
                     .isEqualTo(golden.get("parameters").asLong());
@@ -221,9 +221,9 @@ class LoraGoldenTest {
                             ? MarkedToken.withExampleStart(MarkedToken.context(ids[i]))
                             : MarkedToken.target(ids[i]))
                     .toArray();
-            Map.Entry<Double, FlatVectors> plain =
+            Map.Entry<Double, FlatVectors> unpacked =
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 0);
-            checkGradient("gradient", plain);
+            checkGradient("gradient", unpacked);
             checkGradient(
                     "gradient of a packed row",
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, 1), precision, 0));
@@ -231,7 +231,7 @@ class LoraGoldenTest {
                             .getValue()
                             .buffers())
                     .as("%s: recomputed gradient", name)
-                    .isEqualTo(plain.getValue().buffers());
+                    .isEqualTo(unpacked.getValue().buffers());
         }
 
         /** Checks the logits of a full pass and of cached decoding. */
@@ -241,15 +241,15 @@ class LoraGoldenTest {
                     DeviceVectors weights = decoder.bind(adapter);
                     KvCache cache = decoder.cache(LENGTH)) {
                 weights.attachToBase(frozen);
-                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabulary);
+                ByteBuffer logits = AlignedBuffers.allocate(DType.F32, (long) ids.length * vocabSize);
                 long[] longs = Arrays.stream(ids).asLongStream().toArray();
                 decoder.logits(MicroBatch.of(longs, longs, ROWS), weights, logits, () -> false);
                 checkLogits("logits", floats(logits), 0);
-                ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 2L * vocabulary);
+                ByteBuffer stepLogits = AlignedBuffers.allocate(DType.F32, 2L * vocabSize);
                 decoder.prefill(Arrays.copyOf(ids, 7), weights, cache, () -> false)
                         .close();
                 decoder.decodeStep(new int[] {ids[7]}, weights, List.of(cache), 2, stepLogits, () -> false);
-                checkLogits("logits of a step", Arrays.copyOf(floats(stepLogits), vocabulary), 7);
+                checkLogits("logits of a step", Arrays.copyOf(floats(stepLogits), vocabSize), 7);
             }
         }
 
@@ -268,10 +268,10 @@ class LoraGoldenTest {
         }
 
         private void checkLogits(String label, float[] actual, int firstPosition) {
-            float[] all = Arrays.copyOf(expected, ids.length * vocabulary);
+            float[] all = Arrays.copyOf(expected, ids.length * vocabSize);
             float[] replaced = all.clone();
-            System.arraycopy(actual, 0, replaced, firstPosition * vocabulary, actual.length);
-            assertThat(difference(replaced, all)).as("%s: %s", name, label).isLessThanOrEqualTo(bound("error"));
+            System.arraycopy(actual, 0, replaced, firstPosition * vocabSize, actual.length);
+            assertThat(relativeError(replaced, all)).as("%s: %s", name, label).isLessThanOrEqualTo(tolerance("error"));
         }
 
         /**
@@ -279,27 +279,27 @@ class LoraGoldenTest {
          * sampled elements.
          */
         private void checkGradient(String label, Map.Entry<Double, FlatVectors> result) {
-            FloatBuffer numbers = FloatBuffer.wrap(expected).position(ids.length * vocabulary);
-            assertThat(Math.abs(result.getKey() / numbers.get() - 1))
+            FloatBuffer goldenValues = FloatBuffer.wrap(expected).position(ids.length * vocabSize);
+            assertThat(Math.abs(result.getKey() / goldenValues.get() - 1))
                     .as("%s: loss", name)
-                    .isLessThanOrEqualTo(bound("error"));
+                    .isLessThanOrEqualTo(tolerance("error"));
             for (String parameter : names()) {
                 float[] actual = values(result.getValue(), parameter);
                 double norm = Math.sqrt(IntStream.range(0, actual.length)
                         .mapToDouble(i -> (double) actual[i] * actual[i])
                         .sum());
-                double difference = Math.abs(norm / numbers.get() - 1);
-                float largest = numbers.get();
-                int count = Math.min(SAMPLES, actual.length);
+                double relativeError = Math.abs(norm / goldenValues.get() - 1);
+                float largest = goldenValues.get();
+                int count = Math.min(SAMPLED_GRADIENT_ELEMENTS, actual.length);
                 for (int i = 0; i < count; i++) {
                     float sample = actual[i * (actual.length - 1) / Math.max(1, count - 1)];
-                    difference = Math.max(difference, Math.abs(sample - numbers.get()) / largest);
+                    relativeError = Math.max(relativeError, Math.abs(sample - goldenValues.get()) / largest);
                 }
-                assertThat(difference)
+                assertThat(relativeError)
                         .as("%s: %s of %s", name, label, parameter)
-                        .isLessThanOrEqualTo(bound("error"));
+                        .isLessThanOrEqualTo(tolerance("error"));
             }
-            assertThat(numbers.remaining()).isEqualTo(2 * STEPS);
+            assertThat(goldenValues.remaining()).isEqualTo(2 * STEPS);
         }
 
         void checkTrajectory(KernelLibrary library) throws IOException, InterruptedException {
@@ -308,7 +308,7 @@ class LoraGoldenTest {
                     adapter.bytes(parameter).asFloatBuffer().put(new float[(int) parameter.length()]);
                 }
             }
-            RunSetup setup = new RunSetup(new RunId("lora"), table.spec(), train(), LENGTH - 1, "", "", 1000, 0);
+            RunSetup setup = new RunSetup(new RunId("lora"), table.spec(), trainSpec(), LENGTH - 1, "", "", 1000, 0);
             float[] losses = new float[STEPS];
             float[] norms = new float[STEPS];
             try (RunDevice device = new RunDevice(
@@ -324,15 +324,15 @@ class LoraGoldenTest {
                 }
             }
             int end = expected.length;
-            assertThat(difference(losses, Arrays.copyOfRange(expected, end - 2 * STEPS, end - STEPS)))
+            assertThat(relativeError(losses, Arrays.copyOfRange(expected, end - 2 * STEPS, end - STEPS)))
                     .as("%s: losses", name)
-                    .isLessThanOrEqualTo(bound("trajectory_error"));
-            assertThat(difference(norms, Arrays.copyOfRange(expected, end - STEPS, end)))
+                    .isLessThanOrEqualTo(tolerance("trajectory_error"));
+            assertThat(relativeError(norms, Arrays.copyOfRange(expected, end - STEPS, end)))
                     .as("%s: gradient norms", name)
-                    .isLessThanOrEqualTo(bound("trajectory_error"));
+                    .isLessThanOrEqualTo(tolerance("trajectory_error"));
         }
 
-        private TrainSpec train() {
+        private TrainSpec trainSpec() {
             return new TrainSpec(
                     STEPS,
                     ROWS,

@@ -37,9 +37,16 @@ class PartialSumsTest {
     private static final int LEAVES = 11;
     private static final LeafTree TREE = new LeafTree(LEAVES);
 
-    private final RunSetup plain = ApartDeviceTest.setup("tied", TrainSpec.Precision.FP32);
+    private final RunSetup baseSetup = SeparateDeviceMemoryTest.setup("tied", TrainSpec.Precision.FP32);
     private final RunSetup setup = new RunSetup(
-            plain.run(), plain.model(), plain.train().withBatch(LEAVES, 1), plain.sequenceLength(), "", "", 1000, 0);
+            baseSetup.run(),
+            baseSetup.model(),
+            baseSetup.train().withBatch(LEAVES, 1),
+            baseSetup.sequenceLength(),
+            "",
+            "",
+            1000,
+            0);
     private final ParameterTable table = ParameterTable.of(setup.model());
     private final BucketPlan buckets = BucketPlan.of(table);
 
@@ -58,22 +65,27 @@ class PartialSumsTest {
         "F32, HOST_APART, 11"
     })
     void shouldRoundEachLeafAndEachSum(DType dtype, Placement placement, int maxDeviceLeaves) {
-        List<LeafRange> single = new ArrayList<>();
+        List<LeafRange> singleLeafRanges = new ArrayList<>();
         for (int leaf = 0; leaf < LEAVES; leaf++) {
-            single.add(new LeafRange(leaf, leaf + 1));
+            singleLeafRanges.add(new LeafRange(leaf, leaf + 1));
         }
-        Map<LeafTree.Node, float[]> leaves = new HashMap<>();
-        compute(DType.F32, Placement.HOST, 0, single, (node, values) -> leaves.put(node, rounded(dtype, values)));
+        Map<LeafTree.Node, float[]> leafGradients = new HashMap<>();
+        compute(
+                DType.F32,
+                Placement.HOST,
+                0,
+                singleLeafRanges,
+                (node, values) -> leafGradients.put(node, rounded(dtype, values)));
         List<LeafRange> ranges = List.of(
                 new LeafRange(0, LEAVES),
                 new LeafRange(1, 4),
                 new LeafRange(1, 10),
                 new LeafRange(4, 8),
-                single.get(3));
+                singleLeafRanges.get(3));
 
         compute(dtype, placement, maxDeviceLeaves, ranges, (node, values) -> assertThat(values)
                 .as("%s", node)
-                .isEqualTo(TREE.sum(node, leaves, (left, right) -> rounded(dtype, sum(left, right)))));
+                .isEqualTo(TREE.sum(node, leafGradients, (left, right) -> rounded(dtype, sum(left, right)))));
     }
 
     private static float[] sum(float[] left, float[] right) {
@@ -96,9 +108,9 @@ class PartialSumsTest {
             Placement placement,
             int maxDeviceLeaves,
             List<LeafRange> ranges,
-            BiConsumer<LeafTree.Node, float[]> eachRoot) {
+            BiConsumer<LeafTree.Node, float[]> subtreeSumConsumer) {
         OnDevice.run(placement, library -> {
-            long open = library.memory().openTensors();
+            long openTensorsBefore = library.memory().openTensors();
             RootMemory roots = new RootMemory(buckets, dtype, BufferSource.PRIVATE);
             GradientSumTransfer transfer = new GradientSumTransfer(library, table, dtype, BufferSource.PRIVATE);
             try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32);
@@ -114,13 +126,13 @@ class PartialSumsTest {
                     computation.run(
                             1,
                             range,
-                            leaf -> ApartDeviceTest.blocks(setup, 0, leaf, 1),
+                            leaf -> SeparateDeviceMemoryTest.randomTokenBlocks(setup, 0, leaf, 1),
                             () -> false,
                             RootListener.NONE);
-                    TREE.roots(range).forEach(root -> eachRoot.accept(root, values(roots, root)));
+                    TREE.roots(range).forEach(root -> subtreeSumConsumer.accept(root, values(roots, root)));
                 }
             }
-            assertThat(library.memory().openTensors()).isEqualTo(open);
+            assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
     }
 

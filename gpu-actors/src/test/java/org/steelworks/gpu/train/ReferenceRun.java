@@ -27,7 +27,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
  */
 record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     /** Called after each step. */
-    interface Watcher {
+    interface StepListener {
         void step(int step, Decision decision, RunMemory memory);
     }
 
@@ -75,26 +75,29 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     }
 
     /** Trains all steps. Device thread only. */
-    void train(KernelLibrary library, Watcher watcher) throws InterruptedException, IOException {
-        try (RunDevice device = RunDevice.open(library, setup, initial(), BufferSource.PRIVATE, null)) {
+    void train(KernelLibrary library, StepListener listener) throws InterruptedException, IOException {
+        try (RunDevice device = RunDevice.open(library, setup, initialWeights(), BufferSource.PRIVATE, null)) {
             TrainStep trainer = new TrainStep(
                     device, StepSpecs.of(setup, device.memory().buckets().size()));
             trainer.load(Base.initial());
-            int leaf = setup.train().leafSequences() * (setup.sequenceLength() + 1);
+            int tokensPerLeaf = setup.train().leafSequences() * (setup.sequenceLength() + 1);
             int leaves = setup.train().leaves();
             for (int step = 0; step < setup.train().steps(); step++) {
-                int first = step * leaves;
+                int firstLeaf = step * leaves;
                 Decision decision = trainer.run(
-                        step + 1, step, i -> Arrays.copyOfRange(tokens, (first + i) * leaf, (first + i + 1) * leaf));
-                watcher.step(step, decision, device.memory());
+                        step + 1,
+                        step,
+                        i -> Arrays.copyOfRange(
+                                tokens, (firstLeaf + i) * tokensPerLeaf, (firstLeaf + i + 1) * tokensPerLeaf));
+                listener.step(step, decision, device.memory());
             }
         }
     }
 
-    private StateSource initial() {
+    private StateSource initialWeights() {
         FlatVectors weights = FlatVectors.of(
                 ParameterTable.of(GoldenFiles.spec(variant)), GoldenFiles.tensors(variant + "/model.safetensors"));
-        return (Base base, Bucket bucket, ByteBuffer into, ByteBuffer moment, ByteBuffer square) ->
-                into.duplicate().put(weights.bytes(bucket));
+        return (Base base, Bucket bucket, ByteBuffer weightsOut, ByteBuffer firstMoment, ByteBuffer secondMoment) ->
+                weightsOut.duplicate().put(weights.bytes(bucket));
     }
 }

@@ -36,7 +36,7 @@ class ReferenceTrajectoriesTest {
 
     @ParameterizedTest
     @MethodSource("trajectories")
-    void lossNormAndRateOfEveryStep(String name) {
+    void shouldMatchLossGradNormAndLearningRateAtEveryStep(String name) {
         String folder = MODELS.resolve("trajectories").resolve(name).toString();
         JsonNode manifest = GoldenFiles.json(folder + "/manifest.json");
         JsonNode expected = GoldenFiles.json(folder + "/trajectory.json");

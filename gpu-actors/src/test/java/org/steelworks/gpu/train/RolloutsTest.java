@@ -22,34 +22,56 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.tensor.FlatVectors;
 
 class RolloutsTest {
-    private static final int NEW_TOKENS = 6;
+    private static final int MAX_NEW_TOKENS = 6;
 
     /** An eighth of the vocabulary counts as EOS, so that completions finish at different lengths. */
-    private static final Set<Integer> ENDS = IntStream.range(0, 64).boxed().collect(Collectors.toSet());
+    private static final Set<Integer> EOS_TOKEN_IDS =
+            IntStream.range(0, 64).boxed().collect(Collectors.toSet());
 
     /** Batching changes probabilities by only about 1e-7, too little to alter any of the few tokens sampled here. */
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v3_senet"})
-    void oneBatchGivesTheAnswersOfSeparatePrompts(String variant) {
+    void shouldGenerateTheSameCompletionsBatchedAndUnbatched(String variant) {
         OnDevice.run(library -> {
-            long open = library.memory().openTensors();
-            List<String> separate = answers(library, variant, Arithmetic.V1);
+            long openTensorsBefore = library.memory().openTensors();
+            List<String> unbatched = generateCompletions(library, variant, Arithmetic.V1);
 
-            assertThat(separate)
+            assertThat(unbatched)
                     .hasSize(12)
                     .anyMatch(answer -> answer.endsWith("true"))
                     .anyMatch(answer -> answer.endsWith("false"));
-            assertThat(answers(library, variant, Arithmetic.V2)).isEqualTo(separate);
-            assertThat(library.memory().openTensors()).isEqualTo(open);
+            assertThat(generateCompletions(library, variant, Arithmetic.V2)).isEqualTo(unbatched);
+            assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
     }
 
-    private static List<String> answers(KernelLibrary library, String variant, Arithmetic arithmetic) {
-        RunSetup plain = ApartDeviceTest.setup(variant, TrainSpec.Precision.FP32);
+    private static List<String> generateCompletions(KernelLibrary library, String variant, Arithmetic arithmetic) {
+        RunSetup baseSetup = SeparateDeviceMemoryTest.setup(variant, TrainSpec.Precision.FP32);
         ObjectiveSpec.Grpo grpo = new ObjectiveSpec.Grpo(
-                4, 20, NEW_TOKENS, 1, 1, 0.2, 0, 0, true, ObjectiveSpec.Mean.TOKEN, "gsm8k", List.of(), false, false);
+                4,
+                20,
+                MAX_NEW_TOKENS,
+                1,
+                1,
+                0.2,
+                0,
+                0,
+                true,
+                ObjectiveSpec.Mean.TOKEN,
+                "gsm8k",
+                List.of(),
+                false,
+                false);
         RunSetup setup = new RunSetup(
-                        plain.run(), plain.model(), plain.train(), 26, "", "", 1, 0, new ObjectiveSpec(40, grpo))
+                        baseSetup.run(),
+                        baseSetup.model(),
+                        baseSetup.train(),
+                        26,
+                        "",
+                        "",
+                        1,
+                        0,
+                        new ObjectiveSpec(40, grpo))
                 .withArithmetic(arithmetic);
         List<Rollouts.Group> groups = IntStream.of(1, 20, 7)
                 .mapToObj(length -> new Rollouts.Group(
@@ -62,11 +84,11 @@ class RolloutsTest {
         try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32, arithmetic);
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
-            try (DeviceVectors earlier = decoder.bind(FlatVectors.initial(table, 4))) {
+            try (DeviceVectors staleWeights = decoder.bind(FlatVectors.initial(table, 4))) {
                 // the packed copy of these weights must not be reused
-                rollouts.generate(groups, earlier, ENDS, () -> false);
+                rollouts.generate(groups, staleWeights, EOS_TOKEN_IDS, () -> false);
             }
-            return rollouts.generate(groups, weights, ENDS, () -> false).stream()
+            return rollouts.generate(groups, weights, EOS_TOKEN_IDS, () -> false).stream()
                     .flatMap(List::stream)
                     .map(answer -> Arrays.toString(answer.ids()) + answer.hasStopToken())
                     .toList();

@@ -37,11 +37,11 @@ class TrainingTrajectoryTest {
         double clip =
                 expected.path("grad_clip").asDouble(recipe.get("grad_clip").asDouble());
         RunSetup setup = ReferenceRun.setup(recipe, clip, TrainSpec.Precision.FP32, "raw_raw");
-        int last = recipe.get("max_steps").asInt() - 1;
+        int lastStep = recipe.get("max_steps").asInt() - 1;
 
         OnDevice.run(library -> new ReferenceRun(setup, "raw_raw", tokens).train(library, (step, decision, memory) -> {
             checkStep(step, decision, memory, expected);
-            if (step == last && run.equals("plain")) {
+            if (step == lastStep && run.equals("plain")) {
                 checkFinalWeights(memory, expected.get("tolerances"));
             }
         }));
@@ -80,28 +80,28 @@ class TrainingTrajectoryTest {
 
     private static void checkFinalWeights(RunMemory memory, JsonNode tolerances) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("trajectory/final.safetensors");
-        double[] all = new double[3];
-        double[] core = new double[3];
+        double[] allErrors = new double[3];
+        double[] strictErrors = new double[3];
         for (Map.Entry<String, HostTensor> actual :
                 memory.computeWeights().tensors().entrySet()) {
             float[] a = GoldenFiles.floats(actual.getValue());
             float[] b = GoldenFiles.floats(golden.get(actual.getKey()));
-            boolean isCore = !actual.getKey().equals("model.embed_tokens.weight")
+            boolean usesStrictTolerance = !actual.getKey().equals("model.embed_tokens.weight")
                     && !actual.getKey().endsWith("k_proj.bias");
             for (int i = 0; i < a.length; i++) {
-                accumulate(all, a[i], b[i]);
-                if (isCore) {
-                    accumulate(core, a[i], b[i]);
+                accumulate(allErrors, a[i], b[i]);
+                if (usesStrictTolerance) {
+                    accumulate(strictErrors, a[i], b[i]);
                 }
             }
         }
-        assertThat(Math.sqrt(core[0] / core[1]))
+        assertThat(Math.sqrt(strictErrors[0] / strictErrors[1]))
                 .isLessThanOrEqualTo(tolerances.get("core_final_weight_rel_l2").asDouble());
-        assertThat(core[2])
+        assertThat(strictErrors[2])
                 .isLessThanOrEqualTo(tolerances.get("core_final_weight_max_abs").asDouble());
-        assertThat(Math.sqrt(all[0] / all[1]))
+        assertThat(Math.sqrt(allErrors[0] / allErrors[1]))
                 .isLessThanOrEqualTo(tolerances.get("final_weight_rel_l2").asDouble());
-        assertThat(all[2])
+        assertThat(allErrors[2])
                 .isLessThanOrEqualTo(tolerances.get("final_weight_max_abs").asDouble());
     }
 

@@ -19,20 +19,20 @@ class AgentLoopTest {
 
     @Test
     void shouldRunTasksInOrderOnTheThreadThatPolls() throws Exception {
-        loop.start(new RecordingDuty(() -> 0));
+        loop.start(new RecordingPoller(() -> 0));
         for (int i = 0; i < 3; i++) {
             int number = i;
             loop.execute(
                     () -> events.add(number + " on " + Thread.currentThread().getName()));
         }
 
-        assertThat(next(3)).containsExactly("0 on steel-agent", "1 on steel-agent", "2 on steel-agent");
+        assertThat(nextEvents(3)).containsExactly("0 on steel-agent", "1 on steel-agent", "2 on steel-agent");
         loop.close();
     }
 
     @Test
-    void shouldCloseItsDutyOnItsThreadBeforeCloseReturns() {
-        loop.start(new RecordingDuty(() -> 0));
+    void shouldCloseThePollerOnTheAgentThreadBeforeCloseReturns() {
+        loop.start(new RecordingPoller(() -> 0));
 
         loop.close();
 
@@ -40,18 +40,18 @@ class AgentLoopTest {
     }
 
     @Test
-    void shouldCloseItsDutyAlsoAfterAFailure() throws Exception {
-        loop.start(new RecordingDuty(() -> {
+    void shouldCloseThePollerAfterAFailure() throws Exception {
+        loop.start(new RecordingPoller(() -> {
             throw new IllegalStateException("the network is gone");
         }));
 
-        assertThat(next(2)).containsExactly("fatal the network is gone", "closed on steel-agent");
+        assertThat(nextEvents(2)).containsExactly("fatal the network is gone", "closed on steel-agent");
         loop.close();
         assertThat(events).isEmpty();
     }
 
     @Test
-    void shouldReturnFromCloseEvenIfTheDutyFailsToClose() throws Exception {
+    void shouldReturnFromCloseEvenIfThePollerFailsToClose() throws Exception {
         loop.start(new AgentLoop.Poller() {
             @Override
             public int doWork(long nowNs) {
@@ -67,31 +67,31 @@ class AgentLoopTest {
 
         loop.close();
 
-        assertThat(next(1)).containsExactly("cannot be closed");
+        assertThat(nextEvents(1)).containsExactly("cannot be closed");
     }
 
-    private List<String> next(int count) throws InterruptedException {
-        List<String> next = new ArrayList<>();
+    private List<String> nextEvents(int count) throws InterruptedException {
+        List<String> nextEvents = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            next.add(events.poll(30, TimeUnit.SECONDS));
+            nextEvents.add(events.poll(30, TimeUnit.SECONDS));
         }
-        return next;
+        return nextEvents;
     }
 
     private interface Work {
-        int done();
+        int run();
     }
 
-    private final class RecordingDuty implements AgentLoop.Poller {
+    private final class RecordingPoller implements AgentLoop.Poller {
         private final Work work;
 
-        RecordingDuty(Work work) {
+        RecordingPoller(Work work) {
             this.work = work;
         }
 
         @Override
         public int doWork(long nowNs) {
-            return work.done();
+            return work.run();
         }
 
         @Override

@@ -38,12 +38,12 @@ class CudaMemorySystemTest {
 
     private static final int STEPS_PER_KILL = Math.max(12, MICRO_BATCHES / (LEAVES * ACCUMULATE * KILLS) + 1);
 
-    private record Reading(long step, double locked, double device) {}
+    private record MemorySample(long step, double pinnedBytes, double deviceBytes) {}
 
     @Test
-    void heapAndLockedMemoryStayFlat() throws Exception {
-        double lockedBefore = StandIn.figures().get("locked bytes");
-        List<Reading> readings = new ArrayList<>();
+    void shouldNotLeakHeapOrPinnedMemory() throws Exception {
+        double pinnedBefore = StandIn.stats().get("locked bytes");
+        List<MemorySample> readings = new ArrayList<>();
         long firstHeap = 0;
         long lastHeap;
         try (LocalRun run = new LocalRun(setup(), 3, 2)) {
@@ -52,18 +52,18 @@ class CudaMemorySystemTest {
             for (int round = 0; round <= KILLS; round++) {
                 long end = run.decisions.size() + (round == 0 ? 0L : STEPS_PER_KILL);
                 run.kill(2, round + 1);
-                nextGeneration(run);
+                runIntoNextGeneration(run);
                 run.start(2, round + 2);
-                nextGeneration(run);
-                steps(run, end - run.decisions.size());
-                firstHeap = round == 0 ? heap(run) : firstHeap;
-                StandIn.Figures figures = StandIn.figures();
-                readings.add(
-                        new Reading(run.decisions.size(), figures.get("locked bytes"), figures.get("device bytes")));
+                runIntoNextGeneration(run);
+                runSteps(run, end - run.decisions.size());
+                firstHeap = round == 0 ? usedHeapBytes(run) : firstHeap;
+                StandIn.Stats counters = StandIn.stats();
+                readings.add(new MemorySample(
+                        run.decisions.size(), counters.get("locked bytes"), counters.get("device bytes")));
             }
             StandIn.resetCounters();
-            lastHeap = heap(run);
-            StandIn.Figures steady = StandIn.figures();
+            lastHeap = usedHeapBytes(run);
+            StandIn.Stats steady = StandIn.stats();
             assertThat(steady.get("locked bytes up")).as("weights").isPositive();
             assertThat(steady.get("locked bytes down")).as("gradients").isPositive();
             assertThat(steady.get("pageable bytes down"))
@@ -71,18 +71,18 @@ class CudaMemorySystemTest {
                     .isLessThanOrEqualTo(8 * steady.get("waits"));
         }
 
-        Reading first = readings.get(0);
-        Reading last = readings.get(KILLS);
+        MemorySample first = readings.get(0);
+        MemorySample last = readings.get(KILLS);
         long microBatches = (last.step - first.step) * LEAVES * ACCUMULATE;
         System.out.printf(
                 "%d micro-batches and %d losses: heap from %d to %d bytes, %s%n",
                 microBatches, KILLS, firstHeap, lastHeap, readings);
         assertThat(microBatches).isGreaterThanOrEqualTo(MICRO_BATCHES);
-        assertThat(readings).extracting(Reading::locked).containsOnly(first.locked);
-        assertThat(first.locked).isGreaterThan(lockedBefore);
-        assertThat(StandIn.figures().get("locked bytes")).as("after the run").isEqualTo(lockedBefore);
+        assertThat(readings).extracting(MemorySample::pinnedBytes).containsOnly(first.pinnedBytes);
+        assertThat(first.pinnedBytes).isGreaterThan(pinnedBefore);
+        assertThat(StandIn.stats().get("locked bytes")).as("after the run").isEqualTo(pinnedBefore);
         // The caching allocator grows and shrinks in blocks of 2 and 20 MB, and cuBLAS uses 32 MB per thread.
-        assertThat(last.device).isLessThan(first.device + 100e6);
+        assertThat(last.deviceBytes).isLessThan(first.deviceBytes + 100e6);
         // This test keeps each step's decision, and workers keep the last 4,096. Leaking one object per micro-batch
         // would add 16 bytes each time.
         assertThat(lastHeap - firstHeap).isLessThan((1 << 20) + 10 * microBatches);
@@ -92,38 +92,38 @@ class CudaMemorySystemTest {
      * Runs at least {@code count} steps and continues while a stop is pending. This thread drives the coordinator,
      * which would otherwise miss the workers' stop reports.
      */
-    private static void steps(LocalRun run, long count) throws InterruptedException {
+    private static void runSteps(LocalRun run, long count) throws InterruptedException {
         for (long i = 0; i < count || run.events.get(run.events.size() - 1).startsWith("STOPPING"); i++) {
             run.runUntil(run.decisions.size() + 1L);
         }
     }
 
     /** Runs until a new generation has completed three more steps. */
-    private static void nextGeneration(LocalRun run) throws InterruptedException {
-        long before = generations(run);
-        while (generations(run) == before) {
-            steps(run, 1);
+    private static void runIntoNextGeneration(LocalRun run) throws InterruptedException {
+        long before = generationCount(run);
+        while (generationCount(run) == before) {
+            runSteps(run, 1);
         }
-        steps(run, 3);
+        runSteps(run, 3);
     }
 
-    private static long generations(LocalRun run) {
+    private static long generationCount(LocalRun run) {
         return run.events.stream()
                 .filter(event -> event.startsWith("GENERATION"))
                 .count();
     }
 
     /** Returns the minimum of three heap measurements, because objects with cleaners survive one garbage collection. */
-    private static long heap(LocalRun run) throws InterruptedException {
-        long heap = Long.MAX_VALUE;
+    private static long usedHeapBytes(LocalRun run) throws InterruptedException {
+        long usedHeapBytes = Long.MAX_VALUE;
         for (int i = 0; i < 3; i++) {
-            steps(run, 1);
+            runSteps(run, 1);
             System.gc();
-            heap = Math.min(
-                    heap,
+            usedHeapBytes = Math.min(
+                    usedHeapBytes,
                     ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         }
-        return heap;
+        return usedHeapBytes;
     }
 
     private static RunSetup setup() {

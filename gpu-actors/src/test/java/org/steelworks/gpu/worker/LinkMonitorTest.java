@@ -12,96 +12,98 @@ class LinkMonitorTest {
     private static final Endpoint NEIGHBOUR = new Endpoint("gpu-3", 2, "10.0.0.3:7712");
     private static final Endpoint FEED = new Endpoint("node-1", 9, "10.0.0.1:7710");
 
-    private final LinkMonitor links = new LinkMonitor(LOCAL);
+    private final LinkMonitor monitor = new LinkMonitor(LOCAL);
     private long nowNs;
 
     @BeforeEach
     void enter() {
-        links.enter(FEED, nowNs);
+        monitor.enter(FEED, nowNs);
     }
 
-    private void advance(long ns, boolean inboundOpen, boolean feedReads) {
+    private void advance(long ns, boolean inboundOpen, boolean feedReachable) {
         for (long end = nowNs + ns; nowNs < end; ) {
             nowNs += TICK_NS;
-            links.update(inboundOpen, feedReads, "", nowNs);
+            monitor.update(inboundOpen, feedReachable, "", nowNs);
         }
     }
 
-    private String refusal() {
-        return links.checkTimeout().english();
+    private String timeoutReason() {
+        return monitor.checkTimeout().english();
     }
 
     @Test
-    void shouldNameFullSharedMemoryEvenIfTheLinksWorkedBefore() {
+    void shouldReportFullSharedMemoryEvenIfTheLinksWorkedBefore() {
         advance(TICK_NS, true, true);
         for (long end = nowNs + LinkMonitor.TIMEOUT_NS; nowNs < end; ) {
-            assertThat(refusal()).isEmpty();
+            assertThat(timeoutReason()).isEmpty();
             nowNs += TICK_NS;
-            links.update(true, true, "/dev/shm is full", nowNs);
+            monitor.update(true, true, "/dev/shm is full", nowNs);
         }
 
-        assertThat(refusal()).isEqualTo("/dev/shm is full");
+        assertThat(timeoutReason()).isEqualTo("/dev/shm is full");
     }
 
     @Test
     void shouldReportABlockedLocalPort() {
         advance(LinkMonitor.TIMEOUT_NS - TICK_NS, false, true);
-        assertThat(refusal()).isEmpty();
+        assertThat(timeoutReason()).isEmpty();
 
         advance(TICK_NS, false, true);
-        assertThat(refusal()).startsWith("nothing arrives at UDP port 7711 of 10.0.0.3 from 10.0.0.1, though");
-        assertThat(refusal()).as("not reported again until another timeout elapses").isEmpty();
+        assertThat(timeoutReason()).startsWith("nothing arrives at UDP port 7711 of 10.0.0.3 from 10.0.0.1, though");
+        assertThat(timeoutReason())
+                .as("not reported again until another timeout elapses")
+                .isEmpty();
         advance(LinkMonitor.TIMEOUT_NS, false, true);
-        assertThat(refusal()).isNotEmpty();
+        assertThat(timeoutReason()).isNotEmpty();
     }
 
     @Test
     void shouldReportABlockedFeedPort() {
         advance(LinkMonitor.TIMEOUT_NS, true, false);
 
-        assertThat(refusal()).startsWith("nothing arrives at UDP port 7710 of 10.0.0.1 from 10.0.0.3, though");
+        assertThat(timeoutReason()).startsWith("nothing arrives at UDP port 7710 of 10.0.0.1 from 10.0.0.3, though");
     }
 
     @Test
     void shouldReportEarlyOnStopAndKeepTheTimerRunning() {
         advance(LinkMonitor.STOP_TIMEOUT_NS - TICK_NS, true, false);
-        assertThat(links.stop().english()).isEmpty();
+        assertThat(monitor.stop().english()).isEmpty();
 
-        links.enter(FEED, nowNs);
+        monitor.enter(FEED, nowNs);
         advance(TICK_NS, true, false);
-        assertThat(links.stop().english()).startsWith("nothing arrives at UDP port 7710");
-        assertThat(links.stop().english()).as("a duplicate Stop").isEmpty();
+        assertThat(monitor.stop().english()).startsWith("nothing arrives at UDP port 7710");
+        assertThat(monitor.stop().english()).as("a duplicate Stop").isEmpty();
 
         advance(LinkMonitor.TIMEOUT_NS - LinkMonitor.STOP_TIMEOUT_NS, true, false);
-        assertThat(refusal()).isNotEmpty();
+        assertThat(timeoutReason()).isNotEmpty();
     }
 
     @Test
     void shouldNotReportLinksThatWorkedOnce() {
         advance(TICK_NS, true, true);
         advance(10 * LinkMonitor.TIMEOUT_NS, false, false);
-        links.enter(new Endpoint("node-2", 9, "10.0.0.2:7710"), nowNs);
+        monitor.enter(new Endpoint("node-2", 9, "10.0.0.2:7710"), nowNs);
         advance(10 * LinkMonitor.TIMEOUT_NS, false, false);
 
-        assertThat(refusal()).isEmpty();
+        assertThat(timeoutReason()).isEmpty();
     }
 
     @Test
     void shouldNeedNoNetworkForALocalFeed() {
-        LinkMonitor alone = new LinkMonitor(LOCAL);
-        alone.enter(NEIGHBOUR, 0);
+        LinkMonitor localMonitor = new LinkMonitor(LOCAL);
+        localMonitor.enter(NEIGHBOUR, 0);
         for (int i = 1; i < 2000; i++) {
-            alone.update(false, false, "", i * TICK_NS);
+            localMonitor.update(false, false, "", i * TICK_NS);
         }
 
-        assertThat(alone.stop().english()).isEmpty();
+        assertThat(localMonitor.stop().english()).isEmpty();
     }
 
     @Test
-    void shouldNotCountItsOwnPauses() {
+    void shouldExcludeProcessPausesFromTheTimeout() {
         nowNs += 100 * LinkMonitor.TIMEOUT_NS;
-        links.update(false, false, "", nowNs);
+        monitor.update(false, false, "", nowNs);
 
-        assertThat(refusal()).isEmpty();
+        assertThat(timeoutReason()).isEmpty();
     }
 }

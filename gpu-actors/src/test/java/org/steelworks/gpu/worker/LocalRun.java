@@ -55,19 +55,19 @@ import org.steelworks.gpu.state.StateSource;
 final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final int corruptSlot;
     private final boolean network;
-    private final int perMachine;
+    private final int workersPerMachine;
     private final RunSetup setup;
     private final AeronSettings aeron;
     private final Path folder;
     private final MediaDriverOwner driver;
     private final TokenFeed feed;
     private final CoordinatorMachine machine;
-    private final LinkedBlockingQueue<Runnable> inputs = new LinkedBlockingQueue<>();
+    private final LinkedBlockingQueue<Runnable> coordinatorTasks = new LinkedBlockingQueue<>();
     private final Map<Member, WorkerEngine> engines = new HashMap<>();
     private final Map<Member, Endpoint> endpoints = new HashMap<>();
-    private final Map<Integer, byte[]> saved = new HashMap<>();
+    private final Map<Integer, byte[]> savedBuckets = new HashMap<>();
     private final Set<Member> idle = ConcurrentHashMap.newKeySet();
-    private int streams = 1;
+    private int nextStreamId = 1;
     /** The decisions that the ledger would contain. */
     final List<Decision> decisions = new ArrayList<>();
 
@@ -75,7 +75,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** The state that the run starts from. This harness loads the initial weights even if it is a checkpoint. */
     Base initialBase = Base.initial();
     /** The number of buckets that workers have loaded from the starting state. */
-    final AtomicInteger loads = new AtomicInteger();
+    final AtomicInteger bucketLoadCount = new AtomicInteger();
 
     private boolean ended;
     private String failure;
@@ -84,20 +84,21 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this(setup, workers, replicas, true);
     }
 
-    /** @param sharing whether gradients are read from shared memory instead of being sent */
-    LocalRun(RunSetup setup, int workers, int replicas, boolean sharing) throws IOException {
-        this(setup, workers, replicas, sharing, -1);
+    /** @param sharedMemory whether gradients are read from shared memory instead of being sent */
+    LocalRun(RunSetup setup, int workers, int replicas, boolean sharedMemory) throws IOException {
+        this(setup, workers, replicas, sharedMemory, -1);
     }
 
     /** @param corruptSlot the slot of a worker whose loaded weights get one flipped bit, or -1 for none */
-    LocalRun(RunSetup setup, int workers, int replicas, boolean sharing, int corruptSlot) throws IOException {
-        this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharing), false, 2);
+    LocalRun(RunSetup setup, int workers, int replicas, boolean sharedMemory, int corruptSlot) throws IOException {
+        this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharedMemory), false, 2);
     }
 
     /** Creates a run whose simulated machines communicate over loopback sockets. */
-    static LocalRun overNetwork(RunSetup setup, int workers, int replicas, int perMachine, Map<String, ?> settings)
+    static LocalRun overNetwork(
+            RunSetup setup, int workers, int replicas, int workersPerMachine, Map<String, ?> settings)
             throws IOException {
-        return new LocalRun(setup, workers, replicas, -1, settings, true, perMachine);
+        return new LocalRun(setup, workers, replicas, -1, settings, true, workersPerMachine);
     }
 
     private LocalRun(
@@ -107,11 +108,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             int corruptSlot,
             Map<String, ?> settings,
             boolean network,
-            int perMachine)
+            int workersPerMachine)
             throws IOException {
         this.corruptSlot = corruptSlot;
         this.network = network;
-        this.perMachine = perMachine;
+        this.workersPerMachine = workersPerMachine;
         this.setup = setup;
         this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
@@ -143,11 +144,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     private WorkerId id(int slot) {
-        return new WorkerId("test-" + slot / perMachine, slot);
+        return new WorkerId("test-" + slot / workersPerMachine, slot);
     }
 
     private Endpoint inbox(int slot) {
-        return network ? new Endpoint(id(slot).node(), streams++, "127.0.0.1:0") : new Endpoint("test", streams++, "");
+        return network
+                ? new Endpoint(id(slot).node(), nextStreamId++, "127.0.0.1:0")
+                : new Endpoint("test", nextStreamId++, "");
     }
 
     void start(int slot, long incarnation) {
@@ -157,24 +160,24 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 settings,
                 aeron,
                 driver.driverFolder(),
-                new Parts(slot == corruptSlot),
+                new InMemoryDependencies(slot == corruptSlot),
                 message -> {
-                    noteIdle(member, message);
-                    inputs.add(() -> onMessage(member, message));
+                    recordIfIdle(member, message);
+                    coordinatorTasks.add(() -> onMessage(member, message));
                 },
-                error -> inputs.add(() -> failure = String.valueOf(error)));
+                error -> coordinatorTasks.add(() -> failure = String.valueOf(error)));
         engines.put(member, engine);
         engine.onMessage(new WorkerProtocol.EnterRun(setup, member));
     }
 
     /** Simulates a killed process: closes its engine and reports the exit to the coordinator. */
     void kill(int slot, long incarnation) {
-        silence(slot, incarnation);
+        killSilently(slot, incarnation);
         machine.onExited(new Member(id(slot), incarnation), Reason.plain("killed by the test"), System.nanoTime());
     }
 
     /** Closes an engine without notifying the coordinator. */
-    void silence(int slot, long incarnation) {
+    void killSilently(int slot, long incarnation) {
         engines.remove(new Member(id(slot), incarnation)).close();
     }
 
@@ -185,10 +188,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofMinutes(1)).until(() -> idle.contains(member));
     }
 
-    private void noteIdle(Member member, WorkerProtocol.FromWorker message) {
+    private void recordIfIdle(Member member, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Notified notified
-                && notified.notice() instanceof StepNotice.Heartbeat beat
-                && !beat.progress().activity().onDevice()) {
+                && notified.notice() instanceof StepNotice.Heartbeat heartbeat
+                && !heartbeat.progress().activity().onDevice()) {
             idle.add(member);
         }
     }
@@ -197,7 +200,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     void runUntil(long step) throws InterruptedException {
         long deadlineNs = System.nanoTime() + Duration.ofMinutes(2).toNanos();
         while (!ended && decisions.size() < step && machine.pendingRollback() == null) {
-            Runnable input = inputs.poll(10, TimeUnit.MILLISECONDS);
+            Runnable input = coordinatorTasks.poll(10, TimeUnit.MILLISECONDS);
             if (input != null) {
                 input.run();
             }
@@ -213,7 +216,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
      * Returns the reason for a pending rollback, or an empty string. The harness stops driving the run once a rollback
      * is pending.
      */
-    String doubt() {
+    String pendingRollbackReason() {
         return machine.pendingRollback() == null
                 ? ""
                 : machine.pendingRollback().reason().english();
@@ -224,10 +227,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     /** Digest of the last checkpoint: weights and both moments of every bucket. */
-    Digest128 state() {
+    Digest128 stateDigest() {
         List<Digest128> parts = new ArrayList<>();
-        for (int bucket = 0; bucket < saved.size(); bucket++) {
-            parts.add(Digest128.of(ByteBuffer.wrap(saved.get(bucket))));
+        for (int bucket = 0; bucket < savedBuckets.size(); bucket++) {
+            parts.add(Digest128.of(ByteBuffer.wrap(savedBuckets.get(bucket))));
         }
         return Digest128.combine(parts);
     }
@@ -283,9 +286,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
         if (part instanceof WorkerProtocol.SaveFailed failed) {
-            inputs.add(() -> machine.saves().onFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
-        } else if (saved.size() == buckets()) {
-            inputs.add(() -> machine.onPublished(part.step(), System.nanoTime()));
+            coordinatorTasks.add(
+                    () -> machine.saves().onFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
+        } else if (savedBuckets.size() == buckets()) {
+            coordinatorTasks.add(() -> machine.onPublished(part.step(), System.nanoTime()));
         }
     }
 
@@ -330,7 +334,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 plan.generation().number(),
                 members.stream().map(m -> new PeerId(m.toString())).toList(),
                 members.stream().map(endpoints::get).toList());
-        inputs.add(() -> machine.onJournaled(plan.generation().number(), System.nanoTime()));
+        coordinatorTasks.add(() -> machine.onJournaled(plan.generation().number(), System.nanoTime()));
     }
 
     @Override
@@ -340,13 +344,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        inputs.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), System.nanoTime()));
+        coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), System.nanoTime()));
     }
 
     @Override
-    public void record(List<StableStep> fresh) {
-        fresh.forEach(step -> decisions.add(step.decision()));
-        inputs.add(() -> machine.onRecorded(decisions.size(), System.nanoTime()));
+    public void record(List<StableStep> newSteps) {
+        newSteps.forEach(step -> decisions.add(step.decision()));
+        coordinatorTasks.add(() -> machine.onRecorded(decisions.size(), System.nanoTime()));
     }
 
     @Override
@@ -373,16 +377,16 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     /** Worker dependencies that initialize weights from the seed and write snapshots to memory. */
-    private final class Parts implements WorkerDependencies {
+    private final class InMemoryDependencies implements WorkerDependencies {
         private final boolean flipBit;
 
-        private Parts(boolean flipBit) {
+        private InMemoryDependencies(boolean flipBit) {
             this.flipBit = flipBit;
         }
 
         @Override
         public RewardFunction rewardFunction(RunSetup setup) {
-            return new TestSamples.OddTokens();
+            return new TestSamples.OddTokenReward();
         }
 
         @Override
@@ -391,8 +395,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 return InMemoryWeights.of(runSetup);
             }
             ParameterTable table = ParameterTable.of(runSetup.model());
-            return (base, bucket, weights, moment, square) -> {
-                loads.incrementAndGet();
+            return (base, bucket, weights, firstMoment, secondMoment) -> {
+                bucketLoadCount.incrementAndGet();
                 for (Parameter parameter : table.parameters()) {
                     if (parameter.vector() == bucket.vector()) {
                         ByteBuffer range = weights.slice((int) (parameter.offset() * Float.BYTES), (int)
@@ -410,12 +414,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
         @Override
         public SnapshotSink sink(RunSetup runSetup, String member) {
-            return (step, buckets, lender) -> {
+            return (step, buckets, bucketSource) -> {
                 for (Bucket bucket : buckets) {
-                    lender.withBucket(bucket, (weights, moment, square) -> {
+                    bucketSource.withBucket(bucket, (weights, firstMoment, secondMoment) -> {
                         ByteBuffer all = ByteBuffer.allocate(3 * weights.remaining());
-                        all.put(weights).put(moment).put(square);
-                        inputs.add(() -> saved.put(bucket.ordinal(), all.array()));
+                        all.put(weights).put(firstMoment).put(secondMoment);
+                        coordinatorTasks.add(() -> savedBuckets.put(bucket.ordinal(), all.array()));
                     });
                 }
                 return new SnapshotSink.Part(member, 0, List.of());

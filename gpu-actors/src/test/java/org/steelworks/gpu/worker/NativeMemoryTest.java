@@ -32,15 +32,15 @@ class NativeMemoryTest {
     /** The maximum allowed growth in bytes per step. */
     private static final double MAX_SLOPE = 1_000_000.0 / 1_000;
 
-    private static final int LEAK = 4096;
+    private static final int LEAK_BYTES_PER_STEP = 4096;
 
     private static final int WARM_UP = 1_000;
     private static final int STEPS = 2_000;
     /** The number of final steps that leak on purpose. */
-    private static final int LEAKING = 500;
+    private static final int LEAKING_STEPS = 500;
 
-    private static final int RESIDENT = 1;
-    private static final int ALLOCATED = 2;
+    private static final int RESIDENT_COLUMN = 1;
+    private static final int ALLOCATED_COLUMN = 2;
 
     /** Memory samples as [step, resident bytes, allocated bytes]. */
     private static List<double[]> readings;
@@ -52,21 +52,21 @@ class NativeMemoryTest {
                         .mapToDouble(Double::parseDouble)
                         .toArray())
                 .toList();
-        assertThat(readings).hasSize((STEPS + LEAKING) / INTERVAL);
+        assertThat(readings).hasSize((STEPS + LEAKING_STEPS) / INTERVAL);
     }
 
     @Test
     void doesNotGrowInTwoThousandSteps() {
         List<double[]> normal = readings.subList(0, STEPS / INTERVAL);
-        assertThat(slope(normal, RESIDENT)).isLessThan(MAX_SLOPE);
-        assertThat(slope(normal, ALLOCATED)).isLessThan(MAX_SLOPE);
+        assertThat(slope(normal, RESIDENT_COLUMN)).isLessThan(MAX_SLOPE);
+        assertThat(slope(normal, ALLOCATED_COLUMN)).isLessThan(MAX_SLOPE);
     }
 
     /** The leak starts long after JIT compilation has settled, since the compiler's memory would hide it. */
     @Test
-    void aLeakOfFourKilobytesPerStepShows() {
-        assertThat(slope(readings.subList(STEPS / INTERVAL, readings.size()), ALLOCATED))
-                .isGreaterThan(LEAK - MAX_SLOPE);
+    void shouldDetectALeakOfFourKilobytesPerStep() {
+        assertThat(slope(readings.subList(STEPS / INTERVAL, readings.size()), ALLOCATED_COLUMN))
+                .isGreaterThan(LEAK_BYTES_PER_STEP - MAX_SLOPE);
     }
 
     /** The least-squares slope of a column, in bytes per step. */
@@ -88,14 +88,14 @@ class NativeMemoryTest {
         Path err = dir.resolve("err.txt");
         List<String> command = new ArrayList<>(
                 List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
-        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
-            command.addAll(List.of("--add-opens", "java.base/" + opened + "=ALL-UNNAMED"));
+        for (String packageName : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
+            command.addAll(List.of("--add-opens", "java.base/" + packageName + "=ALL-UNNAMED"));
         }
         command.addAll(List.of("-Xms128m", "-Xmx128m", "-Xmn64m", "-XX:+AlwaysPreTouch", "-XX:+UseSerialGC"));
         // disable C2, whose memory use fluctuates for thousands of steps
         command.add("-XX:TieredStopAtLevel=1");
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), LongRun.class.getName()));
-        for (int argument : new int[] {WARM_UP, STEPS, LEAKING, INTERVAL, LEAK}) {
+        for (int argument : new int[] {WARM_UP, STEPS, LEAKING_STEPS, INTERVAL, LEAK_BYTES_PER_STEP}) {
             command.add(Integer.toString(argument));
         }
         ProcessBuilder builder =

@@ -30,26 +30,26 @@ class SnapshotWriterTest {
 
     private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
     private final List<Bucket> buckets = memory.buckets().buckets();
-    private final Semaphore mayWrite = new Semaphore(0);
-    private final Semaphore wrote = new Semaphore(0);
-    private final LinkedBlockingQueue<Runnable> agent = new LinkedBlockingQueue<>();
+    private final Semaphore writePermits = new Semaphore(0);
+    private final Semaphore completedWrites = new Semaphore(0);
+    private final LinkedBlockingQueue<Runnable> agentTasks = new LinkedBlockingQueue<>();
     private final List<WorkerProtocol.PartReport> reports = new ArrayList<>();
     private final SnapshotWriter writer = new SnapshotWriter(
             new SnapshotPins(memory, 0.01),
-            (step, all, lender) -> {
-                for (Bucket bucket : all) {
-                    mayWrite.acquireUninterruptibly();
-                    lender.withBucket(bucket, (weights, moment, square) -> {});
-                    wrote.release();
+            (step, snapshotBuckets, bucketSource) -> {
+                for (Bucket bucket : snapshotBuckets) {
+                    writePermits.acquireUninterruptibly();
+                    bucketSource.withBucket(bucket, (weights, firstMoment, secondMoment) -> {});
+                    completedWrites.release();
                 }
                 return new SnapshotSink.Part("part", 0, List.of());
             },
-            agent::add);
+            agentTasks::add);
     private long nowNs;
 
     @AfterEach
     void close() {
-        mayWrite.release(buckets.size());
+        writePermits.release(buckets.size());
         writer.close();
     }
 
@@ -66,18 +66,18 @@ class SnapshotWriterTest {
     }
 
     private void runAgentTask() throws InterruptedException {
-        agent.poll(20, TimeUnit.SECONDS).run();
+        agentTasks.poll(20, TimeUnit.SECONDS).run();
     }
 
     @Test
-    void aWriteMayTakeAnyTimeWhileBucketsReachTheDisk() throws Exception {
+    void shouldNotTimeOutWhileAWriteMakesProgress() throws Exception {
         begin(1);
         int seconds = 20;
         for (int bucket = 0; bucket < buckets.size(); bucket++) {
             advance(seconds);
             seconds *= 2;
-            mayWrite.release();
-            assertThat(wrote.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            writePermits.release();
+            assertThat(completedWrites.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
         }
         runAgentTask();
 
@@ -92,7 +92,7 @@ class SnapshotWriterTest {
         advance(30);
         begin(2);
         runAgentTask();
-        mayWrite.release();
+        writePermits.release();
         runAgentTask();
 
         assertThat(reports)

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class SumWindowTest {
     @Test
-    void shouldRunSumsOnlyWhileOpenAndEndThemBeforeItCloses() throws InterruptedException {
+    void shouldAcceptTasksOnlyWhileOpenAndDrainThemOnClose() throws InterruptedException {
         SumWindow window = new SumWindow(task -> new Thread(task).start());
         List<String> order = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> running = new CompletableFuture<>();

@@ -13,7 +13,7 @@ import org.steelworks.core.reward.RewardFunction;
 /** Deterministic samples and rewards for each kind of run. Samples depend only on step, leaf and position. */
 final class TestSamples {
     /** The length of every prompt. */
-    static final int PROMPT = 4;
+    static final int PROMPT_LENGTH = 4;
 
     private TestSamples() {}
 
@@ -22,8 +22,8 @@ final class TestSamples {
         int length = setup.sampleLength();
         int[] tokens = new int[setup.train().leafSequences() * length];
         for (int i = 0; i < tokens.length; i++) {
-            long mixed = (step * 31 + leaf) * 1_000_003L + i * 7919L;
-            tokens[i] = Math.floorMod(mixed ^ (mixed >>> 7), setup.model().vocabSize());
+            long hash = (step * 31 + leaf) * 1_000_003L + i * 7919L;
+            tokens[i] = Math.floorMod(hash ^ (hash >>> 7), setup.model().vocabSize());
         }
         for (int start = 0; setup.objective() != null && start < tokens.length; start += length) {
             System.arraycopy(
@@ -33,10 +33,10 @@ final class TestSamples {
     }
 
     private static int[] sample(RunSetup setup, int[] ids) {
-        int row = setup.sequenceLength();
+        int rowLength = setup.sequenceLength();
         return switch (setup.objective().kind()) {
-            case GRPO -> PromptSample.of(Arrays.copyOf(ids, PROMPT), "{}", ids.length);
-            case DPO -> PairSample.of(row(ids, 0, row), row(ids, row, row));
+            case GRPO -> PromptSample.of(Arrays.copyOf(ids, PROMPT_LENGTH), "{}", ids.length);
+            case DPO -> PairSample.of(row(ids, 0, rowLength), row(ids, rowLength, rowLength));
             default -> row(ids, 0, ids.length);
         };
     }
@@ -47,14 +47,14 @@ final class TestSamples {
      */
     private static int[] row(int[] ids, int offset, int length) {
         return IntStream.range(0, length)
-                .map(i -> i < PROMPT ? MarkedToken.context(ids[i]) : MarkedToken.target(ids[offset + i]))
+                .map(i -> i < PROMPT_LENGTH ? MarkedToken.context(ids[i]) : MarkedToken.target(ids[offset + i]))
                 .toArray();
     }
 
     /** Rewards each odd token. */
-    static final class OddTokens implements RewardFunction {
+    static final class OddTokenReward implements RewardFunction {
         @Override
-        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable working) {
+        public List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress) {
             return answers.stream()
                     .map(answer -> new ScoredAnswer(
                             "", Arrays.stream(answer.ids()).map(id -> id % 2).sum(), Verdict.WRONG))

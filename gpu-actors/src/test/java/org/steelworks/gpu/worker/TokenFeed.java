@@ -41,7 +41,7 @@ final class TokenFeed implements AutoCloseable {
                 settings,
                 driver,
                 inbox,
-                new Credits(),
+                new CreditSink(),
                 LinkFaults.NONE,
                 SystemNanoClock.INSTANCE,
                 settings.idleStrategy()));
@@ -56,9 +56,9 @@ final class TokenFeed implements AutoCloseable {
     void serve(long runTag, long generation, List<PeerId> members, List<Endpoint> endpoints) {
         tasks.add(() -> {
             plane.accept(runTag, generation);
-            Set<PeerId> known = new HashSet<>(peers);
+            Set<PeerId> connectedPeers = new HashSet<>(peers);
             for (int i = 0; i < members.size(); i++) {
-                if (!known.contains(members.get(i))) {
+                if (!connectedPeers.contains(members.get(i))) {
                     plane.connect(members.get(i), endpoints.get(i));
                 }
             }
@@ -72,15 +72,15 @@ final class TokenFeed implements AutoCloseable {
             for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                 task.run();
             }
-            int done = plane.doWork();
-            requests.forEach(this::answer);
+            int workCount = plane.doWork();
+            requests.forEach(this::sendTokens);
             requests.clear();
-            idle.idle(done);
+            idle.idle(workCount);
         }
         plane.close();
     }
 
-    private void answer(Request request) {
+    private void sendTokens(Request request) {
         for (long step = request.credit.firstStep(); step < request.credit.endStep(); step++) {
             for (int leaf = request.credit.leaves().from();
                     leaf < request.credit.leaves().to();
@@ -96,7 +96,7 @@ final class TokenFeed implements AutoCloseable {
         }
     }
 
-    private final class Credits implements ChunkSink {
+    private final class CreditSink implements ChunkSink {
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
             return key.kind() == FrameKind.CREDIT ? ByteBuffer.allocate(totalLength) : null;

@@ -19,42 +19,42 @@ import org.steelworks.gpu.model.ComputeCancelled;
 class WeightGateTest {
     private final ParameterTable table = TinyModels.table("raw_raw_gqa2");
     private final List<List<Bucket>> sections = BucketPlan.of(table).bySection(table);
-    private final BitSet awaited = new BitSet();
-    private final int embedding = sections.get(0).get(0).ordinal();
-    private final int layer = sections.get(1).get(0).ordinal();
+    private final BitSet pendingBuckets = new BitSet();
+    private final int embeddingBucket = sections.get(0).get(0).ordinal();
+    private final int layerBucket = sections.get(1).get(0).ordinal();
     private WeightGate gate;
 
     @BeforeEach
     void createGate() {
-        awaited.set(embedding);
-        awaited.set(layer);
-        gate = new WeightGate(sections, awaited);
+        pendingBuckets.set(embeddingBucket);
+        pendingBuckets.set(layerBucket);
+        gate = new WeightGate(sections, pendingBuckets);
     }
 
     @Test
-    void opensOneSectionWhileAnotherIsAwaited() throws Exception {
-        CompletableFuture<Void> passed = waitFor(0);
-        gate.markArrived(layer + 1);
-        assertThat(passed).isNotDone();
-        gate.markArrived(embedding);
-        passed.get(30, TimeUnit.SECONDS);
+    void shouldUnblockOneSectionWhileAnotherIsPending() throws Exception {
+        CompletableFuture<Void> waiter = waitFor(0);
+        gate.markArrived(layerBucket + 1);
+        assertThat(waiter).isNotDone();
+        gate.markArrived(embeddingBucket);
+        waiter.get(30, TimeUnit.SECONDS);
         assertThat(waitFor(1)).isNotDone();
     }
 
     @Test
     void shouldOpenImmediatelyIfNothingIsAwaited() throws Exception {
-        gate.markArrived(embedding);
-        gate.markArrived(layer);
+        gate.markArrived(embeddingBucket);
+        gate.markArrived(layerBucket);
         for (int section = 0; section < sections.size(); section++) {
             waitFor(section).get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void cancellingEndsEveryWait() {
-        CompletableFuture<Void> passed = waitFor(1);
+    void shouldFailAllWaitersOnCancel() {
+        CompletableFuture<Void> waiter = waitFor(1);
         gate.cancel();
-        assertThatThrownBy(() -> passed.get(30, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> waiter.get(30, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(ComputeCancelled.class);
         assertThatThrownBy(() -> gate.await(2)).isInstanceOf(ComputeCancelled.class);
@@ -62,7 +62,7 @@ class WeightGateTest {
 
     @Test
     void shouldCopyTheAwaitedSet() {
-        awaited.clear();
+        pendingBuckets.clear();
         assertThat(waitFor(0)).isNotDone();
     }
 

@@ -53,7 +53,7 @@ class WorkerEngineTest {
         "SOFTMOE_V3, SENET, FP32, MICRO_BATCH",
         "SOFTMOE_V3, SENET, BF16_MIXED, MICRO_BATCH"
     })
-    void shouldGiveTheSameBitsForAnyNumberOfWorkersAndReplicas(
+    void shouldBeBitIdenticalForAnyNumberOfWorkersAndReplicas(
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, TrainSpec.Loss.Normalize normalize)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, normalize);
@@ -93,16 +93,24 @@ class WorkerEngineTest {
         "RAW, RAW, BF16_MIXED, encrypted"
     })
     @Faults(68)
-    void shouldGiveTheSameBitsWhenMembersAreLostAndJoin(
-            FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, String link, @TempDir Path dir)
+    void shouldBeBitIdenticalWhenWorkersFailAndRejoin(
+            FeedForwardKind feedForward,
+            MlpKind mlp,
+            TrainSpec.Precision precision,
+            String transport,
+            @TempDir Path dir)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
         Result baseline = run(setup, 1, ClusterSpec.ALL);
         Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
         Map<String, ?> settings = Map.of(
-                "steel.aeron.tcp-threads", 2, "steel.aeron.key-file", link.equals("encrypted") ? key.toString() : "");
-        try (LocalRun run =
-                link.equals("memory") ? new LocalRun(setup, 3, 2) : LocalRun.overNetwork(setup, 3, 2, 2, settings)) {
+                "steel.aeron.tcp-threads",
+                2,
+                "steel.aeron.key-file",
+                transport.equals("encrypted") ? key.toString() : "");
+        try (LocalRun run = transport.equals("memory")
+                ? new LocalRun(setup, 3, 2)
+                : LocalRun.overNetwork(setup, 3, 2, 2, settings)) {
             run.runUntil(5);
             run.kill(1, 1);
             run.runUntil(9);
@@ -112,14 +120,14 @@ class WorkerEngineTest {
             run.runToEnd();
 
             assertThat(run.decisions).isEqualTo(baseline.decisions);
-            assertThat(run.state()).isEqualTo(baseline.state);
+            assertThat(run.stateDigest()).isEqualTo(baseline.state);
             assertThat(run.events)
                     .anyMatch(event -> event.contains("the new workers have received the training state"));
         }
     }
 
     @Test
-    void shouldGiveTheSameBitsWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
+    void shouldBeBitIdenticalWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
         Result baseline = run(setup, 1, ClusterSpec.ALL);
@@ -127,14 +135,16 @@ class WorkerEngineTest {
             run.initialBase = Base.checkpoint(0, 0, "step-00000000");
             run.runToEnd();
 
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
-            assertThat(run.loads).as("each bucket is loaded only by the two workers of one machine").hasValue(2 * run.buckets());
+            assertThat(new Result(run.decisions, run.stateDigest())).isEqualTo(baseline);
+            assertThat(run.bucketLoadCount)
+                    .as("each bucket is loaded only by the two workers of one machine")
+                    .hasValue(2 * run.buckets());
         }
     }
 
     @ParameterizedTest
     @CsvSource({"PRETRAIN, BF16_MIXED", "SFT, FP32", "DPO, FP32", "GRPO, FP32"})
-    void shouldTrainAnAdapterToTheSameBitsWithAnyWorkersAndKills(RunKind kind, TrainSpec.Precision precision)
+    void shouldTrainABitIdenticalAdapterAcrossWorkerCountsAndFailures(RunKind kind, TrainSpec.Precision precision)
             throws Exception {
         RunSetup setup = withLora(kind, precision);
         Result baseline = run(setup, 1, ClusterSpec.ALL);
@@ -151,13 +161,13 @@ class WorkerEngineTest {
             run.runUntil(9);
             run.start(1, 2);
             run.runToEnd();
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
+            assertThat(new Result(run.decisions, run.stateDigest())).isEqualTo(baseline);
         }
     }
 
     private static RunSetup withLora(RunKind kind, TrainSpec.Precision precision) {
-        RunSetup plain = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.TOKEN);
-        TrainSpec pretraining = plain.train();
+        RunSetup baseSetup = setup(FeedForwardKind.RAW, MlpKind.RAW, precision, TrainSpec.Loss.Normalize.TOKEN);
+        TrainSpec pretraining = baseSetup.train();
         TrainSpec train = new TrainSpec(
                 STEPS,
                 3,
@@ -175,7 +185,7 @@ class WorkerEngineTest {
                 0,
                 pretraining.device(),
                 List.of());
-        int length = plain.sequenceLength();
+        int length = baseSetup.sequenceLength();
         ObjectiveSpec objective =
                 switch (kind) {
                     case SFT -> RecipeReader.objective(kind, List.of()).withSampleLength(length);
@@ -187,7 +197,7 @@ class WorkerEngineTest {
                                 length,
                                 new ObjectiveSpec.Grpo(
                                         4,
-                                        TestSamples.PROMPT,
+                                        TestSamples.PROMPT_LENGTH,
                                         6,
                                         1,
                                         1,
@@ -202,14 +212,14 @@ class WorkerEngineTest {
                                         false));
                     default -> null;
                 };
-        ModelSpec model = plain.model().withLora(LoraSpec.allLinear(plain.model(), 2, 4));
-        return new RunSetup(plain.run(), model, train, length, "", "", 1000, 0, objective);
+        ModelSpec model = baseSetup.model().withLora(LoraSpec.allLinear(baseSetup.model(), 2, 4));
+        return new RunSetup(baseSetup.run(), model, train, length, "", "", 1000, 0, objective);
     }
 
     /** Four workers of one machine read weights in shared memory, and a fifth on another machine gets them over TCP. */
     @Test
     @Faults(44)
-    void shouldGiveTheSameBitsWithSharedWeightsWhenTheirSenderIsLost() throws Exception {
+    void shouldBeBitIdenticalWhenTheSenderOfSharedWeightsFails() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
         Result baseline = run(setup, 1, ClusterSpec.ALL);
@@ -220,7 +230,7 @@ class WorkerEngineTest {
             run.start(1, 2);
             run.runToEnd();
 
-            assertThat(new Result(run.decisions, run.state())).isEqualTo(baseline);
+            assertThat(new Result(run.decisions, run.stateDigest())).isEqualTo(baseline);
         }
     }
 
@@ -232,7 +242,7 @@ class WorkerEngineTest {
         try (LocalRun run = new LocalRun(setup, 2, 2, true, 1)) {
             run.runToEnd();
 
-            assertThat(run.doubt())
+            assertThat(run.pendingRollbackReason())
                     .contains("test-0/w1")
                     .contains(
                             "have different weights of bucket 0 after step 10: the memory of one of them was corrupted");
@@ -248,7 +258,7 @@ class WorkerEngineTest {
             // With one replica, every step needs weights from every member.
             try (LocalRun run = new LocalRun(setup, 2, 1)) {
                 run.runUntil(step);
-                run.silence(0, 1);
+                run.killSilently(0, 1);
                 run.awaitIdle(1, 1);
             }
         }
@@ -258,7 +268,7 @@ class WorkerEngineTest {
         // the three-worker runs send gradients, and the others use shared memory
         try (LocalRun run = new LocalRun(setup, workers, replicas, workers != 3)) {
             run.runToEnd();
-            return new Result(List.copyOf(run.decisions), run.state());
+            return new Result(List.copyOf(run.decisions), run.stateDigest());
         }
     }
 

@@ -35,7 +35,7 @@ import org.steelworks.core.recipe.ModelConfigReader;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ArchitectureTest {
     /** Packages without side effects. They receive all external state as arguments. */
-    private static final String[] PURE = {
+    private static final String[] PURE_PACKAGES = {
         "org.steelworks.core.spec..",
         "org.steelworks.core.id..",
         "org.steelworks.core.json..",
@@ -95,16 +95,16 @@ class ArchitectureTest {
             List.of("Util", "Utils", "Helper", "Helpers", "Manager", "Processor", "Impl", "Common");
 
     /** Classes outside commands and drills that sleep between polls. Do not add to this list. */
-    private static final List<String> POLLING = List.of(
+    private static final List<String> CLASSES_ALLOWED_TO_SLEEP = List.of(
             "org.steelworks.core.node.DeferredJournalOpener",
             "org.steelworks.ops.admin.join.RegistryAdministration",
             "org.steelworks.ops.node.wiring.JoinedNode");
 
-    private JavaClasses code;
+    private JavaClasses productionClasses;
 
     @BeforeAll
     void importClasses() {
-        code = new ClassFileImporter()
+        productionClasses = new ClassFileImporter()
                 .withImportOption(location -> !location.contains("/test-classes/"))
                 // Packaged modules provide their test classes in separate jars.
                 .withImportOption(location -> !location.contains("-tests.jar"))
@@ -114,7 +114,7 @@ class ArchitectureTest {
     @Test
     void allModulesAreImported() {
         for (String module : List.of("core", "text", "data", "gpu", "checkpoint", "eval", "ops")) {
-            assertThat(code.that(resideInAPackage("org.steelworks." + module + "..")))
+            assertThat(productionClasses.that(resideInAPackage("org.steelworks." + module + "..")))
                     .as(module)
                     .hasSizeGreaterThan(20);
         }
@@ -167,11 +167,11 @@ class ArchitectureTest {
     }
 
     @Test
-    void purePackagesComputeOnly() {
+    void purePackagesUseNoIoThreadsOrFrameworks() {
         check(noClasses()
                 .that()
-                .resideInAnyPackage(PURE)
-                .or(describe("are decisions", ArchitectureTest::isDecision))
+                .resideInAnyPackage(PURE_PACKAGES)
+                .or(describe("are decisions", ArchitectureTest::isRulePlanOrSchedule))
                 .should()
                 .dependOnClassesThat(
                         describe("files, sockets, clocks, threads, logs or frameworks", ArchitectureTest::isImpure)));
@@ -181,10 +181,10 @@ class ArchitectureTest {
     void purePackagesDependOnlyOnPurePackages() {
         check(noClasses()
                 .that()
-                .resideInAnyPackage(PURE)
+                .resideInAnyPackage(PURE_PACKAGES)
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.steelworks..")
-                        .and(not(resideInAnyPackage(PURE)))
+                        .and(not(resideInAnyPackage(PURE_PACKAGES)))
                         .and(not(resideInAnyPackage("org.steelworks.core.digest..", "org.steelworks.core.protocol..")))
                         // Unlike the rest of its package, ModelConfigReader only parses a string argument.
                         .and(not(type(ModelConfigReader.class)))
@@ -194,7 +194,7 @@ class ArchitectureTest {
     @Test
     void purePackagesHaveNoClock() {
         for (String method : List.of("nanoTime", "currentTimeMillis")) {
-            check(noClasses().that().resideInAnyPackage(PURE).should().callMethod(System.class, method));
+            check(noClasses().that().resideInAnyPackage(PURE_PACKAGES).should().callMethod(System.class, method));
         }
     }
 
@@ -279,7 +279,7 @@ class ArchitectureTest {
                 .resideOutsideOfPackages("org.steelworks.ops.cli..", "org.steelworks.ops.lab.drill..")
                 .and(describe(
                         "are not listed as polling",
-                        c -> !POLLING.contains(c.getName().split("\\$")[0])))
+                        c -> !CLASSES_ALLOWED_TO_SLEEP.contains(c.getName().split("\\$")[0])))
                 .should()
                 .callMethod(TimeUnit.class, "sleep", long.class));
     }
@@ -293,7 +293,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void opsGroupsUseOnlyEarlierGroups() {
+    void opsLayersDependOnlyOnLowerLayers() {
         List<String> groups = Stream.of(
                         "platform",
                         "remote",
@@ -348,7 +348,7 @@ class ArchitectureTest {
 
     /** A stale name would silently turn off the C2 compiler for a worker's inner loop. */
     @Test
-    void shouldNameOnlyExistingCodeInTheWorkersCompilerDirectives() throws IOException {
+    void shouldReferenceOnlyExistingCodeInTheWorkersJitDirectives() throws IOException {
         String directives = Files.readString(
                 Path.of("src/main/resources/org/steelworks/ops/platform/machine/worker-compiler.json"));
 
@@ -357,11 +357,11 @@ class ArchitectureTest {
                         .results()
                         .map(name -> name.group().replace('/', '.')))
                 .isNotEmpty()
-                .allMatch(name -> code.contain(name) || code.containPackage(name));
+                .allMatch(name -> productionClasses.contain(name) || productionClasses.containPackage(name));
     }
 
     private void check(ArchRule rule) {
-        rule.check(code);
+        rule.check(productionClasses);
     }
 
     private static ArchRule dependsOnlyOn(String module, String... others) {
@@ -374,7 +374,7 @@ class ArchitectureTest {
                         .and(not(resideInAnyPackage(others))));
     }
 
-    private static boolean isDecision(JavaClass type) {
+    private static boolean isRulePlanOrSchedule(JavaClass type) {
         String name = type.getSimpleName();
         return type.getPackageName().startsWith("org.steelworks")
                 && (name.endsWith("Rule") || name.endsWith("Plan") || name.endsWith("Schedule"));

@@ -15,15 +15,16 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that every numbered fault has a row in docs/internals/fault-tests.md, and a test annotated with its number. */
 class FailureMatrixTest {
-    private static final List<Integer> ALL =
+    private static final List<Integer> ALL_FAULT_NUMBERS =
             IntStream.rangeClosed(1, 71).boxed().toList();
-    private static final Path HOME = Path.of("..");
-    private static final Pattern ROW = Pattern.compile("(?m)^\\| ([0-9][0-9–, ]*) \\|");
-    private static final Pattern MARK = Pattern.compile("(?m)^ *@Faults\\(\\{?([0-9, ]+)}?\\)$");
+    private static final Path REPO_ROOT = Path.of("..");
+    private static final Pattern TABLE_ROW = Pattern.compile("(?m)^\\| ([0-9][0-9–, ]*) \\|");
+    private static final Pattern FAULTS_ANNOTATION = Pattern.compile("(?m)^ *@Faults\\(\\{?([0-9, ]+)}?\\)$");
 
     @Test
     void shouldHaveARowForEachFault() throws IOException {
-        assertThat(numbers(ROW, HOME.resolve("docs/internals/fault-tests.md"))).containsExactlyElementsOf(ALL);
+        assertThat(faultNumbers(TABLE_ROW, REPO_ROOT.resolve("docs/internals/fault-tests.md")))
+                .containsExactlyElementsOf(ALL_FAULT_NUMBERS);
     }
 
     @Test
@@ -31,24 +32,24 @@ class FailureMatrixTest {
         Set<Integer> tested = new TreeSet<>();
         for (String module :
                 List.of("cluster-core/model", "cluster-core", "data-actors", "gpu-actors", "checkpoint", "ops")) {
-            try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
+            try (Stream<Path> files = Files.walk(REPO_ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    tested.addAll(numbers(MARK, file));
+                    tested.addAll(faultNumbers(FAULTS_ANNOTATION, file));
                 }
             }
         }
-        assertThat(tested).containsExactlyElementsOf(ALL);
+        assertThat(tested).containsExactlyElementsOf(ALL_FAULT_NUMBERS);
     }
 
-    private static Set<Integer> numbers(Pattern list, Path file) throws IOException {
-        Set<Integer> numbers = new TreeSet<>();
-        list.matcher(Files.readString(file)).results().forEach(found -> {
-            for (String range : found.group(1).split(", ")) {
-                String[] ends = range.split("–");
-                IntStream.rangeClosed(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]))
-                        .forEach(numbers::add);
+    private static Set<Integer> faultNumbers(Pattern pattern, Path file) throws IOException {
+        Set<Integer> faultNumbers = new TreeSet<>();
+        pattern.matcher(Files.readString(file)).results().forEach(match -> {
+            for (String range : match.group(1).split(", ")) {
+                String[] bounds = range.split("–");
+                IntStream.rangeClosed(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[bounds.length - 1]))
+                        .forEach(faultNumbers::add);
             }
         });
-        return numbers;
+        return faultNumbers;
     }
 }

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that {@code steel test --long} runs every test that the default run excludes. */
 class LongTestsTest {
-    private static final Path HOME = Path.of("..");
-    private static final Pattern LONG =
+    private static final Path REPO_ROOT = Path.of("..");
+    private static final Pattern LONG_TEST_MARKER =
             Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$|^(final )?class .* implements Fuzzed");
 
     @Test
     void shouldListAllLongTestsAndNoDeletedOnes() throws IOException {
-        List<String> listed = Files.readAllLines(HOME.resolve(".ci/long-tests")).stream()
+        List<String> listed = Files.readAllLines(REPO_ROOT.resolve(".ci/long-tests")).stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> line.split(" +"))
                 .map(words -> words[0] + " " + words[1] + ".java")
@@ -35,12 +35,12 @@ class LongTestsTest {
                 "checkpoint",
                 "eval",
                 "ops")) {
-            try (Stream<Path> files = Files.walk(HOME.resolve(module).resolve("src/test/java"))) {
+            try (Stream<Path> files = Files.walk(REPO_ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(path -> !path.endsWith("Fuzzed.java"))
                         .filter(Files::isRegularFile)
                         .toList()) {
                     all.add(module + " " + file.getFileName());
-                    if (LONG.matcher(Files.readString(file)).find()) {
+                    if (LONG_TEST_MARKER.matcher(Files.readString(file)).find()) {
                         tagged.add(module + " " + file.getFileName());
                     }
                 }

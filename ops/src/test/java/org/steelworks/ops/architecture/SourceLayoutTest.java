@@ -57,7 +57,7 @@ class SourceLayoutTest {
     }
 
     @Test
-    void shouldAskArithmeticForPropertiesInsteadOfComparingVersions() throws IOException {
+    void shouldNotCompareArithmeticVersionsDirectly() throws IOException {
         Pattern comparison = Pattern.compile("([=!]=|equals\\(|compareTo\\()\\s*Arithmetic\\.(V|NEWEST)"
                 + "|Arithmetic\\.[A-Z]\\w+\\s*([=!]=|\\.equals|\\.compareTo)|switch \\(.*arithmetic");
         for (Path file : sources) {

@@ -34,17 +34,17 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol;
 class WireShapesTest {
     private static final Path GOLDEN_FILE =
             Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
-    private static final Path FRAMES = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
+    private static final Path FRAME_SCHEMA_FILE = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
     private static final String PACKAGE_PREFIX = "org.steelworks.";
 
     @Test
-    void shouldMatchTheSchemasRecordedForTheProtocolNumber() throws IOException {
+    void shouldMatchTheSchemasRecordedForTheProtocolVersion() throws IOException {
         List<String> actual = new ArrayList<>(List.of("protocol " + WireProtocol.version()));
         for (KryoRegistry.Entry entry : KryoRegistry.standard().entries()) {
-            actual.add(entry.id() + " " + shape(entry.type()));
+            actual.add(entry.id() + " " + schemaOf(entry.type()));
         }
-        jacksonTypes().forEach(type -> actual.add(shape(type)));
-        actual.addAll(frames());
+        jacksonTypes().forEach(type -> actual.add(schemaOf(type)));
+        actual.addAll(frameSchemaLines());
         if (Boolean.getBoolean("steel.wire.write")) {
             Files.write(GOLDEN_FILE, actual);
         }
@@ -91,8 +91,8 @@ class WireShapesTest {
                     pending.addAll(List.of(type.getPermittedSubclasses()));
                 }
                 if (type.isRecord()) {
-                    for (RecordComponent part : type.getRecordComponents()) {
-                        collectClasses(part.getGenericType(), pending);
+                    for (RecordComponent component : type.getRecordComponents()) {
+                        collectClasses(component.getGenericType(), pending);
                     }
                 }
             }
@@ -111,20 +111,21 @@ class WireShapesTest {
         }
     }
 
-    private static String shape(Class<?> type) {
+    private static String schemaOf(Class<?> type) {
         String parts = type.isEnum()
                 ? Arrays.stream(type.getEnumConstants())
                         .map(constant -> ((Enum<?>) constant).name())
                         .collect(Collectors.joining(", "))
                 : Arrays.stream(type.getRecordComponents())
-                        .map(part ->
-                                part.getGenericType().getTypeName().replaceAll("[a-z]+\\.", "") + " " + part.getName())
+                        .map(component ->
+                                component.getGenericType().getTypeName().replaceAll("[a-z]+\\.", "") + " "
+                                        + component.getName())
                         .collect(Collectors.joining(", "));
         return type.getName().substring(PACKAGE_PREFIX.length()) + "(" + parts + ")";
     }
 
-    private static List<String> frames() throws IOException {
-        return Files.readString(FRAMES)
+    private static List<String> frameSchemaLines() throws IOException {
+        return Files.readString(FRAME_SCHEMA_FILE)
                 .replaceAll("(?s)<!--.*?-->", "")
                 .replaceAll("\\s+description=\"[^\"]*\"", "")
                 .replaceAll("\\s+", " ")

@@ -50,7 +50,7 @@ class WrongMessageTest implements Fuzzed {
     private static final Member MEMBER = new Member(new WorkerId("node-1", 0), 1_700_000_000_000L);
 
     @Test
-    void shouldReadOrRefuseAnyBytes(Random random) throws Exception {
+    void shouldDeserializeOrCleanlyRejectMutatedMessages(Random random) throws Exception {
         ActorTestKit kit = ActorTestKit.create();
         try {
             for (MalformedInputs inputs : inputs(kit)) {
@@ -73,17 +73,18 @@ class WrongMessageTest implements Fuzzed {
             Serializer serializer = serialization.findSerializerFor(message);
             String manifest = Serializers.manifestFor(serializer, message);
             byte[] sample = serialization.serialize(message).get();
-            assertThat(read(serialization, sample, serializer, manifest)).hasSameClassAs(message);
+            assertThat(deserialize(serialization, sample, serializer, manifest)).hasSameClassAs(message);
             all.add(new MalformedInputs(
                     List.of(sample),
                     Exception.class,
                     MAX_MEMORY,
-                    input -> read(serialization, input, serializer, manifest)));
+                    input -> deserialize(serialization, input, serializer, manifest)));
         }
         return all;
     }
 
-    private static Object read(Serialization serialization, byte[] bytes, Serializer serializer, String manifest) {
+    private static Object deserialize(
+            Serialization serialization, byte[] bytes, Serializer serializer, String manifest) {
         return serialization
                 .deserialize(bytes, serializer.identifier(), manifest)
                 .get();

@@ -23,19 +23,19 @@ public final class TestBrowser implements AutoCloseable {
                     .setArgs(List.of("--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu")));
 
     /** Opens a blank page in a new browser session. */
-    public Visit visit(String language, int width, int height) {
-        return new Visit(context(language, width, height));
+    public BrowserSession newSession(String language, int width, int height) {
+        return new BrowserSession(context(language, width, height));
     }
 
-    /** Opens a new session with the axe accessibility checker loaded, for {@link Visit#accessibilityViolations}. */
-    public Visit audit(String language, int width, int height) {
+    /** Opens a new session with the axe accessibility checker loaded, for {@link BrowserSession#accessibilityViolations}. */
+    public BrowserSession newAccessibilitySession(String language, int width, int height) {
         BrowserContext context = context(language, width, height);
         try (InputStream script = TestBrowser.class.getResourceAsStream("/axe.min.js")) {
             context.addInitScript(new String(script.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return new Visit(context);
+        return new BrowserSession(context);
     }
 
     private BrowserContext context(String language, int width, int height) {

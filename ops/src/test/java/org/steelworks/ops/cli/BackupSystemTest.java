@@ -57,17 +57,17 @@ class BackupSystemTest {
         JobId id;
         try (LocalNode node = start()) {
             id = trainJob(node);
-            CliRun running = CliRun.of("backup", dir.resolve("node"), "--out", file);
-            assertThat(running.exitCode()).isNotZero();
-            assertThat(running.err()).contains("is running: stop it first");
+            CliRun backupWhileRunning = CliRun.of("backup", dir.resolve("node"), "--out", file);
+            assertThat(backupWhileRunning.exitCode()).isNotZero();
+            assertThat(backupWhileRunning.err()).contains("is running: stop it first");
 
             CliRun support = CliRun.of("support", dir.resolve("node"), "--out", dir.resolve("support.zip"));
             assertThat(support.exitCode()).as(support.err()).isZero();
             assertSupportBundleHasNoToken(Files.readString(node.tokenFile()).strip(), id);
         }
         assertThat(file).doesNotExist();
-        CliRun saved = CliRun.of("backup", dir.resolve("node"), "--out", file);
-        assertThat(saved.exitCode()).as(saved.err()).isZero();
+        CliRun backup = CliRun.of("backup", dir.resolve("node"), "--out", file);
+        assertThat(backup.exitCode()).as(backup.err()).isZero();
         assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
         new DirectoryStore(dir).delete("node");
 

@@ -41,7 +41,7 @@ class BaseModelTest {
     private Path model;
 
     @BeforeEach
-    void write() throws IOException {
+    void setUp() throws IOException {
         model = TinyModel.write(folder.resolve("model"));
         Files.writeString(folder.resolve("sft.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
         Files.writeString(
@@ -54,18 +54,18 @@ class BaseModelTest {
     void shouldTrainAndExportThePlainFormatWithoutChatMlTokens(String kind) throws IOException {
         removeChatMl();
         Path run = TinyModel.writeRun(folder.resolve("run"), 1);
-        TuningRun.prepare(read(kind).training(), run);
+        TuningRun.prepare(readRecipe(kind).training(), run);
         Path export = folder.resolve("export");
         steel("export", run, "--out", export);
 
         assertThat(export.resolve("chat_template.jinja")).content().contains("</s>");
         for (Path source : List.of(model, run, export)) {
-            assertThat(OnePromptTest.inferencePrompt(source)).isEqualTo("User: Tide?\n\nAssistant:");
+            assertThat(PromptConsistencyTest.inferencePrompt(source)).isEqualTo("User: Tide?\n\nAssistant:");
         }
     }
 
     @Test
-    void shouldLearnCallsAndAnswersThroughTheEndToken() throws IOException {
+    void shouldIncludeToolCallsAnswersAndEosInTheLabels() throws IOException {
         removeChatMl();
         Files.writeString(
                 folder.resolve("sft.jsonl"),
@@ -85,7 +85,7 @@ class BaseModelTest {
     }
 
     @Test
-    void shouldNameTheTemplateThatWorks() throws IOException {
+    void shouldSuggestThePlainTemplateIfTheModelsIsUnusable() throws IOException {
         removeChatMl();
 
         assertThat(CliRun.of("data", "show", recipe("sft"), "--set", "data.template=model")
@@ -98,21 +98,21 @@ class BaseModelTest {
         Files.delete(model.resolve("vocab.json"));
         String tokenizerOverride = "model.tokenizer=" + model;
 
-        assertThat(read("sft", tokenizerOverride).training().examples().template())
+        assertThat(readRecipe("sft", tokenizerOverride).training().examples().template())
                 .isEqualTo("qwen");
         removeChatMl();
-        assertThat(read("sft", tokenizerOverride).training().examples().template())
+        assertThat(readRecipe("sft", tokenizerOverride).training().examples().template())
                 .isEqualTo("plain");
     }
 
     @Test
-    void shouldRemoveOnlyTheSpaceOfThePlainFormatFromAnAnswer() throws IOException {
-        assertThat(answer("User: Tide?\n\nAssistant:", "  a b")).isEqualTo(" a b");
-        assertThat(answer("<|im_start|>assistant\n", "  a b")).isEqualTo("  a b");
+    void shouldStripALeadingSpaceOnlyForThePlainTemplate() throws IOException {
+        assertThat(detokenizeAnswer("User: Tide?\n\nAssistant:", "  a b")).isEqualTo(" a b");
+        assertThat(detokenizeAnswer("<|im_start|>assistant\n", "  a b")).isEqualTo("  a b");
     }
 
     @Test
-    void shouldStopQwen2AtAListedEndToken() throws IOException {
+    void shouldStopQwen2AtAnyEosInTheGenerationConfig() throws IOException {
         Object[] generate = {"generate", "--model", model, "--prompt", "Tide?", "--max-new-tokens", 4, "--json"};
         JsonNode ids = JSON.readTree(steel(generate)).path("ids");
         Files.writeString(model.resolve("generation_config.json"), "{\"eos_token_id\": [261, " + ids.get(0) + "]}");
@@ -122,11 +122,11 @@ class BaseModelTest {
     }
 
     @Test
-    void shouldEndRolloutsAtListedTokensOnlyInRunsThatRecordedThem() throws IOException {
+    void shouldStopRolloutsAtExtraEosTokensOnlyIfTheRunRecordedThem() throws IOException {
         Files.writeString(model.resolve("generation_config.json"), "{\"eos_token_id\": [261, 259]}");
         Path run = Files.createDirectory(folder.resolve("run"));
-        RunSpec.Training spec = read("grpo").training();
-        assertThat(rolloutEnds(TuningRun.prepare(spec, run))).containsExactlyInAnyOrder(259, 261);
+        RunSpec.Training spec = readRecipe("grpo").training();
+        assertThat(rolloutStopTokens(TuningRun.prepare(spec, run))).containsExactlyInAnyOrder(259, 261);
 
         Path rows = run.resolve("examples/rows.json");
         Files.writeString(
@@ -135,26 +135,27 @@ class BaseModelTest {
                         .without("listedEnds")
                         .toString());
 
-        assertThat(rolloutEnds(TuningRun.prepare(spec, run))).containsExactly(261);
+        assertThat(rolloutStopTokens(TuningRun.prepare(spec, run))).containsExactly(261);
     }
 
     @Test
     void shouldWarnIfLoraCannotLearnTheEndToken() throws IOException {
-        assertThat(warnings(read("sft", "lora.rank=2"))).isEmpty();
-        untrainChatEnd();
-        Recipe lora = read("sft", "lora.rank=2");
+        assertThat(warnings(readRecipe("sft", "lora.rank=2"))).isEmpty();
+        makeImEndUntrained();
+        Recipe lora = readRecipe("sft", "lora.rank=2");
         Path run = Files.createDirectory(folder.resolve("run"));
 
         assertThat(List.of(warnings(lora), TuningRun.examples(TuningRun.prepare(lora.training(), run), run)))
                 .allSatisfy(output ->
                         assertThat(output).contains("warning: ", "end token <|im_end|>", "data.template to plain"));
-        assertThat(warnings(read("sft"))).isEmpty();
-        assertThat(warnings(read("sft", "lora.rank=2", "data.template=plain"))).isEmpty();
+        assertThat(warnings(readRecipe("sft"))).isEmpty();
+        assertThat(warnings(readRecipe("sft", "lora.rank=2", "data.template=plain")))
+                .isEmpty();
     }
 
     @Test
     void shouldFinetuneInThePlainFormatIfTheEndTokenIsUntrained() throws IOException {
-        untrainChatEnd();
+        makeImEndUntrained();
         // Examples longer than the context make the command fail after it selects the template and before it trains.
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
@@ -176,7 +177,7 @@ class BaseModelTest {
      * Makes {@code <|im_end|>} look untrained by copying the previous token's lm_head row over its row, and sets the
      * EOS token to {@code <|endoftext|>}.
      */
-    private void untrainChatEnd() throws IOException {
+    private void makeImEndUntrained() throws IOException {
         Path config = model.resolve("tokenizer_config.json");
         Files.writeString(
                 config,
@@ -185,13 +186,13 @@ class BaseModelTest {
                         .toString());
         Path file = model.resolve("model.safetensors");
         byte[] bytes = Files.readAllBytes(file);
-        int header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt();
-        JsonNode head = JSON.readTree(bytes, Long.BYTES, header).required("lm_head.weight");
-        int first = head.at("/data_offsets/0").asInt();
-        int row = (head.at("/data_offsets/1").asInt() - first)
-                / head.at("/shape/0").asInt();
-        int end = Long.BYTES + header + first + 261 * row;
-        System.arraycopy(bytes, end - row, bytes, end, row);
+        int headerBytes = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt();
+        JsonNode lmHead = JSON.readTree(bytes, Long.BYTES, headerBytes).required("lm_head.weight");
+        int tensorOffset = lmHead.at("/data_offsets/0").asInt();
+        int rowBytes = (lmHead.at("/data_offsets/1").asInt() - tensorOffset)
+                / lmHead.at("/shape/0").asInt();
+        int imEndRowOffset = Long.BYTES + headerBytes + tensorOffset + 261 * rowBytes;
+        System.arraycopy(bytes, imEndRowOffset - rowBytes, bytes, imEndRowOffset, rowBytes);
         Files.write(file, bytes);
     }
 
@@ -207,22 +208,24 @@ class BaseModelTest {
         return output.toString();
     }
 
-    private static Set<Integer> rolloutEnds(RunSpec.Training run) {
-        try (CompletionScorer judge = CompletionScorer.of(new RunSetup(
+    private static Set<Integer> rolloutStopTokens(RunSpec.Training run) {
+        try (CompletionScorer scorer = CompletionScorer.of(new RunSetup(
                 null, run.model().spec(), run.train(), 1, run.model().init(), "", 1, 0, run.objective()))) {
-            return judge.stopTokens();
+            return scorer.stopTokens();
         }
     }
 
-    private String answer(String prompt, String generated) throws IOException {
+    private String detokenizeAnswer(String prompt, String generated) throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(model)) {
-            Detokenizer text = Detokenizer.forChatAnswer(tokenizer, tokenizer.encode(prompt));
-            return IntStream.of(tokenizer.encode(generated)).mapToObj(text::add).collect(Collectors.joining());
+            Detokenizer detokenizer = Detokenizer.forChatAnswer(tokenizer, tokenizer.encode(prompt));
+            return IntStream.of(tokenizer.encode(generated))
+                    .mapToObj(detokenizer::add)
+                    .collect(Collectors.joining());
         }
     }
 
-    private Recipe read(String kind, String... overrides) throws IOException {
-        return OnePromptTest.read(recipe(kind), List.of(overrides));
+    private Recipe readRecipe(String kind, String... overrides) throws IOException {
+        return PromptConsistencyTest.read(recipe(kind), List.of(overrides));
     }
 
     private Path recipe(String kind) throws IOException {

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
-import org.steelworks.ops.browser.Visit;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -43,13 +43,13 @@ import org.steelworks.text.tokens.Tokenizer;
 class BlameSystemTest {
 
     private static final Path DOCS = Path.of("../docs").toAbsolutePath().normalize();
-    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final Path SCREENSHOTS = Path.of("target", "pictures");
     private static final String JOB = "pretrain-0001";
-    private static final String JUNK = "z-<b>junk.jsonl";
+    private static final String JUNK_FILE = "z-<b>junk.jsonl";
     private static final String MARKUP = "<script>alert(1)</script>\u001b[2J";
     private static final int STEPS = 100;
     private static final int BATCH = 8;
-    private static final int SPIKE = 70;
+    private static final int SPIKE_STEP = 70;
 
     private static Path folder;
     private static Path run;
@@ -65,15 +65,16 @@ class BlameSystemTest {
         Steel.ok("tokenizer", "train", "--in", text, "--vocab-size", 512, "--out", folder.resolve("tokenizer"));
         Files.copy(DOCS.resolve("examples/tutorial.json"), folder.resolve("tutorial.json"));
         Path recipe = Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
-        plant(prose.repeat(20));
+        packDataWithJunk(prose.repeat(20));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         node = SteelProcess.start(
                 folder.resolve("up.log"),
                 List.of("-XX:TieredStopAtLevel=1"),
                 List.of("up", "--dir", folder.resolve("cluster"), "--workers", 1, "--port", port, "--no-save"));
-        await(() -> Files.exists(token()) && CliRun.of(remote("status")).exitCode() == 0);
-        Steel.ok(remote(
+        await(() ->
+                Files.exists(token()) && CliRun.of(withClusterOptions("status")).exitCode() == 0);
+        Steel.ok(withClusterOptions(
                 "submit",
                 recipe,
                 "--no-upload",
@@ -84,20 +85,21 @@ class BlameSystemTest {
     }
 
     /**
-     * Packs the training data with a junk document. The junk starts in the second sample of step {@link #SPIKE} and
+     * Packs the training data with a junk document. The junk starts in the second sample of step {@link #SPIKE_STEP} and
      * spans about two samples.
      */
-    private static void plant(String prose) throws IOException {
+    private static void packDataWithJunk(String prose) throws IOException {
         Path data = Files.createDirectories(folder.resolve("data"));
         try (Tokenizer tokenizer = Tokenizer.open(folder.resolve("tokenizer"))) {
             int[] ids = tokenizer.encode(prose);
-            int cut = ((SPIKE - 1) * BATCH + 1) * 65 + 20;
-            Files.writeString(data.resolve("a.jsonl"), row(tokenizer.decode(Arrays.copyOf(ids, cut), false)));
+            int junkOffset = ((SPIKE_STEP - 1) * BATCH + 1) * 65 + 20;
+            Files.writeString(data.resolve("a.jsonl"), row(tokenizer.decode(Arrays.copyOf(ids, junkOffset), false)));
             Files.writeString(
-                    data.resolve("zz.jsonl"), row(tokenizer.decode(Arrays.copyOfRange(ids, cut, ids.length), false)));
+                    data.resolve("zz.jsonl"),
+                    row(tokenizer.decode(Arrays.copyOfRange(ids, junkOffset, ids.length), false)));
         }
         int[] letters = new Random(1).ints(50, 0x0400, 0x0500).toArray();
-        Files.writeString(data.resolve(JUNK), row(new String(letters, 0, letters.length) + MARKUP));
+        Files.writeString(data.resolve(JUNK_FILE), row(new String(letters, 0, letters.length) + MARKUP));
         Steel.ok(
                 "pack",
                 "--in",
@@ -122,37 +124,38 @@ class BlameSystemTest {
     @Test
     @Order(1)
     void blameFindsTheJunkAndTheForkWithoutItHasNoSpike() throws Exception {
-        assertThat(lossSpikes(run)).contains(SPIKE);
-        JsonNode blame = Steel.json("blame", run, "--step", SPIKE, "--json");
+        assertThat(lossSpikes(run)).contains(SPIKE_STEP);
+        JsonNode blame = Steel.json("blame", run, "--step", SPIKE_STEP, "--json");
         JsonNode samples = blame.path("samples");
 
-        assertThat(samples.at("/0/sources").findValuesAsText("file")).contains(JUNK);
+        assertThat(samples.at("/0/sources").findValuesAsText("file")).contains(JUNK_FILE);
         assertThat(samples.at("/0/marked_text").asText()).contains("⟦");
         // All samples have 64 targets, so their mean loss is the step's loss. Batch sizes 1 and 4 round differently.
         assertThat(samples.findValues("loss").stream()
                         .mapToDouble(JsonNode::asDouble)
                         .average()
                         .orElseThrow())
-                .isCloseTo(Steel.metric(run, SPIKE, "loss"), within(1e-4));
+                .isCloseTo(Steel.metric(run, SPIKE_STEP, "loss"), within(1e-4));
         // The step's gradient is the mean of the per-sample gradients, so its norm is below their mean norm.
         assertThat(samples.findValues("gradient_norm").stream()
                         .mapToDouble(JsonNode::asDouble)
                         .average()
                         .orElseThrow())
-                .isGreaterThan(Steel.metric(run, SPIKE, "grad_norm"));
-        assertThat(Steel.ok("blame", run, "--step", SPIKE, "--samples", BATCH))
-                .contains("steel fork " + run + " --at " + (SPIKE - 1), JUNK + ":1")
+                .isGreaterThan(Steel.metric(run, SPIKE_STEP, "grad_norm"));
+        assertThat(Steel.ok("blame", run, "--step", SPIKE_STEP, "--samples", BATCH))
+                .contains("steel fork " + run + " --at " + (SPIKE_STEP - 1), JUNK_FILE + ":1")
                 .doesNotContain("\u001b");
 
         List<String> skip = new ArrayList<>();
         blame.path("skip").forEach(sample -> skip.add(sample.asText()));
-        Path fork = awaitSuccess(Steel.ok(remote("fork", JOB, "--at", SPIKE - 1, "--skip", String.join(",", skip)))
-                .strip());
+        Path fork = awaitSuccess(
+                Steel.ok(withClusterOptions("fork", JOB, "--at", SPIKE_STEP - 1, "--skip", String.join(",", skip)))
+                        .strip());
 
-        assertThat(lossSpikes(fork)).doesNotContain(SPIKE, SPIKE + 1);
-        assertThat(Steel.metric(fork, SPIKE, "loss")).isLessThan(Steel.metric(run, SPIKE, "loss") - 0.5);
-        assertThat(Steel.ok("data", "show", fork, "--step", SPIKE + 1))
-                .isEqualTo(Steel.ok("data", "show", run, "--step", SPIKE + 1));
+        assertThat(lossSpikes(fork)).doesNotContain(SPIKE_STEP, SPIKE_STEP + 1);
+        assertThat(Steel.metric(fork, SPIKE_STEP, "loss")).isLessThan(Steel.metric(run, SPIKE_STEP, "loss") - 0.5);
+        assertThat(Steel.ok("data", "show", fork, "--step", SPIKE_STEP + 1))
+                .isEqualTo(Steel.ok("data", "show", run, "--step", SPIKE_STEP + 1));
     }
 
     private static List<Integer> lossSpikes(Path dir) throws IOException {
@@ -165,7 +168,7 @@ class BlameSystemTest {
     @Order(2)
     void theButtonForksAndThePagesShowTreeChartAndSamples() throws Exception {
         try (TestBrowser browser = new TestBrowser()) {
-            Visit first = signedIn(browser, "en-US", 1280);
+            BrowserSession first = signIn(browser, "en-US", 1280);
             Page page = first.page();
             page.fill("#fork [name=at]", "40");
             page.fill("#fork [name=set]", "train.global_batch=4");
@@ -179,47 +182,49 @@ class BlameSystemTest {
             first.closeAndVerify(url);
             for (String language : List.of("en-US", "zh-CN")) {
                 for (int width : List.of(1280, 390)) {
-                    checkPages(signedIn(browser, language, width), language + "-" + width);
+                    checkPages(signIn(browser, language, width), language + "-" + width);
                 }
             }
         }
     }
 
-    private static void checkPages(Visit visit, String name) {
+    private static void checkPages(BrowserSession visit, String name) {
         Page page = visit.page();
         assertThat(page.locator("#forks ul ul li").count()).isEqualTo(2);
-        check(visit, "forks-" + name);
+        checkAndScreenshot(visit, "forks-" + name);
 
         page.click("#forks a.button");
         page.waitForSelector("#legend");
         assertThat(page.locator("#chart-loss path.chart-line").count()).isEqualTo(3);
         assertThat(page.innerText("#legend")).contains(" 70", " 42");
         assertThat(page.innerText("#keys")).contains("train.optimizer.betas", "[0.9, 0.99]", "train.skip_samples");
-        check(visit, "runs-" + name);
+        checkAndScreenshot(visit, "runs-" + name);
 
         page.click("#legend li:first-child a");
         Locator chart = page.locator("#chart-loss svg");
         BoundingBox box = chart.boundingBox();
-        double x = (64 + (SPIKE - 1) * 560.0 / (STEPS - 1)) / 640 * box.width;
+        double x = (64 + (SPIKE_STEP - 1) * 560.0 / (STEPS - 1)) / 640 * box.width;
         chart.click(new Locator.ClickOptions().setPosition(x, box.height / 2));
-        page.waitForURL(url + "/ui/runs/" + JOB + "/samples?step=" + SPIKE);
+        page.waitForURL(url + "/ui/runs/" + JOB + "/samples?step=" + SPIKE_STEP);
         assertThat(page.locator("#samples > li").count()).isEqualTo(BATCH);
-        assertThat(page.innerText("#samples")).contains(JUNK + ":1");
+        assertThat(page.innerText("#samples")).contains(JUNK_FILE + ":1");
         assertThat(page.locator("#samples b, #samples script").count()).isZero();
-        check(visit, "samples-" + name);
+        checkAndScreenshot(visit, "samples-" + name);
         visit.closeAndVerify(url);
     }
 
-    private static void check(Visit visit, String picture) {
+    private static void checkAndScreenshot(BrowserSession visit, String screenshotName) {
         assertThat(visit.accessibilityViolations()).isEmpty();
         assertThat(visit.page().evaluate("document.documentElement.scrollWidth <= innerWidth"))
                 .isEqualTo(true);
         visit.page()
-                .screenshot(new Page.ScreenshotOptions().setFullPage(true).setPath(PICTURES.resolve(picture + ".png")));
+                .screenshot(new Page.ScreenshotOptions()
+                        .setFullPage(true)
+                        .setPath(SCREENSHOTS.resolve(screenshotName + ".png")));
     }
 
-    private static Visit signedIn(TestBrowser browser, String language, int width) throws IOException {
-        Visit visit = browser.audit(language, width, 900);
+    private static BrowserSession signIn(TestBrowser browser, String language, int width) throws IOException {
+        BrowserSession visit = browser.newAccessibilitySession(language, width, 900);
         Page page = visit.page();
         page.navigate(url + "/ui/login");
         page.fill("#token", Files.readString(token()).strip());
@@ -235,7 +240,7 @@ class BlameSystemTest {
     void aTokenThatMayNotReadTheDataGetsNeitherSamplesNorAFork() throws Exception {
         HttpClient client = HttpClient.newHttpClient();
         for (String role : List.of("viewer", "submitter", "operator")) {
-            String token = Steel.ok(remote("token", "create", "--role", role, "--name", role))
+            String token = Steel.ok(withClusterOptions("token", "create", "--role", role, "--name", role))
                     .strip();
             for (String path : List.of(
                     "/api/v1/jobs/" + JOB + "/samples?step=1",
@@ -255,9 +260,11 @@ class BlameSystemTest {
     }
 
     private static Path awaitSuccess(String id) throws IOException {
-        await(() ->
-                Steel.json(remote("job", id, "--json")).path("state").asText().matches("succeeded|failed"));
-        JsonNode job = Steel.json(remote("job", id, "--json"));
+        await(() -> Steel.json(withClusterOptions("job", id, "--json"))
+                .path("state")
+                .asText()
+                .matches("succeeded|failed"));
+        JsonNode job = Steel.json(withClusterOptions("job", id, "--json"));
         assertThat(job.path("state").asText()).as(job.toString()).isEqualTo("succeeded");
         return Path.of(job.path("dir").asText());
     }
@@ -266,7 +273,7 @@ class BlameSystemTest {
         return folder.resolve("cluster/node/token");
     }
 
-    private static Object[] remote(Object... arguments) {
+    private static Object[] withClusterOptions(Object... arguments) {
         return Stream.concat(Stream.of(arguments), Stream.of("--cluster", url, "--token-file", token()))
                 .toArray();
     }

@@ -31,13 +31,13 @@ import org.steelworks.ops.lab.drill.StepClock;
 @Timeout(7200)
 @Faults({15, 68})
 class CampaignSystemTest {
-    private static final int FAULTS = Integer.getInteger("steel.campaign.faults", 0);
-    private static final boolean LONG = FAULTS > 0;
-    private static final int MACHINES = LONG ? 5 : 2;
-    private static final int WORKERS = LONG ? 4 : 2;
-    private static final double MEAN_SECONDS = LONG ? 1.8 : 6;
+    private static final int FAULT_COUNT = Integer.getInteger("steel.campaign.faults", 0);
+    private static final boolean LONG_MODE = FAULT_COUNT > 0;
+    private static final int MACHINES = LONG_MODE ? 5 : 2;
+    private static final int WORKERS = LONG_MODE ? 4 : 2;
+    private static final double MEAN_FAULT_INTERVAL_SECONDS = LONG_MODE ? 1.8 : 6;
     /** The worker count at the start of each phase in long mode. */
-    private static final List<Integer> WORKERS_PER_PART = List.of(1, 4, 2, 3);
+    private static final List<Integer> WORKERS_PER_PHASE = List.of(1, 4, 2, 3);
     // detects a lost machine sooner than in production, where a saturated CPU can look like a failure
     private static final String[] FAST_FAILURE_DETECTION = {
         "-Dsteel.cluster.heartbeat-pause=4s", "-Dsteel.cluster.stable-after=2s"
@@ -73,39 +73,42 @@ class CampaignSystemTest {
 
         @Override
         public void start() throws IOException {
-            change(server::serve);
+            change(server::startAndWait);
         }
     }
 
     /** Kills all workers at once, so that every machine needs a copy of a checkpoint. */
-    private static void loseAllState(LabRun commands, Campaign campaign, StepClock steps) throws IOException {
-        await("a checkpoint").atMost(LabRun.DEADLINE).until(() -> {
+    private static void killAllWorkersAndAwaitRecovery(LabRun cluster, Campaign campaign, StepClock steps)
+            throws IOException {
+        await("a checkpoint").atMost(LabRun.TIMEOUT).until(() -> {
             steps.poll(campaign.now());
             return steps.lastStep() > DrillRun.CHECKPOINT_EVERY + 1;
         });
         for (int machine = 1; machine <= MACHINES; machine++) {
-            commands.lab().workers(machine).forEach(ProcessHandle::destroyForcibly);
+            cluster.lab().workers(machine).forEach(ProcessHandle::destroyForcibly);
         }
         long stepAtFailure = steps.lastStep();
-        await("the run goes on from it").atMost(LabRun.DEADLINE).until(() -> {
+        await("the run goes on from it").atMost(LabRun.TIMEOUT).until(() -> {
             steps.poll(campaign.now());
             return steps.lastStep() > stepAtFailure + 1;
         });
     }
 
     private static void awaitWorkers(Campaign campaign, StepClock steps, int workers) {
-        long from = steps.lastStep();
+        long startStep = steps.lastStep();
         await(workers + " workers train")
-                .atMost(LabRun.DEADLINE)
+                .atMost(LabRun.TIMEOUT)
                 .pollInSameThread()
                 .until(() -> {
                     campaign.pollUntil(campaign.now());
-                    return steps.steps().stream().anyMatch(step -> step.step() > from && step.workers() == workers);
+                    return steps.steps().stream()
+                            .anyMatch(step -> step.step() > startStep && step.workers() == workers);
                 });
     }
 
     private static List<FaultOutcome> injectFaults(Campaign campaign, long seed, double seconds) throws Exception {
-        return campaign.run(FaultPlan.of(seed, MEAN_SECONDS, seconds, MACHINES, WORKERS, LONG), 120);
+        return campaign.run(
+                FaultPlan.of(seed, MEAN_FAULT_INTERVAL_SECONDS, seconds, MACHINES, WORKERS, LONG_MODE), 120);
     }
 
     private static List<FaultKind> injectedKinds(List<FaultOutcome> faults) {
@@ -119,20 +122,22 @@ class CampaignSystemTest {
      * Injects faults in phases. A fault is skipped if its machine is already down, so each phase's duration is based on
      * the number of faults still to be injected.
      */
-    private static List<FaultOutcome> runInParts(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
+    private static List<FaultOutcome> runInPhases(Campaign campaign, StepClock steps, Campaign.Scale scale, long seed)
             throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         List<FaultOutcome> faults = new ArrayList<>();
-        for (int part = 0;
-                part < WORKERS_PER_PART.size() || injectedKinds(faults).size() < FAULTS;
-                part++) {
-            if (part < WORKERS_PER_PART.size()) {
-                int workers = WORKERS_PER_PART.get(part);
-                await("the run is scaled").atMost(LabRun.DEADLINE).until(() -> scale.to(workers));
+        for (int phase = 0;
+                phase < WORKERS_PER_PHASE.size() || injectedKinds(faults).size() < FAULT_COUNT;
+                phase++) {
+            if (phase < WORKERS_PER_PHASE.size()) {
+                int workers = WORKERS_PER_PHASE.get(phase);
+                await("the run is scaled").atMost(LabRun.TIMEOUT).until(() -> scale.to(workers));
                 awaitWorkers(campaign, steps, workers);
             }
-            int share = (FAULTS - injectedKinds(faults).size()) / Math.max(1, WORKERS_PER_PART.size() - part);
-            faults.addAll(injectFaults(campaign, seeds.nextLong(), MEAN_SECONDS * (1.2 * share + 3)));
+            int faultsInPhase =
+                    (FAULT_COUNT - injectedKinds(faults).size()) / Math.max(1, WORKERS_PER_PHASE.size() - phase);
+            faults.addAll(
+                    injectFaults(campaign, seeds.nextLong(), MEAN_FAULT_INTERVAL_SECONDS * (1.2 * faultsInPhase + 3)));
         }
         assertThat(injectedKinds(faults)).contains(FaultKind.values());
         return faults;
@@ -141,23 +146,27 @@ class CampaignSystemTest {
     @Test
     void shouldMatchAFaultFreeRunBitForBit() throws Exception {
         long seed = Long.getLong("steel.seed", 5);
-        try (LabRun commands = LONG
+        try (LabRun cluster = LONG_MODE
                 ? LabRun.withSharedDatabase(dir.resolve("lab"), 1, FAST_FAILURE_DETECTION)
                 : new LabRun(dir.resolve("lab"), FAST_FAILURE_DETECTION)) {
-            Path recipe = commands.machinesWithDrillRun(MACHINES);
-            List<TrainedRun> runs = commands.submitted(recipe);
+            Path recipe = cluster.startMachinesAndWriteRecipe(MACHINES);
+            List<TrainedRun> runs = cluster.submitted(recipe);
             StepClock steps = new StepClock(runs.stream().map(TrainedRun::dir).toArray(Path[]::new));
             String job = runs.get(0).dir().getFileName().toString();
-            Campaign.Scale scale = workers ->
-                    commands.steel("scale", job, "--workers", workers).exitCode() == 0;
+            Campaign.Scale scale =
+                    workers -> cluster.steel("scale", job, "--workers", workers).exitCode() == 0;
             Campaign campaign = new Campaign(
-                    commands.lab(), LONG ? new Database(commands.database()) : null, steps, scale, System.out::println);
+                    cluster.lab(),
+                    LONG_MODE ? new Database(cluster.database()) : null,
+                    steps,
+                    scale,
+                    System.out::println);
             awaitWorkers(campaign, steps, WORKERS);
 
-            loseAllState(commands, campaign, steps);
+            killAllWorkersAndAwaitRecovery(cluster, campaign, steps);
 
             List<FaultOutcome> faults =
-                    LONG ? runInParts(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
+                    LONG_MODE ? runInPhases(campaign, steps, scale, seed) : injectFaults(campaign, seed, 20);
             System.out.printf(
                     "seed %d: %d faults, %d of them done, %d steps%n",
                     seed, faults.size(), injectedKinds(faults).size(), steps.lastStep());
@@ -171,7 +180,7 @@ class CampaignSystemTest {
                             result.recoveries().p99()));
 
             assertThat(faults).isNotEmpty().doesNotHaveDuplicates();
-            commands.stopAndCompare(runs, recipe, dir.resolve("calm"));
+            cluster.stopAndCompare(runs, recipe, dir.resolve("calm"));
         }
     }
 }

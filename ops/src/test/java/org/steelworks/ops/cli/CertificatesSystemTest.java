@@ -88,10 +88,10 @@ class CertificatesSystemTest {
         return Files.readString(dir.resolve(name + ".log"));
     }
 
-    private void until(String description, Callable<Boolean> condition) throws IOException {
+    private void awaitOrDumpLogs(String description, Callable<Boolean> condition) throws IOException {
         try {
             await(description)
-                    .atMost(LabRun.DEADLINE)
+                    .atMost(LabRun.TIMEOUT)
                     .pollInterval(Duration.ofMillis(500))
                     .until(condition);
         } catch (ConditionTimeoutException e) {
@@ -103,17 +103,17 @@ class CertificatesSystemTest {
         }
     }
 
-    private void awaitRefusal(String name, String cause) throws IOException {
-        until(name + " stops", () -> !nodes.get(name).isAlive());
+    private void awaitExitWithError(String name, String cause) throws IOException {
+        awaitOrDumpLogs(name + " stops", () -> !nodes.get(name).isAlive());
         assertThat(nodes.get(name).exitValue()).isEqualTo(1);
         assertThat(log(name)).contains(cause);
     }
 
     /** Waits until the run has made more steps with the given number of workers. */
     private void awaitTraining(TrainedRun run, int workers) throws IOException {
-        long from = run.steps();
-        until(workers + " workers train", () -> {
-            if (run.steps() < from + 4) {
+        long startStep = run.steps();
+        awaitOrDumpLogs(workers + " workers train", () -> {
+            if (run.steps() < startStep + 4) {
                 return false;
             }
             List<String> lines = Files.readAllLines(run.dir().resolve("metrics.jsonl"));
@@ -129,14 +129,14 @@ class CertificatesSystemTest {
         cert("node", "filed", "--host", "127.0.0.2", "--port", 0, "--data-port", 0);
         String invitation = cert("invite", "--uses", 1, "--expires", "1h").out().strip();
         start("node-1", "--join", dir.resolve("certs/node-1.join"), "--dir", dir.resolve("node-1"), "--workers", 0);
-        until("the control node answers", () -> steel("status").exitCode() == 0);
+        awaitOrDumpLogs("the control node answers", () -> steel("status").exitCode() == 0);
 
         CliRun doctor = CliRun.of(
                 "doctor", "--join", invitation, "--name", "invited", "--port", 0, "--data-port", 0, "--workers", 1);
         assertThat(doctor.out()).containsPattern("ok +invitation +this machine can enrol as invited .* uses left: 1");
         startInvited("invited", invitation);
-        Path file = Files.copy(dir.resolve("certs/filed.join"), dir.resolve("filed.join"));
-        start("filed", "--join", file, "--dir", dir.resolve("filed"), "--workers", 1);
+        Path joinFile = Files.copy(dir.resolve("certs/filed.join"), dir.resolve("filed.join"));
+        start("filed", "--join", joinFile, "--dir", dir.resolve("filed"), "--workers", 1);
         Path recipe = TinyRun.write(dir.resolve("job"), TinyRun.ENDLESS);
         Files.writeString(recipe, Files.readString(recipe).replace("max: 1", "max: 2"));
         CliRun submitted = steel("submit", recipe);
@@ -146,10 +146,10 @@ class CertificatesSystemTest {
         awaitTraining(run, 2);
 
         cert("revoke", "invited");
-        awaitRefusal("invited", "the certificate of invited was revoked");
+        awaitExitWithError("invited", "the certificate of invited was revoked");
         awaitTraining(run, 1);
         startInvited("invited", invitation);
-        awaitRefusal("invited", "invited was revoked");
+        awaitExitWithError("invited", "invited was revoked");
         String oldKey = Files.readString(dir.resolve("invited/data.key"));
 
         startInvited("invited", cert("invite").out().strip());
@@ -165,10 +165,10 @@ class CertificatesSystemTest {
         // Rejoin with the original join file, which still contains the old key.
         SteelProcess.kill(nodes.get("filed"));
         awaitTraining(run, 1);
-        start("filed", "--join", file, "--dir", dir.resolve("filed-again"), "--workers", 1);
+        start("filed", "--join", joinFile, "--dir", dir.resolve("filed-again"), "--workers", 1);
         awaitTraining(run, 2);
 
-        until("the run stops", () -> {
+        awaitOrDumpLogs("the run stops", () -> {
             steel("stop", job);
             return run.stopped();
         });

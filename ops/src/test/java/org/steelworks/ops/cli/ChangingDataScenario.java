@@ -31,7 +31,7 @@ abstract class ChangingDataScenario {
     String url;
 
     /** Compares the run with an uninterrupted run that has the same data schedule from the start. */
-    void assertSameAsUndisturbed(Path recipe, Path run) throws IOException {
+    void assertMatchesUninterruptedRun(Path recipe, Path run) throws IOException {
         Path referenceDir = Files.createDirectories(dir.resolve("calm"));
         Files.copy(run.resolve("data.json"), referenceDir.resolve("data.json"));
         int steps = (int) new TrainedRun(run).steps();
@@ -39,17 +39,17 @@ abstract class ChangingDataScenario {
     }
 
     /** Recomputes every step with the data that the run had at that step. */
-    static void assertVerified(Path run) {
+    static void assertLedgerVerifies(Path run) {
         CliRun verified = CliRun.of("ledger", "verify", run);
         assertThat(verified.exitCode()).as(verified.err()).isZero();
     }
 
     /** Edits the recipe to shuffle the samples and save frequent checkpoints. */
-    static Path permuted(Path recipe) throws IOException {
-        String permuted = Files.readString(recipe)
+    static Path enableShuffling(Path recipe) throws IOException {
+        String edited = Files.readString(recipe)
                 .replace("order: sequential", "order: permuted")
                 .replace("every_steps: 100", "every_steps: 20");
-        return Files.writeString(recipe, permuted);
+        return Files.writeString(recipe, edited);
     }
 
     /** Returns the last step before data change number {@code change} applies, or -1 if it is not recorded yet. */
@@ -84,10 +84,10 @@ abstract class ChangingDataScenario {
                 dir.resolve("processes.log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), List.of(arguments));
     }
 
-    String submitted(Path recipe) {
-        CliRun submitted = steel("submit", recipe);
-        assertThat(submitted.exitCode()).as(submitted.err()).isZero();
-        return submitted.out().strip();
+    String submit(Path recipe) {
+        CliRun result = steel("submit", recipe);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.out().strip();
     }
 
     JsonNode job(String id) throws IOException {

@@ -34,12 +34,12 @@ class CheckpointCommandsTest {
     private Path run;
 
     @BeforeEach
-    void save() throws IOException {
+    void writeCheckpoints() throws IOException {
         run = TinyModel.writeRun(folder.resolve("run"), 10, 20);
     }
 
     @Test
-    void listsAndInspects() throws IOException {
+    void shouldListAndInspectCheckpoints() throws IOException {
         assertThat(CliRun.of("checkpoint", "ls", run).out().lines())
                 .hasSize(2)
                 .allMatch(line -> line.contains("recipe-a"));
@@ -62,7 +62,7 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void anAlteredCheckpointIsFound() throws IOException {
+    void shouldDetectACorruptCheckpoint() throws IOException {
         assertThat(CliRun.of("checkpoint", "verify", run).exitCode()).isZero();
         Path file = run.resolve("checkpoints/step-00000020/buckets-node-w0.safetensors");
         byte[] bytes = Files.readAllBytes(file);
@@ -116,12 +116,15 @@ class CheckpointCommandsTest {
         assertThat(export.exitCode()).as(export.err()).isNotZero();
         assertThat(export.err()).contains("there is neither tokenizer.json nor vocab.json with merges.txt");
 
-        Path older = folder.resolve("older");
-        CliRun twoFiles = CliRun.of("export", run, "--out", older, "--tokenizer", TinyModel.tokenizer());
-        assertThat(twoFiles.exitCode()).as(twoFiles.err()).isZero();
-        assertThat(older.resolve("vocab.json"))
+        Path legacyTokenizerDir = folder.resolve("older");
+        CliRun legacyTokenizerExport =
+                CliRun.of("export", run, "--out", legacyTokenizerDir, "--tokenizer", TinyModel.tokenizer());
+        assertThat(legacyTokenizerExport.exitCode())
+                .as(legacyTokenizerExport.err())
+                .isZero();
+        assertThat(legacyTokenizerDir.resolve("vocab.json"))
                 .hasSameBinaryContentAs(TinyModel.tokenizer().resolve("vocab.json"));
-        assertThat(older.resolve("merges.txt"))
+        assertThat(legacyTokenizerDir.resolve("merges.txt"))
                 .hasSameBinaryContentAs(TinyModel.tokenizer().resolve("merges.txt"));
 
         CliRun plain = CliRun.of("export", run, "--out", out);
@@ -144,7 +147,7 @@ class CheckpointCommandsTest {
     }
 
     @Test
-    void theCardHasTheEvaluationOfTheseWeights() throws IOException {
+    void shouldIncludeEvalScoresInTheModelCard() throws IOException {
         Path benchmark = Files.createDirectories(folder.resolve("exam/test"));
         Files.writeString(
                 benchmark.resolve("arts.csv"), ",Question,A,B,C,D,Answer\n0,one,1,2,3,4,B\n1,two,1,2,3,4,A\n");

@@ -34,7 +34,7 @@ class ClusterCommandsSystemTest {
     private static final long DEADLINE_S = 120;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private static final List<String> METERS = List.of(
+    private static final List<String> EXPECTED_METRICS = List.of(
             "steel_actor_mailbox_messages{",
             "steel_actor_mailbox_oldest_seconds{",
             "steel_actor_processing_seconds_sum{",
@@ -67,20 +67,20 @@ class ClusterCommandsSystemTest {
     private record CommandResult(int exitCode, String out, String err) {}
 
     @Test
-    void aJobIsSubmittedFollowedThroughARestartStoppedAndResumed() throws Exception {
+    void shouldSubmitFollowStopAndResumeAJobAcrossANodeRestart() throws Exception {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
         String id;
-        CompletableFuture<CommandResult> following;
+        CompletableFuture<CommandResult> logFollower;
         int port;
         try (LocalNode node = node(0)) {
             url = node.url();
             port = URI.create(url).getPort();
             id = submit(recipe);
             assertEquals(id, submit(recipe), "the same key gives the same job");
-            following = CompletableFuture.supplyAsync(() -> steel("logs", id, "-f"));
+            logFollower = CompletableFuture.supplyAsync(() -> steel("logs", id, "-f"));
             awaitJob(id, job -> job.path("step").asLong() >= 20);
             assertStatusSchema(id);
-            assertMeters();
+            assertMetricsExported();
         }
         assertEquals(CommandFailure.UNREACHABLE, steel("jobs").exitCode());
         try (LocalNode node = node(port)) {
@@ -91,23 +91,23 @@ class ClusterCommandsSystemTest {
                             && job.path("generation").asLong() > 0);
             assertEquals(0, steel("stop", id).exitCode());
             awaitJob(id, job -> job.path("state").asText().equals("stopped"));
-            assertFollowed(following, id);
+            assertFollowOutputMatchesLog(logFollower, id);
             assertEquals(0, steel("resume", id).exitCode());
-            assertFollowed(CompletableFuture.supplyAsync(() -> steel("logs", id, "-f")), id);
-            JsonNode end = job(id);
-            assertEquals("succeeded", end.path("state").asText(), end.toString());
-            assertEquals(STEPS, end.path("step").asLong());
-            JsonNode metrics =
-                    JSON.readTree(Files.readAllLines(Path.of(end.path("dir").asText(), "metrics.jsonl"))
+            assertFollowOutputMatchesLog(CompletableFuture.supplyAsync(() -> steel("logs", id, "-f")), id);
+            JsonNode finishedJob = job(id);
+            assertEquals("succeeded", finishedJob.path("state").asText(), finishedJob.toString());
+            assertEquals(STEPS, finishedJob.path("step").asLong());
+            JsonNode metrics = JSON.readTree(
+                    Files.readAllLines(Path.of(finishedJob.path("dir").asText(), "metrics.jsonl"))
                             .get(STEPS / 2));
             assertTrue(metrics.path("mfu").asDouble() > 0, metrics.toString());
             assertTrue(log(id).contains("  step " + STEPS + "  "), "the last step is in the log");
-            assertRefusals(id);
-            assertFolderOfAnotherRecipeIsLeftAlone(id, recipe);
+            assertInvalidRequestsRejected(id);
+            assertChangedRecipeCannotOverwriteRun(id, recipe);
         }
     }
 
-    private void assertFolderOfAnotherRecipeIsLeftAlone(String finishedJobId, Path recipe) throws Exception {
+    private void assertChangedRecipeCannotOverwriteRun(String finishedJobId, Path recipe) throws Exception {
         Path folder = Path.of(job(finishedJobId).path("dir").asText());
         String resolved = Files.readString(folder.resolve("recipe.resolved.yaml"));
         CommandResult submitted =
@@ -160,7 +160,7 @@ class ClusterCommandsSystemTest {
     }
 
     /** Checks that a single-worker run populates the metrics that operators monitor. */
-    private void assertMeters() throws Exception {
+    private void assertMetricsExported() throws Exception {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/metrics"))
                 .header(
                         "Authorization",
@@ -168,7 +168,7 @@ class ClusterCommandsSystemTest {
                                 + Files.readString(dir.resolve("cluster/node/token"))
                                         .strip())
                 .build();
-        List<String> missing = new ArrayList<>(METERS);
+        List<String> missing = new ArrayList<>(EXPECTED_METRICS);
         long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_S);
         while (!missing.isEmpty()) {
             String meters = HttpClient.newHttpClient()
@@ -180,13 +180,14 @@ class ClusterCommandsSystemTest {
     }
 
     /** Checks that {@code logs -f} printed exactly the log file. */
-    private void assertFollowed(CompletableFuture<CommandResult> following, String id) throws Exception {
-        CommandResult result = following.get(DEADLINE_S, TimeUnit.SECONDS);
+    private void assertFollowOutputMatchesLog(CompletableFuture<CommandResult> logFollower, String id)
+            throws Exception {
+        CommandResult result = logFollower.get(DEADLINE_S, TimeUnit.SECONDS);
         assertEquals(0, result.exitCode(), result.err());
         assertEquals(log(id), result.out());
     }
 
-    private void assertRefusals(String id) throws Exception {
+    private void assertInvalidRequestsRejected(String id) throws Exception {
         CommandResult unknown = steel("job", "nothing-0007");
         assertEquals(CommandFailure.NOT_FOUND, unknown.exitCode());
         assertTrue(unknown.err().contains("nothing-0007"), unknown.err());
@@ -198,8 +199,8 @@ class ClusterCommandsSystemTest {
         Path unknownToken = Files.writeString(dir.resolve("foreign"), "steel_0123\n");
         CommandResult refused = execute("jobs", "--cluster", url, "--token-file", unknownToken.toString());
         assertEquals(CommandFailure.UNAUTHORISED, refused.exitCode());
-        Path wrong = Files.writeString(dir.resolve("wrong.yaml"), "kind: pretrain\nmodle: {}\n");
-        CommandResult recipe = steel("submit", wrong.toString());
+        Path invalidRecipe = Files.writeString(dir.resolve("wrong.yaml"), "kind: pretrain\nmodle: {}\n");
+        CommandResult recipe = steel("submit", invalidRecipe.toString());
         assertEquals(CommandFailure.USAGE, recipe.exitCode());
         assertTrue(recipe.err().contains("wrong.yaml") && recipe.err().contains("modle"), recipe.err());
     }

@@ -109,7 +109,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldNotRepeatAChangeThatMayHaveBeenMade() throws Exception {
+    void shouldNotRetryAWriteThatMayHaveSucceeded() throws Exception {
         try (ServerSocket failingServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<CliRun> change = CompletableFuture.supplyAsync(
                     () -> steelWithFirstNode(failingServer, "token", "create", "--role", "viewer", "--name", "twice"));
@@ -123,10 +123,10 @@ class ClusterCommandsTest {
 
     @Test
     @Faults(25)
-    void shouldShowJobsAsLastKnownWhileNoSchedulerAnswers() {
+    void shouldShowCachedJobsWhileTheSchedulerIsDown() {
         String job = steel("submit", recipe).out().strip();
         Awaitility.await().until(() -> steel("status").out().contains(job));
-        server.loseScheduler();
+        server.stopScheduler();
 
         assertThat(steel("jobs").out()).contains(job);
         assertThat(steel("job", job).out()).contains("queued");
@@ -176,7 +176,9 @@ class ClusterCommandsTest {
                 .contains("the token 'ada' may have 1 job at once, and has "
                         + first.out().strip());
         assertThat(steel("jobs", "--json").out()).contains("\"owner\" : \"ada\"");
-        assertThat(steel("submit", recipe).exitCode()).as("the quota does not apply to other tokens").isZero();
+        assertThat(steel("submit", recipe).exitCode())
+                .as("the quota does not apply to other tokens")
+                .isZero();
     }
 
     @Test
@@ -246,7 +248,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldWaitForASlowChange() throws Exception {
+    void shouldWaitForASlowDataAddRequest() throws Exception {
         String id = steel("submit", recipe).out().strip();
         server.scheduler.tell(new JobScheduler.WorkersCounted(1));
         server.nextRun();
@@ -274,7 +276,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void shouldNameTheLineOfTheUsersFile() {
+    void shouldReportErrorsWithLineNumbersFromTheLocalRecipe() {
         server.stubMissingFiles(List.of("recipe:7: data.train[0].path: there is no /数据"));
 
         CliRun refused = steel("submit", recipe);

@@ -1,7 +1,7 @@
 package org.steelworks.ops.cli;
 
 import static org.steelworks.core.testkit.ReferencePage.code;
-import static org.steelworks.core.testkit.ReferencePage.escaped;
+import static org.steelworks.core.testkit.ReferencePage.escape;
 
 import java.io.IOException;
 import java.util.List;
@@ -34,14 +34,14 @@ class CommandReferenceTest {
                 .map(name -> "[" + name + "](#steel-" + name + ")")
                 .collect(Collectors.joining(", ")));
         visible(steel).forEach(command -> describe(command, 2));
-        page.assertStoredAs("commands.md");
+        page.assertMatchesFile("commands.md");
     }
 
     private void describe(CommandLine command, int level) {
         CommandSpec spec = command.getCommandSpec();
         page.heading(level, spec.qualifiedName());
         String description = text(spec.usageMessage().description());
-        page.paragraph(escaped(description.lines().findFirst().orElse("")));
+        page.paragraph(escape(description.lines().findFirst().orElse("")));
         page.block(command.getHelp().synopsis(0).strip());
         List<ArgSpec> arguments = Stream.<ArgSpec>concat(
                         spec.positionalParameters().stream(),
@@ -50,7 +50,7 @@ class CommandReferenceTest {
                 .toList();
         if (!arguments.isEmpty()) {
             page.table("Argument", "Meaning");
-            arguments.forEach(argument -> page.row(code(label(argument)), escaped(text(argument.description()))));
+            arguments.forEach(argument -> page.row(code(label(argument)), escape(text(argument.description()))));
         }
         String notes = (description.lines().skip(1).collect(Collectors.joining("\n")) + "\n"
                         + text(spec.usageMessage().footer()))

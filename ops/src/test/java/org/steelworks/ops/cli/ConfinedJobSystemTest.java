@@ -27,34 +27,35 @@ class ConfinedJobSystemTest {
     private int port;
 
     @Test
-    void shouldRunAListedRewardCommandWithoutTheNodesHubToken() throws Exception {
+    void shouldRunAnAllowlistedRewardCommandWithoutTheNodesHubToken() throws Exception {
         port = FreePort.find();
-        Path seen = folder.resolve("seen");
+        Path capturedSecretFile = folder.resolve("seen");
         Files.writeString(
                 folder.resolve("reward.sh"),
-                "echo \"${HF_TOKEN:-${AWS_SECRET_ACCESS_KEY:-none}}\" > " + seen
+                "echo \"${HF_TOKEN:-${AWS_SECRET_ACCESS_KEY:-none}}\" > " + capturedSecretFile
                         + "\nwhile read -r line; do echo ${#line}; done\n");
         Path recipe = recipe();
         Process node = startNode();
         try {
-            Path admin = folder.resolve("node/token");
+            Path adminToken = folder.resolve("node/token");
             await().atMost(Duration.ofMinutes(2))
-                    .until(() -> steel(admin, "jobs").exitCode() == 0);
-            Path ada = Files.writeString(
-                    folder.resolve("ada"), succeeds(admin, "token", "create", "--role", "submitter", "--name", "ada"));
+                    .until(() -> steel(adminToken, "jobs").exitCode() == 0);
+            Path submitterToken = Files.writeString(
+                    folder.resolve("ada"),
+                    runSuccessfully(adminToken, "token", "create", "--role", "submitter", "--name", "ada"));
 
-            CliRun refused = steel(ada, "submit", recipe, "--set", "grpo.reward.command=[sh, -c, exit]");
+            CliRun refused = steel(submitterToken, "submit", recipe, "--set", "grpo.reward.command=[sh, -c, exit]");
             assertThat(refused.exitCode()).isNotZero();
             assertThat(refused.err()).contains("may not run [\"sh\",\"-c\",\"exit\"]", "steel.access.reward-commands");
 
-            String job = succeeds(ada, "submit", recipe, "--follow");
-            assertThat(seen).hasContent("none");
-            Files.delete(seen);
-            succeeds(ada, "ledger", "verify", job);
-            assertThat(seen).hasContent("none");
+            String job = runSuccessfully(submitterToken, "submit", recipe, "--follow");
+            assertThat(capturedSecretFile).hasContent("none");
+            Files.delete(capturedSecretFile);
+            runSuccessfully(submitterToken, "ledger", "verify", job);
+            assertThat(capturedSecretFile).hasContent("none");
 
-            succeeds(admin, "submit", recipe, "--follow");
-            assertThat(seen).hasContent("marker");
+            runSuccessfully(adminToken, "submit", recipe, "--follow");
+            assertThat(capturedSecretFile).hasContent("marker");
         } finally {
             SteelProcess.kill(node);
         }
@@ -94,7 +95,7 @@ class ConfinedJobSystemTest {
         return node.start();
     }
 
-    private String succeeds(Path token, Object... arguments) {
+    private String runSuccessfully(Path token, Object... arguments) {
         CliRun run = steel(token, arguments);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out().strip();

@@ -71,15 +71,17 @@ class ContinueSystemTest {
         CliRun missing = CliRun.of("continue", run, "--steps", "+4");
         assertThat(missing.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(missing.err()).contains("holds no run").contains("recipe.resolved.yaml");
-        for (String wrong : new String[] {"4", "+0", "-4", "+x"}) {
-            CliRun malformed = CliRun.of("continue", run, "--steps=" + wrong);
+        for (String invalidSteps : new String[] {"4", "+0", "-4", "+x"}) {
+            CliRun malformed = CliRun.of("continue", run, "--steps=" + invalidSteps);
             assertThat(malformed.exitCode()).isEqualTo(CommandFailure.USAGE);
-            assertThat(malformed.err()).contains("--steps is '" + wrong + "'").contains("+N");
+            assertThat(malformed.err())
+                    .contains("--steps is '" + invalidSteps + "'")
+                    .contains("+N");
         }
 
         train(recipe(4, "min_lr: 0.0"), run, 1);
-        Path recorded = run.resolve("recipe.resolved.yaml");
-        Files.writeString(recorded, Files.readString(recorded).replace("steps: 4", "steps: 6"));
+        Path resolvedRecipe = run.resolve("recipe.resolved.yaml");
+        Files.writeString(resolvedRecipe, Files.readString(resolvedRecipe).replace("steps: 4", "steps: 6"));
         CliRun early = CliRun.of("continue", run, "--steps", "+4");
         assertThat(early.exitCode()).isEqualTo(CommandFailure.USAGE);
         assertThat(early.err()).contains("has done 4 of its 6 steps").contains("--resume");

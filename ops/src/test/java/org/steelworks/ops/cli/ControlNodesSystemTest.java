@@ -119,7 +119,9 @@ class ControlNodesSystemTest {
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
                     for (Map.Entry<String, Process> node : nodes.entrySet()) {
-                        int times = hasRun(node.getValue()) ? consecutiveHits.getOrDefault(node.getKey(), 0) + 1 : 0;
+                        int times = hasRunLockOpen(node.getValue())
+                                ? consecutiveHits.getOrDefault(node.getKey(), 0) + 1
+                                : 0;
                         consecutiveHits.put(node.getKey(), times);
                     }
                     return consecutiveHits.values().stream().anyMatch(times -> times > 30);
@@ -130,9 +132,11 @@ class ControlNodesSystemTest {
                 .getKey();
     }
 
-    private static boolean hasRun(Process node) throws IOException {
-        try (Stream<Path> open = Files.list(Path.of("/proc", Long.toString(node.pid()), "fd"))) {
-            return open.map(ControlNodesSystemTest::target).anyMatch(file -> file != null && file.endsWith("run.lock"));
+    private static boolean hasRunLockOpen(Process node) throws IOException {
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc", Long.toString(node.pid()), "fd"))) {
+            return descriptors
+                    .map(ControlNodesSystemTest::target)
+                    .anyMatch(file -> file != null && file.endsWith("run.lock"));
         }
     }
 
@@ -144,20 +148,20 @@ class ControlNodesSystemTest {
         }
     }
 
-    private String submitted(Path recipe) {
-        CliRun[] answer = new CliRun[1];
+    private String submit(Path recipe) {
+        CliRun[] result = new CliRun[1];
         await("the cluster takes a job").atMost(DEADLINE).until(() -> {
-            answer[0] = runAt("node-1", "submit", recipe, "--key", "once");
-            return answer[0].exitCode() == 0;
+            result[0] = runAt("node-1", "submit", recipe, "--key", "once");
+            return result[0].exitCode() == 0;
         });
-        return answer[0].out().strip();
+        return result[0].out().strip();
     }
 
     /**
      * Submits with a submitter token through a follower, so that the leader and its successor both need copies of the
      * uploads.
      */
-    private String uploadedAndSubmitted(Path recipe) throws IOException {
+    private String uploadAndSubmit(Path recipe) throws IOException {
         await("all control nodes are up").atMost(DEADLINE).until(() -> {
             CliRun status = runAt("node-3", "status", "--json");
             return status.exitCode() == 0
@@ -169,13 +173,13 @@ class ControlNodesSystemTest {
         });
         CliRun created = runAt("node-3", "token", "create", "--role", "submitter", "--name", "ada");
         Path token = Files.writeString(dir.resolve("ada"), created.out());
-        CliRun[] answer = new CliRun[1];
+        CliRun[] result = new CliRun[1];
         await().atMost(DEADLINE).untilAsserted(() -> {
             String url = "http://127.0.0.1:" + ports.get("node-3");
-            answer[0] = steel("submit", recipe, "--key", "once", "--cluster", url, "--token-file", token);
+            result[0] = steel("submit", recipe, "--key", "once", "--cluster", url, "--token-file", token);
         });
-        assertThat(answer[0].err()).containsIgnoringCase("upload");
-        return answer[0].out().strip();
+        assertThat(result[0].err()).containsIgnoringCase("upload");
+        return result[0].out().strip();
     }
 
     /** Waits until a step has run with the given number of workers. */
@@ -231,13 +235,13 @@ class ControlNodesSystemTest {
     @Tag("long")
     void shouldContinueARunWhoseControlNodeIsKilled() throws Exception {
         Path recipe = start(dir.resolve("shared/jobs"));
-        TrainedRun run = new TrainedRun(dir.resolve("shared/jobs").resolve(submitted(recipe)));
+        TrainedRun run = new TrainedRun(dir.resolve("shared/jobs").resolve(submit(recipe)));
         awaitWorkers(run, 2);
 
         String leader = findCoordinator();
         nodes.remove(leader).destroyForcibly().waitFor();
-        long before = run.steps();
-        await("another control node goes on with it").atMost(DEADLINE).until(() -> run.steps() > before + 100);
+        long stepsAtFailure = run.steps();
+        await("another control node goes on with it").atMost(DEADLINE).until(() -> run.steps() > stepsAtFailure + 100);
 
         String successor = findCoordinator();
         assertThat(successor).isNotEqualTo(leader).isNotEqualTo(WORKER);
@@ -264,7 +268,7 @@ class ControlNodesSystemTest {
     void shouldContinueARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
         separateDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");
-        String job = uploadedAndSubmitted(recipe);
+        String job = uploadAndSubmit(recipe);
         Map<String, TrainedRun> runs = new LinkedHashMap<>();
         List.of("node-1", "node-2", "node-3")
                 .forEach(node -> runs.put(node, new TrainedRun(disk(node).resolve(job))));
@@ -277,10 +281,10 @@ class ControlNodesSystemTest {
         new DirectoryStore(dir).delete(disk(leader).getFileName().toString());
         runs.remove(leader);
         TrainedRun survivingCopy = runs.values().iterator().next();
-        long before = survivingCopy.steps();
+        long stepsAtFailure = survivingCopy.steps();
         await("another control node goes on with it")
                 .atMost(DEADLINE)
-                .until(() -> survivingCopy.steps() > before + 100);
+                .until(() -> survivingCopy.steps() > stepsAtFailure + 100);
 
         for (String node : runs.keySet()) {
             CliRun jobs = runAt(node, "jobs");

@@ -39,10 +39,10 @@ class ControlProcessSystemTest {
         try {
             await().atMost(Duration.ofMinutes(2)).until(() -> steel("jobs").exitCode() == 0);
 
-            String job = succeeds("submit", recipe, "--dir", folder.resolve("run"), "--follow");
-            String fork = succeeds("fork", job, "--at", 1);
-            succeeds("download", fork, "--wait", "--out", folder.resolve("downloaded"));
-            succeeds("ledger", "verify", job);
+            String job = runSuccessfully("submit", recipe, "--dir", folder.resolve("run"), "--follow");
+            String fork = runSuccessfully("fork", job, "--at", 1);
+            runSuccessfully("download", fork, "--wait", "--out", folder.resolve("downloaded"));
+            runSuccessfully("ledger", "verify", job);
 
             assertThat(Files.readAllLines(Path.of("/proc/" + node.pid() + "/maps")))
                     .anyMatch(line -> line.contains("libjvm"))
@@ -81,7 +81,7 @@ class ControlProcessSystemTest {
                 """);
     }
 
-    private String succeeds(Object... arguments) {
+    private String runSuccessfully(Object... arguments) {
         CliRun run = steel(arguments);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out().strip();

@@ -58,7 +58,7 @@ class CudaBudgetSystemTest {
     }
 
     @Test
-    void evalAnswers200Questions() throws Exception {
+    void shouldEvaluate200QuestionsWithinGpuMemory() throws Exception {
         // Half of the questions are long enough for the prefix cache, where they would take over 12 GiB.
         Path data = folder.resolve("mmlu");
         Files.write(
@@ -86,7 +86,7 @@ class CudaBudgetSystemTest {
     }
 
     @Test
-    void serveAnswers8ClientsWithLittleHostMemory() throws Exception {
+    void shouldServe8ClientsWithLittleHostMemory() throws Exception {
         start("serve", model, "--port=0", "--slots=8", CUDA, BF16);
         await().atMost(DEADLINE).until(() -> !process.isAlive() || output().contains("/v1\n"));
         URI url = URI.create(find("API +(\\S+)", output()) + "/completions");
@@ -108,7 +108,7 @@ class CudaBudgetSystemTest {
     }
 
     @Test
-    void serveNamesThePrecisionThatFits() throws Exception {
+    void shouldSuggestBf16IfFp32DoesNotFit() throws Exception {
         start("serve", model, "--port=0", CUDA);
 
         assertThat(awaitExit(2))
@@ -117,7 +117,7 @@ class CudaBudgetSystemTest {
     }
 
     @Test
-    void aCardWithoutBf16IsRefused() throws Exception {
+    void shouldRejectAGpuWithoutBf16() throws Exception {
         environment.put("STAND_IN_CARD", "t4");
         start("serve", model, "--port=0", CUDA, BF16);
 
@@ -125,11 +125,11 @@ class CudaBudgetSystemTest {
     }
 
     @Test
-    void aHalfFilledGpuIsRefusedBeforeLoading() throws Exception {
+    void shouldFailBeforeLoadingIfTooLittleGpuMemoryIsFree() throws Exception {
         environment.put("STAND_IN_USED_MIB", "12288");
-        String refusal = "of GPU memory, the GPU has 12.00 GiB free of 24.00 GiB: stop the other programs";
+        String expectedError = "of GPU memory, the GPU has 12.00 GiB free of 24.00 GiB: stop the other programs";
         start("generate", "--model", model, "--prompt=hello", CUDA, BF16);
-        assertThat(awaitExit(1)).contains("needs 16.", refusal);
+        assertThat(awaitExit(1)).contains("needs 16.", expectedError);
 
         Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(20));
         Path recipe = Files.writeString(
@@ -142,7 +142,7 @@ class CudaBudgetSystemTest {
                 train: {global_batch: 2, micro_batch: 1, device: cuda, precision: bf16-mixed}
                 """);
         start("train", recipe, "--dir", folder.resolve("run"), "--workers=1");
-        assertThat(awaitExit(1)).contains("a worker needs", refusal);
+        assertThat(awaitExit(1)).contains("a worker needs", expectedError);
         assertThat(folder.resolve("run/node")).doesNotExist();
     }
 
@@ -162,9 +162,9 @@ class CudaBudgetSystemTest {
     }
 
     private static String find(String pattern, String text) {
-        Matcher found = Pattern.compile(pattern).matcher(text);
-        assertThat(found.find()).as(text).isTrue();
-        return found.group(1);
+        Matcher matcher = Pattern.compile(pattern).matcher(text);
+        assertThat(matcher.find()).as(text).isTrue();
+        return matcher.group(1);
     }
 
     private void start(Object... arguments) throws IOException {

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CudaCommandsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** A generous timeout that only a hung command reaches. */
-    private static final Duration DEADLINE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     // Values of cudaError_t.
     private static final int OUT_OF_MEMORY = 2;
@@ -49,11 +49,11 @@ class CudaCommandsSystemTest {
     private Path folder;
 
     private final Map<String, String> environment = new HashMap<>();
-    private final List<Process> started = new ArrayList<>();
+    private final List<Process> processes = new ArrayList<>();
 
     @AfterEach
     void stop() throws InterruptedException {
-        for (Process process : started) {
+        for (Process process : processes) {
             SteelProcess.kill(process);
         }
     }
@@ -63,11 +63,11 @@ class CudaCommandsSystemTest {
         Path recipe = TinyRun.write(folder, 10);
         Files.writeString(recipe, Files.readString(recipe).replace(", replicas: all", ""));
 
-        succeeds(train(recipe, "--workers", 2));
+        assertSucceeds(train(recipe, "--workers", 2));
 
         assertThat(Files.readString(folder.resolve("run/recipe.resolved.yaml")))
                 .contains("replicas: 2", "threads_per_worker: 8");
-        assertThat(Files.readString(folder.resolve("run/ledger.jsonl")) + manifests())
+        assertThat(Files.readString(folder.resolve("run/ledger.jsonl")) + readManifest())
                 .containsPattern("\"cuda.self_test\" ?: ?\"[0-9a-f]{32}\"")
                 .containsPattern("\"head.chunk_rows\" ?: ?\"4096\"")
                 .containsPattern("\"threads\" ?: ?\"8\"");
@@ -76,7 +76,7 @@ class CudaCommandsSystemTest {
     }
 
     @Test
-    void theReferenceIsScoredOnTheGpuByDefault() throws Exception {
+    void dpoReferenceModelRunsOnTheGpuByDefault() throws Exception {
         TinyModel.write(folder.resolve("model"));
         Files.writeString(
                 folder.resolve("rows.jsonl"),
@@ -90,7 +90,7 @@ class CudaCommandsSystemTest {
                 train: {steps: 3, global_batch: 2, micro_batch: 1, schedule: {warmup_steps: 1}}
                 """);
 
-        succeeds(train(recipe, "--workers", 1, "--threads", 1));
+        assertSucceeds(train(recipe, "--workers", 1, "--threads", 1));
 
         assertThat(run().steps()).isEqualTo(3);
         assertThat(processesThatLaunched("flash_fwd"))
@@ -115,7 +115,7 @@ class CudaCommandsSystemTest {
                 data.resolve("ppl"));
         assertThat(packed.exitCode()).as(packed.err()).isZero();
 
-        succeeds(start(
+        assertSucceeds(start(
                 "eval",
                 "--model",
                 model,
@@ -147,7 +147,7 @@ class CudaCommandsSystemTest {
     }
 
     @Test
-    void theServerSurvivesAFullGpuAndStopsAfterAnyOtherError() throws Exception {
+    void serverSurvivesCudaOomButExitsOnOtherCudaErrors() throws Exception {
         Path model = TinyModel.write(folder.resolve("model"));
         Process server = start("serve", model, "--port", 0, "--device", "cuda", "--precision", "bf16-mixed");
         String url = awaitOutput(server, "API +(http\\S+)");
@@ -162,32 +162,33 @@ class CudaCommandsSystemTest {
                 .isEqualTo(200);
         assertThat(processesThatLaunched("flash_fwd")).isEqualTo(1);
 
-        Path fault = fault(0, OUT_OF_MEMORY, 0);
+        Path faultFile = injectCudaError(0, OUT_OF_MEMORY, 0);
         assertThat(client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
                 .isEqualTo(500);
-        Files.delete(fault);
+        Files.delete(faultFile);
         assertThat(client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
                 .isEqualTo(200);
 
-        fault(0, ECC, 0);
+        injectCudaError(0, ECC, 0);
         var unused = client.sendAsync(request, HttpResponse.BodyHandlers.discarding());
-        assertThat(fails(server)).contains("the server stops, because the GPU failed (CUDA error: uncorrectable ECC");
+        assertThat(assertFails(server))
+                .contains("the server stops, because the GPU failed (CUDA error: uncorrectable ECC");
     }
 
     @Test
     void theSelfTestRefusesAGpuThatComputesZeros() throws Exception {
         environment.put("STAND_IN_MODE", "count");
 
-        assertThat(fails(train(TinyRun.write(folder, 10), "--workers", 1, "--threads", 1)))
+        assertThat(assertFails(train(TinyRun.write(folder, 10), "--workers", 1, "--threads", 1)))
                 .contains("the GPU failed its self-test", "differs from the CPU's by 100.0 %", "steel doctor --gpu");
         assertThat(run().steps()).isZero();
     }
 
     @Test
-    void aCudaBuildWithoutAGpuGivesTheDriversError() throws Exception {
+    void cudaBuildWithoutAGpuReportsTheDriverError() throws Exception {
         environment.put("CUDA_VISIBLE_DEVICES", "");
 
-        assertThat(fails(train(TinyRun.write(folder, 10))))
+        assertThat(assertFails(train(TinyRun.write(folder, 10))))
                 .contains("no CUDA-capable device is detected (error 100)")
                 .doesNotContain("CPU-only");
     }
@@ -201,17 +202,17 @@ class CudaCommandsSystemTest {
                 NO_DEVICE + " | this process sees no NVIDIA device"
             })
     void theRunContinuesWithoutAGpuThatFails(int error, String reason) throws Exception {
-        fault(1, error, LAUNCHES_BEFORE_FAULT);
+        injectCudaError(1, error, LAUNCHES_BEFORE_FAULT);
         Process node = train(TinyRun.write(folder, TinyRun.ENDLESS), "--workers", 2, "--threads", 1);
-        await().atMost(DEADLINE).until(() -> !node.isAlive() || events().contains("GPU 1 failed"));
+        await().atMost(TIMEOUT).until(() -> !node.isAlive() || events().contains("GPU 1 failed"));
         if (error == NO_DEVICE) {
-            fault(1, error, 0);
+            injectCudaError(1, error, 0);
         }
 
-        await().atMost(DEADLINE).until(() -> !node.isAlive() || events().contains("the worker was refused"));
+        await().atMost(TIMEOUT).until(() -> !node.isAlive() || events().contains("the worker was refused"));
         assertThat(events()).as(output()).containsPattern("the worker was refused: .*" + reason);
         long steps = run().steps();
-        await().atMost(DEADLINE).until(() -> !node.isAlive() || run().steps() > steps + 20);
+        await().atMost(TIMEOUT).until(() -> !node.isAlive() || run().steps() > steps + 20);
         assertThat(node.isAlive()).as(output()).isTrue();
     }
 
@@ -222,19 +223,21 @@ class CudaCommandsSystemTest {
         environment.put("STAND_IN_MODE", "count");
         Path file = folder.resolve("report.json");
 
-        String output = fails(start("doctor", "--gpu", "--report", file));
+        String output = assertFails(start("doctor", "--gpu", "--report", file));
 
         assertThat(output).contains("Stand-in, 80", "the driver locks memory", "tokens/s", "bf16-mixed, qwen3: ");
         JsonNode report = JSON.readTree(file.toFile());
         assertThat(report.path("self_test")).hasSize(26).allSatisfy(test -> {
             assertThat(test.path("repeatable").asBoolean()).as("%s", test).isTrue();
-            assertThat(test.path("difference").asDouble()).as("relative error of an all-zero result").isEqualTo(1);
+            assertThat(test.path("difference").asDouble())
+                    .as("relative error of an all-zero result")
+                    .isEqualTo(1);
         });
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
     }
 
-    private Path fault(int gpu, int error, int afterLaunches) throws IOException {
+    private Path injectCudaError(int gpu, int error, int afterLaunches) throws IOException {
         return Files.writeString(folder.resolve("fault-" + gpu), error + " " + afterLaunches);
     }
 
@@ -249,7 +252,7 @@ class CudaCommandsSystemTest {
         return processes;
     }
 
-    private String manifests() throws IOException {
+    private String readManifest() throws IOException {
         try (Stream<Path> files = Files.walk(folder.resolve("run/checkpoints"))) {
             return Files.readString(files.filter(file -> file.endsWith("manifest.json"))
                     .findFirst()
@@ -280,7 +283,7 @@ class CudaCommandsSystemTest {
         builder.environment().put("STAND_IN_FOLDER", folder.toString());
         builder.environment().putAll(environment);
         Process process = builder.start();
-        started.add(process);
+        processes.add(process);
         return process;
     }
 
@@ -291,24 +294,24 @@ class CudaCommandsSystemTest {
     /** Waits until a running command prints a matching line, and returns the first capture group. */
     private String awaitOutput(Process process, String pattern) throws IOException {
         Pattern line = Pattern.compile(pattern + "\n");
-        await().atMost(DEADLINE)
+        await().atMost(TIMEOUT)
                 .until(() -> !process.isAlive() || line.matcher(output()).find());
-        Matcher found = line.matcher(output());
-        assertThat(found.find()).as(output()).isTrue();
-        return found.group(1);
+        Matcher matcher = line.matcher(output());
+        assertThat(matcher.find()).as(output()).isTrue();
+        return matcher.group(1);
     }
 
-    private void succeeds(Process process) throws Exception {
+    private void assertSucceeds(Process process) throws Exception {
         awaitExit(process, 0);
     }
 
-    private String fails(Process process) throws Exception {
+    private String assertFails(Process process) throws Exception {
         awaitExit(process, 1);
         return output();
     }
 
     private void awaitExit(Process process, int exitCode) throws Exception {
-        assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
+        assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .as(output())
                 .isTrue();
         assertThat(process.exitValue()).as(output()).isEqualTo(exitCode);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CudaFinetuneSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** A generous timeout that only a hung command reaches. */
-    private static final Duration DEADLINE = Duration.ofMinutes(15);
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
     /** bf16 keeps 8 bits, so one rounding of a loss near 6 is up to 0.016. The CPU computes in fp32. */
     private static final double TOLERANCE = 0.05;
@@ -53,9 +53,9 @@ class CudaFinetuneSystemTest {
 
         assertThat(finetune(0, model, "gpu", "--set=train.steps=12"))
                 .contains("Device: 1 GPU", "--device cuda --precision bf16-mixed");
-        assertThat(kernels(process.pid())).contains("flash_fwd");
+        assertThat(launchedKernels(process.pid())).contains("flash_fwd");
         finetune(0, model, "cpu", "--set=train.steps=12", "--device=cpu");
-        assertThat(kernels(process.pid())).isEmpty();
+        assertThat(launchedKernels(process.pid())).isEmpty();
 
         assertThat(folder.resolve("gpu/recipe.yaml")).content().contains("device: cuda");
         assertThat(losses("gpu")).hasSize(12).containsExactly(losses("cpu"), within(TOLERANCE));
@@ -66,7 +66,7 @@ class CudaFinetuneSystemTest {
     }
 
     @Test
-    void aHalfFilledGpuIsRefusedBeforeLoading() throws Exception {
+    void failsBeforeLoadingIfTooLittleGpuMemoryIsFree() throws Exception {
         environment.put("STAND_IN_USED_MIB", "12288");
 
         assertThat(finetune(2, largeModel(), "out")).contains("of the GPU's 24.00 GiB", "stop the other programs");
@@ -74,7 +74,7 @@ class CudaFinetuneSystemTest {
     }
 
     @Test
-    void cudaIsRefusedWithoutASetUp() throws Exception {
+    void rejectsCudaIfGpuSupportIsNotInstalled() throws Exception {
         environment.put("PYTORCH_LIBRARY_PATH", folder.toString());
 
         assertThat(finetune(1, largeModel(), "out", "--device=cuda")).contains("steel gpu install");
@@ -83,7 +83,7 @@ class CudaFinetuneSystemTest {
 
     /** Writes an export of 15 GiB. */
     @Test
-    void eightBillionParametersFit() throws Exception {
+    void loraOnAn8BModelFitsIn24Gib() throws Exception {
         // Enable the C2 JIT compiler. Tests default to C1, which takes minutes to hash this model.
         environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=4");
         String output = finetune(0, largeModel(), "out", "--set=train.steps=2");
@@ -113,7 +113,7 @@ class CudaFinetuneSystemTest {
         return SparseModel.write(folder.resolve("start"), SparseModel.LLAMA_8B);
     }
 
-    private String kernels(long pid) throws IOException {
+    private String launchedKernels(long pid) throws IOException {
         Path file = folder.resolve("kernels-" + pid);
         return Files.exists(file) ? Files.readString(file) : "";
     }
@@ -127,7 +127,7 @@ class CudaFinetuneSystemTest {
         return losses;
     }
 
-    private String finetune(int exitCode, Path model, String out, String... extraArguments) throws IOException {
+    private String finetune(int expectedExitCode, Path model, String out, String... extraArguments) throws IOException {
         Path data = Files.writeString(
                 folder.resolve("rows.csv"),
                 IntStream.range(0, 20)
@@ -136,10 +136,10 @@ class CudaFinetuneSystemTest {
         List<Object> arguments =
                 new ArrayList<>(List.of("finetune", model, "--data", data, "--out", folder.resolve(out)));
         arguments.addAll(List.of(extraArguments));
-        return run(exitCode, arguments);
+        return run(expectedExitCode, arguments);
     }
 
-    private String run(int exitCode, List<?> arguments) throws IOException {
+    private String run(int expectedExitCode, List<?> arguments) throws IOException {
         Path log = folder.resolve("said");
         ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), arguments)
                 .redirectErrorStream(true)
@@ -147,9 +147,9 @@ class CudaFinetuneSystemTest {
         builder.environment().put("STAND_IN_FOLDER", folder.toString());
         builder.environment().putAll(environment);
         process = builder.start();
-        await().atMost(DEADLINE).until(() -> !process.isAlive());
+        await().atMost(TIMEOUT).until(() -> !process.isAlive());
         String output = Files.readString(log);
-        assertThat(process.exitValue()).as(output).isEqualTo(exitCode);
+        assertThat(process.exitValue()).as(output).isEqualTo(expectedExitCode);
         return output;
     }
 }

@@ -43,25 +43,26 @@ class CudaReleasedRunsSystemTest {
 
     @ParameterizedTest
     @CsvSource({"lora, 40", "grpo, 20"})
-    void shouldOpenIntactAndResumeInANewChapter(String name, int steps) throws IOException {
+    void shouldVerifyExportAndResumeInANewChapter(String name, int steps) throws IOException {
         Path run = ROOT.resolve(name);
         String ledger = Files.readString(run.resolve("ledger.jsonl"));
-        List<String> before = Files.readAllLines(run.resolve("metrics.jsonl"));
-        succeed("checkpoint", "verify", run);
-        assertThat(succeed("checkpoint", "hash", run)).contains(ReleasedFolders.columns("gpu-states.txt", name)[1]);
-        succeed("export", run, "--out", ROOT.resolve("exported"));
+        List<String> metricsBefore = Files.readAllLines(run.resolve("metrics.jsonl"));
+        runSuccessfully("checkpoint", "verify", run);
+        assertThat(runSuccessfully("checkpoint", "hash", run))
+                .contains(ReleasedFolders.columns("gpu-states.txt", name)[1]);
+        runSuccessfully("export", run, "--out", ROOT.resolve("exported"));
 
         // The archived runs used one thread, so using two changes the fingerprint even if the kernels are unchanged.
-        succeed("train", recipe(name), "--dir", run, "--workers=1", "--threads=2", "--resume", "--new-chapter");
+        runSuccessfully("train", recipe(name), "--dir", run, "--workers=1", "--threads=2", "--resume", "--new-chapter");
 
         Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(run), "");
         assertThat(chapter.number()).isEqualTo(2);
-        assertThat(chapter.step()).isEqualTo(before.size());
+        assertThat(chapter.step()).isEqualTo(metricsBefore.size());
         assertThat(Files.readString(run.resolve("ledger.jsonl"))).startsWith(ledger);
-        List<String> after = Files.readAllLines(run.resolve("metrics.jsonl"));
-        assertThat(after).hasSize(steps).containsSequence(before);
+        List<String> metricsAfter = Files.readAllLines(run.resolve("metrics.jsonl"));
+        assertThat(metricsAfter).hasSize(steps).containsSequence(metricsBefore);
         assertThat(new ObjectMapper()
-                        .readTree(after.get(steps - 1))
+                        .readTree(metricsAfter.get(steps - 1))
                         .required("loss")
                         .asDouble())
                 .as("the last loss, which the release computed on a CPU")
@@ -72,7 +73,7 @@ class CudaReleasedRunsSystemTest {
         return ROOT.resolve("work/" + name + ".yaml");
     }
 
-    private static String succeed(Object... arguments) {
+    private static String runSuccessfully(Object... arguments) {
         CliRun run = CliRun.of(arguments);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out();

@@ -27,7 +27,7 @@ import org.steelworks.ops.node.wiring.LocalNode;
 class CudaRunsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** A generous timeout that only a hung run reaches. */
-    private static final Duration DEADLINE = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final int STEPS = 12;
     /** A different summation order changes a value by about 1e-7, and each update propagates the difference. */
@@ -65,8 +65,8 @@ class CudaRunsSystemTest {
 
     @ParameterizedTest(name = "LoRA rank {0}, {1}, sums in {2}, kill: {3}")
     @CsvSource({"0, bf16-mixed, bf16, true", "4, fp32, fp32, false"})
-    void pretrainingMatchesTheCpu(int rank, String precision, String reduceDtype, boolean kill) throws IOException {
-        compare("pretrain", rank, precision, reduceDtype, kill);
+    void pretrainingMatchesTheCpu(int loraRank, String precision, String reduceDtype, boolean kill) throws IOException {
+        assertGpuMatchesCpu("pretrain", loraRank, precision, reduceDtype, kill);
     }
 
     @ParameterizedTest(name = "{0}, LoRA rank {1}, {2}, kill: {3}")
@@ -79,30 +79,30 @@ class CudaRunsSystemTest {
         "grpo, 4, fp32,       false",
         "grpo, 4, bf16-mixed, true"
     })
-    void fineTuningMatchesTheCpu(String kind, int rank, String precision, boolean kill) throws IOException {
-        compare(kind, rank, precision, "fp32", kill);
+    void fineTuningMatchesTheCpu(String kind, int loraRank, String precision, boolean kill) throws IOException {
+        assertGpuMatchesCpu(kind, loraRank, precision, "fp32", kill);
     }
 
     /**
      * Compares a GPU run with a CPU run. With {@code kill}, a third run loses one of its two workers and must be
      * bit-identical to the fault-free GPU run.
      */
-    private static void compare(String kind, int rank, String precision, String reduceDtype, boolean kill)
-            throws IOException {
-        Path recipe = recipe(kind, rank, precision, reduceDtype);
+    private static void assertGpuMatchesCpu(
+            String kind, int loraRank, String precision, String reduceDtype, boolean kill) throws IOException {
+        Path recipe = recipe(kind, loraRank, precision, reduceDtype);
         Job cpu = submit(recipe, "cpu", 1);
         Job gpu = submit(recipe, "cuda", 1);
-        List<JsonNode> expected = finish(cpu);
-        List<JsonNode> actual = finish(gpu);
+        List<JsonNode> expected = awaitMetrics(cpu);
+        List<JsonNode> actual = awaitMetrics(gpu);
 
         if (kill) {
-            Job disturbed = submit(recipe, "cuda", 2);
-            killAWorker(disturbed);
-            List<JsonNode> steps = finish(disturbed);
+            Job jobWithKill = submit(recipe, "cuda", 2);
+            killAWorker(jobWithKill);
+            List<JsonNode> steps = awaitMetrics(jobWithKill);
             assertThat(steps.get(STEPS - 1).required("generation").asInt())
                     .as("the kill came before the last step")
                     .isGreaterThan(steps.get(0).required("generation").asInt());
-            disturbed.run.assertSameAs(gpu.run, STEPS);
+            jobWithKill.run.assertSameAs(gpu.run, STEPS);
         }
 
         assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test");
@@ -142,7 +142,7 @@ class CudaRunsSystemTest {
         Files.write(folder.resolve(kind + ".jsonl"), rows);
     }
 
-    private static Path recipe(String kind, int rank, String precision, String reduceDtype) throws IOException {
+    private static Path recipe(String kind, int loraRank, String precision, String reduceDtype) throws IOException {
         String config = kind.equals("pretrain") ? ", config: model/config.json" : "";
         String data =
                 switch (kind) {
@@ -157,7 +157,7 @@ class CudaRunsSystemTest {
                                 .formatted(folder.resolve("reward.sh"));
                 };
         return Files.writeString(
-                folder.resolve(kind + "-" + rank + "-" + precision + ".yaml"),
+                folder.resolve(kind + "-" + loraRank + "-" + precision + ".yaml"),
                 """
                 kind: %s
                 model: {init: model%s}
@@ -173,12 +173,12 @@ class CudaRunsSystemTest {
                   schedule: {name: constant, warmup_steps: 1}
                 cluster: {threads_per_worker: 1}
                 """
-                        .formatted(kind, config, rank, data, STEPS, precision, reduceDtype));
+                        .formatted(kind, config, loraRank, data, STEPS, precision, reduceDtype));
     }
 
     private static Job submit(Path recipe, String device, int workers) {
         Path dir = Path.of(recipe + "-" + device + "-" + workers);
-        String id = atNode(
+        String id = runOnCluster(
                 "submit",
                 recipe,
                 "--dir=" + dir,
@@ -190,21 +190,24 @@ class CudaRunsSystemTest {
 
     /** Kills one of the two workers, alternating between calls. The run needs both, so it waits for the restart. */
     private static void killAWorker(Job job) throws IOException {
-        JsonNode workers = JSON.readTree(atNode("status", "--json")).required("workers");
+        JsonNode workers = JSON.readTree(runOnCluster("status", "--json")).required("workers");
         ProcessHandle worker = ProcessHandle.of(
                         workers.get(KILLS.getAndIncrement() % 2).required("pid").asLong())
                 .orElseThrow();
-        await().atMost(DEADLINE).pollInterval(Duration.ofMillis(5)).until(() -> job.run.steps() > 0);
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> job.run.steps() > 0);
         assertThat(worker.destroyForcibly()).isTrue();
     }
 
     /** Waits for the job's success, and returns the metrics of its steps. */
-    private static List<JsonNode> finish(Job job) throws IOException {
-        JsonNode end = await().atMost(DEADLINE)
+    private static List<JsonNode> awaitMetrics(Job job) throws IOException {
+        JsonNode finalStatus = await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(500))
-                .until(() -> JSON.readTree(atNode("job", job.id, "--json")), view -> List.of("succeeded", "failed")
+                .until(() -> JSON.readTree(runOnCluster("job", job.id, "--json")), view -> List.of(
+                                "succeeded", "failed")
                         .contains(view.path("state").asText()));
-        assertThat(end.path("state").asText()).as("%s", end.path("reason")).isEqualTo("succeeded");
+        assertThat(finalStatus.path("state").asText())
+                .as("%s", finalStatus.path("reason"))
+                .isEqualTo("succeeded");
         List<JsonNode> steps = new ArrayList<>();
         for (String line : Files.readAllLines(job.run.dir().resolve("metrics.jsonl"))) {
             steps.add(JSON.readTree(line));
@@ -213,7 +216,7 @@ class CudaRunsSystemTest {
         return steps;
     }
 
-    private static String atNode(Object... arguments) {
+    private static String runOnCluster(Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         all.addAll(List.of("--cluster", node.url(), "--token-file", folder.resolve("node/token")));
         return steel(all.toArray());

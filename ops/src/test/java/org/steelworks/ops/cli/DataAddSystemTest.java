@@ -22,17 +22,17 @@ class DataAddSystemTest extends ChangingDataScenario {
     @Test
     @Tag("long")
     void shouldAddDataToARunningJobAndSurviveANodeKill() throws Exception {
-        Path recipe = permuted(TinyRun.write(dir, TinyRun.ENDLESS));
+        Path recipe = enableShuffling(TinyRun.write(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
         Path run;
         Process node = startCluster(port);
         try {
-            id = submitted(recipe);
+            id = submit(recipe);
             await(id, job -> job.path("step").asLong() >= 40);
             run = Path.of(job(id).path("dir").asText());
-            Path extraShards = TinyRun.writeMore(dir, "more", 13);
+            Path extraShards = TinyRun.writeExtraShards(dir, "more", 13);
             CliRun added = steel("data", "add", id, extraShards);
             assertThat(added.exitCode()).as(added.err()).isZero();
             assertThat(added.err()).contains("1 shard more, 32 blocks");
@@ -54,9 +54,11 @@ class DataAddSystemTest extends ChangingDataScenario {
                             && job.path("step").asLong() > 0);
             assertThat(steel("stop", id).exitCode()).isZero();
             await(id, job -> job.path("state").asText().equals("stopped"));
-            CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 17), "--set", "0");
+            CliRun added = steel("data", "add", id, TinyRun.writeExtraShards(dir, "evenmore", 17), "--set", "0");
             assertThat(added.exitCode()).as(added.err()).isZero();
-            assertThat(lastStepBeforeChange(run, 1)).as("the change is pending until the job resumes").isEqualTo(-1);
+            assertThat(lastStepBeforeChange(run, 1))
+                    .as("the change is pending until the job resumes")
+                    .isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 1);
         } finally {
@@ -66,13 +68,13 @@ class DataAddSystemTest extends ChangingDataScenario {
         assertThat(Files.readAllLines(run.resolve("events.jsonl")))
                 .filteredOn(line -> line.contains("\"data_added\""))
                 .hasSize(2);
-        assertVerified(run);
-        assertSameAsUndisturbed(recipe, run);
+        assertLedgerVerifies(run);
+        assertMatchesUninterruptedRun(recipe, run);
     }
 
     @Test
     void shouldUseAddedDataWhenAKilledRunResumes() throws Exception {
-        Path recipe = permuted(TinyRun.write(dir, STEPS));
+        Path recipe = enableShuffling(TinyRun.write(dir, STEPS));
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
         try {
@@ -82,17 +84,17 @@ class DataAddSystemTest extends ChangingDataScenario {
             training.destroyForcibly();
         }
         assertThat(new TrainedRun(run).steps()).isLessThan(STEPS);
-        CliRun added = CliRun.of("data", "add", "--dir", run, TinyRun.writeMore(dir, "more", 13));
+        CliRun added = CliRun.of("data", "add", "--dir", run, TinyRun.writeExtraShards(dir, "more", 13));
         assertThat(added.exitCode()).as(added.err()).isZero();
-        CliRun twice = CliRun.of("data", "add", "--dir", run, dir.resolve("more"));
-        assertThat(twice.exitCode()).isEqualTo(2);
-        assertThat(twice.err()).contains("more/tiny_process0_0000000000.bin has the same content");
+        CliRun duplicateAdd = CliRun.of("data", "add", "--dir", run, dir.resolve("more"));
+        assertThat(duplicateAdd.exitCode()).isEqualTo(2);
+        assertThat(duplicateAdd.err()).contains("more/tiny_process0_0000000000.bin has the same content");
 
         CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
         assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
-        assertSameAsUndisturbed(recipe, run);
+        assertMatchesUninterruptedRun(recipe, run);
 
         Files.move(dir.resolve("more"), dir.resolve("away"));
         CliRun missingData = CliRun.of("ledger", "verify", run, "--from", STEPS);
@@ -101,9 +103,9 @@ class DataAddSystemTest extends ChangingDataScenario {
     }
 
     private void assertInvalidAdditionsRejected(String id, Path extraShards) throws IOException {
-        CliRun twice = steel("data", "add", id, extraShards);
-        assertThat(twice.exitCode()).isEqualTo(2);
-        assertThat(twice.err())
+        CliRun duplicateAdd = steel("data", "add", id, extraShards);
+        assertThat(duplicateAdd.exitCode()).isEqualTo(2);
+        assertThat(duplicateAdd.err())
                 .contains("more/tiny_process0_0000000000.bin has the same content")
                 .contains("STEEL-2009");
         assertThat(steel("data", "add", "nothing-0007", extraShards).exitCode()).isEqualTo(4);
@@ -111,8 +113,8 @@ class DataAddSystemTest extends ChangingDataScenario {
         CliRun missingPath = steel("data", "add", id, dir.resolve("nowhere"));
         assertThat(missingPath.exitCode()).isEqualTo(2);
         assertThat(missingPath.err()).contains(dir.resolve("nowhere").toString());
-        CliRun set = steel("data", "add", id, TinyRun.writeMore(dir, "other", 19), "--set", "1");
-        assertThat(set.exitCode()).isEqualTo(2);
-        assertThat(set.err()).contains("no shard set '1'").contains("0: " + dir.resolve("shards"));
+        CliRun unknownSet = steel("data", "add", id, TinyRun.writeExtraShards(dir, "other", 19), "--set", "1");
+        assertThat(unknownSet.exitCode()).isEqualTo(2);
+        assertThat(unknownSet.err()).contains("no shard set '1'").contains("0: " + dir.resolve("shards"));
     }
 }

@@ -63,7 +63,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void prepareWarnsOfAHeavyLossAndNamesTheOptionThatKeepsTheText() throws IOException {
+    void prepareWarnsOfAHighDropRateAndSuggestsSkipOperator() throws IOException {
         String good = "{\"text\":\"the miller carried forty sacks to town\"}\n";
         String junk = "{\"text\":\"\\u202e" + "#".repeat(97) + "\"}\n";
         Path in = write("raw/mixed.jsonl", good + junk + good);
@@ -99,9 +99,10 @@ class DataCommandsTest {
                 "kind: prepare\nprepare:\n  in: [raw/mixed.jsonl]\n  recipe: steel-text-corrected\n"
                         + "  skip_operators: [document_jaccard_deduplicator]\n");
         assertThat(CliRun.of("prepare", recipe, "--out", out).out()).contains("2 kept, 1 dropped");
-        CliRun wrong = CliRun.of("prepare", recipe, "--out", out, "--skip-operator", "text_lenght_filter");
-        assertThat(wrong.exitCode()).isNotZero();
-        assertThat(wrong.err()).contains("cannot skip \"text_lenght_filter\"", "nearest is \"text_length_filter\"");
+        CliRun misspelledOperator = CliRun.of("prepare", recipe, "--out", out, "--skip-operator", "text_lenght_filter");
+        assertThat(misspelledOperator.exitCode()).isNotZero();
+        assertThat(misspelledOperator.err())
+                .contains("cannot skip \"text_lenght_filter\"", "nearest is \"text_length_filter\"");
     }
 
     @Test
@@ -137,12 +138,12 @@ class DataCommandsTest {
     }
 
     @Test
-    void documentsOfOtherInputAreNotReplaced() throws IOException {
+    void refusesToOverwriteOutputFromADifferentInput() throws IOException {
         Path first = write("a/raw/stories.jsonl", DOCUMENTS);
         Path second = write("a/other/stories.jsonl", "{\"text\":\"another story, of the sea and of a long voyage\"}\n");
         Path out = folder.resolve("a/clean");
-        Object[] clean = {"prepare", "--in", first, "--recipe", "steel-text-corrected", "--out", out};
-        assertThat(CliRun.of(clean).exitCode()).isZero();
+        Object[] prepareCommand = {"prepare", "--in", first, "--recipe", "steel-text-corrected", "--out", out};
+        assertThat(CliRun.of(prepareCommand).exitCode()).isZero();
         byte[] documents = Files.readAllBytes(out.resolve("stories.jsonl"));
 
         for (Object[] command : List.of(
@@ -156,9 +157,11 @@ class DataCommandsTest {
                     .contains("--out");
             assertThat(out.resolve("stories.jsonl")).hasBinaryContent(documents);
         }
-        assertThat(CliRun.of(clean).exitCode()).isZero();
+        assertThat(CliRun.of(prepareCommand).exitCode()).isZero();
         Files.writeString(first, "{\"text\":\"one more story of the garden and the old mill\"}\n");
-        assertThat(CliRun.of(clean).exitCode()).as("the same input file with new content").isZero();
+        assertThat(CliRun.of(prepareCommand).exitCode())
+                .as("the same input file with new content")
+                .isZero();
         assertThat(Files.readAllLines(out.resolve("stories.jsonl"))).hasSize(1);
         CliRun both =
                 CliRun.of("prepare", "--in", first, second, "--recipe", "steel-text", "--out", out, "--threads", 1);
@@ -199,9 +202,9 @@ class DataCommandsTest {
         CliRun missing = CliRun.of("prepare", "--in", folder.resolve("none"), "--recipe", "steel-text", "--out", out);
         assertThat(missing.exitCode()).isEqualTo(4);
         Path empty = write("empty.jsonl", "");
-        CliRun nothing = CliRun.of("prepare", "--in", empty, "--recipe", "steel-text", "--out", out);
-        assertThat(nothing.exitCode()).isEqualTo(1);
-        assertThat(nothing.err()).contains("empty.jsonl was skipped: it is empty");
+        CliRun emptyInputRun = CliRun.of("prepare", "--in", empty, "--recipe", "steel-text", "--out", out);
+        assertThat(emptyInputRun.exitCode()).isEqualTo(1);
+        assertThat(emptyInputRun.err()).contains("empty.jsonl was skipped: it is empty");
         CliRun convert = CliRun.of("convert", "--format", "jsonl", "--in", empty, "--out", out);
         assertThat(convert.exitCode()).isEqualTo(1);
         assertThat(convert.err()).contains("empty.jsonl was skipped: it is empty");
@@ -270,7 +273,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void convertCountsTheFieldsThatANamedFormatLeavesOut() throws IOException {
+    void convertCountsFieldsIgnoredByTheFormat() throws IOException {
         Path in = write(
                 "a.json",
                 "{\"instruction\":\"Translate this.\",\"input\":\"渔夫出海。\",\"output\":\"The fisherman goes to sea.\"}\n");
@@ -285,7 +288,7 @@ class DataCommandsTest {
     }
 
     @Test
-    void convertMakesExamplesOfFineTuningSets() throws IOException {
+    void convertTurnsFineTuningDatasetsIntoExamples() throws IOException {
         Path in = write("gsm8k/train.jsonl", "{\"question\":\"q\",\"answer\":\"#### 1\"}\n{\"question\":\"q\"}\n");
         Path out = folder.resolve("examples");
 
@@ -305,9 +308,9 @@ class DataCommandsTest {
                         .asInt())
                 .isEqualTo(1);
 
-        CliRun uncounted = CliRun.of("convert", "--format", "infinity-instruct", "--in", in, "--out", out);
-        assertThat(uncounted.exitCode()).isEqualTo(2);
-        assertThat(uncounted.err()).contains("name a tokenizer folder").contains("--tokenizer");
+        CliRun withoutTokenizer = CliRun.of("convert", "--format", "infinity-instruct", "--in", in, "--out", out);
+        assertThat(withoutTokenizer.exitCode()).isEqualTo(2);
+        assertThat(withoutTokenizer.err()).contains("name a tokenizer folder").contains("--tokenizer");
     }
 
     @Test
@@ -335,8 +338,8 @@ class DataCommandsTest {
                 "skypile | s.jsonl | {\"text\":\"Ａ\"} | processed_skypile | Ａ",
                 "txt | t.txt | one document | documents | one document",
             })
-    void convertReadsEveryFormatByNameAndByContent(
-            String format, String file, String content, String set, String ending) throws IOException {
+    void convertReadsEveryFormatExplicitlyAndByAutoDetection(
+            String format, String file, String content, String set, String expectedSuffix) throws IOException {
         Path in = write("in/" + file, content + "\n");
 
         CliRun run = CliRun.of("convert", "--format", format, "--in", in.getParent(), "--out", folder.resolve("named"));
@@ -345,9 +348,9 @@ class DataCommandsTest {
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(auto.exitCode()).as(auto.err()).isZero();
         List<String> texts = texts(folder.resolve("named").resolve(set + ".jsonl"));
-        assertThat(texts).singleElement().asString().endsWith(ending);
+        assertThat(texts).singleElement().asString().endsWith(expectedSuffix);
         // Without a named format, an instruction is rendered as an ordinary conversation.
-        String last = ending.substring(ending.lastIndexOf('\n') + 1);
+        String last = expectedSuffix.substring(expectedSuffix.lastIndexOf('\n') + 1);
         assertThat(texts(folder.resolve("auto/documents.jsonl")))
                 .singleElement()
                 .asString()
@@ -355,9 +358,9 @@ class DataCommandsTest {
     }
 
     @Test
-    void convertReadsTables() throws IOException {
-        Path zhihu = resource("zhihu.parquet", "zhihu/zhihu.parquet");
-        Path code = resource("starcode.parquet", "code/cpp/starcode.parquet");
+    void convertReadsParquet() throws IOException {
+        Path zhihu = copyResource("zhihu.parquet", "zhihu/zhihu.parquet");
+        Path code = copyResource("starcode.parquet", "code/cpp/starcode.parquet");
         Path out = folder.resolve("out");
 
         CliRun run = CliRun.of("convert", "--format", "zhihu", "--in", zhihu.getParent(), "--out", out);
@@ -393,12 +396,12 @@ class DataCommandsTest {
     @Test
     void convertReadsWanjuanArchivesByLanguage() throws IOException {
         String name = "part-000001.jsonl.tar.gz";
-        Path root = resource(name, "wj/raw/CN/WebText-cn/" + name)
+        Path root = copyResource(name, "wj/raw/CN/WebText-cn/" + name)
                 .getParent()
                 .getParent()
                 .getParent();
-        resource(name, "wj/raw/EN/WebText-en/" + name);
-        resource(name, "wj/raw/other/" + name);
+        copyResource(name, "wj/raw/EN/WebText-en/" + name);
+        copyResource(name, "wj/raw/other/" + name);
         Path out = folder.resolve("out");
 
         CliRun run = CliRun.of("convert", "--format", "wanjuan", "--in", root, "--out", out);
@@ -442,7 +445,7 @@ class DataCommandsTest {
         return texts;
     }
 
-    private Path resource(String name, String to) throws IOException {
+    private Path copyResource(String name, String to) throws IOException {
         Path target = folder.resolve(to);
         Files.createDirectories(target.getParent());
         try (InputStream in = getClass().getResourceAsStream("/raw/" + name)) {
@@ -476,13 +479,13 @@ class DataCommandsTest {
         assertThat(shown.path("shown").get(1).path("ids").toString()).isEqualTo("[98,261,259,259]");
         assertThat(CliRun.of("pack", "inspect", shard).out()).contains("block 0 text hello<|im_end|>a");
 
-        CliRun twice = CliRun.of("pack", "--in", in, "--tokenizer", TinyModel.tokenizer(), "--out", out);
-        assertThat(twice.exitCode()).isEqualTo(2);
-        assertThat(twice.err()).contains("holds packed shards already");
+        CliRun secondRun = CliRun.of("pack", "--in", in, "--tokenizer", TinyModel.tokenizer(), "--out", out);
+        assertThat(secondRun.exitCode()).isEqualTo(2);
+        assertThat(secondRun.err()).contains("holds packed shards already");
     }
 
     @Test
-    void packWarnsIfThePadTokenIsTheEndToken() throws IOException {
+    void packWarnsIfPadTokenEqualsEosToken() throws IOException {
         Path in = write("docs.jsonl", "{\"text\":\"hello\"}\n");
         Path tokenizer = TinyModel.write(folder.resolve("words"));
         Path config = tokenizer.resolve("tokenizer_config.json");
@@ -494,9 +497,9 @@ class DataCommandsTest {
                 CliRun.of("pack", "--in", in, "--tokenizer", tokenizer, "--out", folder.resolve("s"), "--block", 4);
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err()).contains("train.ignore_index: 261").contains("-100");
-        CliRun usual = CliRun.of(
+        CliRun defaultTokenizerRun = CliRun.of(
                 "pack", "--in", in, "--tokenizer", TinyModel.tokenizer(), "--out", folder.resolve("u"), "--block", 4);
-        assertThat(usual.err()).doesNotContain("ignore_index");
+        assertThat(defaultTokenizerRun.err()).doesNotContain("ignore_index");
     }
 
     @Test
@@ -516,9 +519,9 @@ class DataCommandsTest {
         assertThat(CliRun.of("pack", "inspect", folder.resolve("none.bin")).exitCode())
                 .isEqualTo(4);
         Path blank = write("blank.jsonl", "");
-        CliRun nothing = CliRun.of("pack", "--in", blank, "--tokenizer", TinyModel.tokenizer(), "--out", out);
-        assertThat(nothing.exitCode()).isEqualTo(1);
-        assertThat(nothing.err()).contains("blank.jsonl: the file is empty");
+        CliRun emptyInputRun = CliRun.of("pack", "--in", blank, "--tokenizer", TinyModel.tokenizer(), "--out", out);
+        assertThat(emptyInputRun.exitCode()).isEqualTo(1);
+        assertThat(emptyInputRun.err()).contains("blank.jsonl: the file is empty");
         Path empty = write("empty.jsonl", "nothing\n");
         assertThat(CliRun.of("pack", "--in", empty, "--tokenizer", TinyModel.tokenizer(), "--out", out)
                         .err())

@@ -20,26 +20,26 @@ class DataMixSystemTest extends ChangingDataScenario {
 
     @Test
     void shouldReweightARunningJobAndSurviveANodeKill() throws Exception {
-        Path recipe = permuted(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
+        Path recipe = enableShuffling(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
         url = "http://127.0.0.1:" + port;
         String id;
         Path run;
         Process node = startCluster(port);
         try {
-            id = submitted(recipe);
+            id = submit(recipe);
             await(id, job -> job.path("step").asLong() >= 40);
             run = Path.of(job(id).path("dir").asText());
-            CliRun mixed = steel("data", "mix", id, dir.resolve("more") + "=0.5");
-            assertThat(mixed.exitCode()).as(mixed.err()).isZero();
-            assertThat(mixed.err()).contains("Job " + id + " has new weights: set 0 1.0, set 1 0.5");
+            CliRun reweighted = steel("data", "mix", id, dir.resolve("more") + "=0.5");
+            assertThat(reweighted.exitCode()).as(reweighted.err()).isZero();
+            assertThat(reweighted.err()).contains("Job " + id + " has new weights: set 0 1.0, set 1 0.5");
             assertInvalidWeightsRejected(id);
             await(
                     id,
                     job -> lastStepBeforeChange(run, 0) >= 0
                             && job.path("step").asLong() >= lastStepBeforeChange(run, 0) + 30);
             assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(40);
-            CliRun added = steel("data", "add", id, TinyRun.writeMore(dir, "evenmore", 13), "--set", "1");
+            CliRun added = steel("data", "add", id, TinyRun.writeExtraShards(dir, "evenmore", 13), "--set", "1");
             assertThat(added.exitCode()).as(added.err()).isZero();
             CliRun zeroWeight = steel("data", "mix", id, "0=0");
             assertThat(zeroWeight.exitCode()).as(zeroWeight.err()).isZero();
@@ -55,9 +55,11 @@ class DataMixSystemTest extends ChangingDataScenario {
                             && job.path("step").asLong() >= lastStepBeforeChange(run, 2) + 10);
             assertThat(steel("stop", id).exitCode()).isZero();
             await(id, job -> job.path("state").asText().equals("stopped"));
-            CliRun mixed = steel("data", "mix", id, "0=2", "1=3");
-            assertThat(mixed.exitCode()).as(mixed.err()).isZero();
-            assertThat(lastStepBeforeChange(run, 3)).as("the change is pending until the job resumes").isEqualTo(-1);
+            CliRun reweighted = steel("data", "mix", id, "0=2", "1=3");
+            assertThat(reweighted.exitCode()).as(reweighted.err()).isZero();
+            assertThat(lastStepBeforeChange(run, 3))
+                    .as("the change is pending until the job resumes")
+                    .isEqualTo(-1);
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 3);
         } finally {
@@ -68,15 +70,15 @@ class DataMixSystemTest extends ChangingDataScenario {
                 .filteredOn(line -> line.contains("\"data_mixed\""))
                 .as("the node kill may lose the second event, but not the weight change")
                 .hasSizeBetween(2, 3);
-        assertVerified(run);
-        assertSameAsUndisturbed(recipe, run);
+        assertLedgerVerifies(run);
+        assertMatchesUninterruptedRun(recipe, run);
     }
 
     /** In the default suite, {@link DataAddSystemTest} changes the data of a killed run. */
     @Test
     @Tag("long")
     void shouldUseNewWeightsWhenAKilledRunResumes() throws Exception {
-        Path recipe = permuted(TinyRun.writeMixture(dir, STEPS));
+        Path recipe = enableShuffling(TinyRun.writeMixture(dir, STEPS));
         Path run = dir.resolve("run");
         Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
         try {
@@ -86,16 +88,16 @@ class DataMixSystemTest extends ChangingDataScenario {
             training.destroyForcibly();
         }
         assertThat(new TrainedRun(run).steps()).isLessThan(STEPS);
-        CliRun mixed = CliRun.of("data", "mix", "--dir", run, "0=5");
-        assertThat(mixed.exitCode()).as(mixed.err()).isZero();
-        assertThat(mixed.err()).contains("The run in " + run + " has new weights: set 0 5.0, set 1 2.0");
-        CliRun twice = CliRun.of("data", "mix", "--dir", run, "0=5");
-        assertThat(twice.exitCode()).isEqualTo(2);
-        assertThat(twice.err()).contains("draws its sets as 5 : 2 already");
+        CliRun reweighted = CliRun.of("data", "mix", "--dir", run, "0=5");
+        assertThat(reweighted.exitCode()).as(reweighted.err()).isZero();
+        assertThat(reweighted.err()).contains("The run in " + run + " has new weights: set 0 5.0, set 1 2.0");
+        CliRun repeated = CliRun.of("data", "mix", "--dir", run, "0=5");
+        assertThat(repeated.exitCode()).isEqualTo(2);
+        assertThat(repeated.err()).contains("draws its sets as 5 : 2 already");
 
         String text = Files.readString(recipe);
-        Path other = Files.writeString(dir.resolve("other.yaml"), text.replace("weight: 2.0", "weight: 0.4"));
-        CliRun refused = CliRun.of("train", other, "--dir", run, "--workers", 1, "--resume");
+        Path editedRecipe = Files.writeString(dir.resolve("other.yaml"), text.replace("weight: 2.0", "weight: 0.4"));
+        CliRun refused = CliRun.of("train", editedRecipe, "--dir", run, "--workers", 1, "--resume");
         assertThat(refused.exitCode()).isNotZero();
         assertThat(refused.err())
                 .contains("data.train is [weight 1.0, weight 0.4], the run has [weight 1.0, weight 2.0]")
@@ -105,24 +107,26 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
         assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
-        assertSameAsUndisturbed(recipe, run);
+        assertMatchesUninterruptedRun(recipe, run);
     }
 
     private void assertInvalidWeightsRejected(String id) throws IOException {
-        CliRun same = steel("data", "mix", id, "0=2", "1=1");
-        assertThat(same.exitCode()).isEqualTo(2);
-        assertThat(same.err()).contains("draws its sets as 2 : 1 already").contains("STEEL-2009");
+        CliRun unchangedWeights = steel("data", "mix", id, "0=2", "1=1");
+        assertThat(unchangedWeights.exitCode()).isEqualTo(2);
+        assertThat(unchangedWeights.err())
+                .contains("draws its sets as 2 : 1 already")
+                .contains("STEEL-2009");
         CliRun unknown = steel("data", "mix", id, "2=1");
         assertThat(unknown.exitCode()).isEqualTo(2);
         assertThat(unknown.err()).contains("no shard set '2'").contains("1: " + dir.resolve("more"));
-        CliRun none = steel("data", "mix", id, "0=0", "1=0");
-        assertThat(none.exitCode()).isEqualTo(2);
-        assertThat(none.err()).contains("all weights are 0");
+        CliRun allZeroWeights = steel("data", "mix", id, "0=0", "1=0");
+        assertThat(allZeroWeights.exitCode()).isEqualTo(2);
+        assertThat(allZeroWeights.err()).contains("all weights are 0");
         assertThat(steel("data", "mix", "nothing-0007", "0=1").exitCode()).isEqualTo(4);
         assertThat(steel("data", "mix", id).exitCode()).isEqualTo(2);
-        CliRun word = steel("data", "mix", id, "0=much");
-        assertThat(word.exitCode()).isEqualTo(2);
-        assertThat(word.err()).contains("'0=much' has a weight that is not a number");
+        CliRun nonNumericWeight = steel("data", "mix", id, "0=much");
+        assertThat(nonNumericWeight.exitCode()).isEqualTo(2);
+        assertThat(nonNumericWeight.err()).contains("'0=much' has a weight that is not a number");
         assertThat(steel("data", "mix", id, "0").err()).contains("'0' is not of the form SET=WEIGHT");
         assertThat(steel("data", "mix", id, "0=1", "0=2").err()).contains("a second weight");
     }

@@ -31,10 +31,10 @@ import org.steelworks.ops.examples.QuickstartCorpus;
 @Timeout(1200)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DataNodesSystemTest {
-    private static final int FAULTS = Integer.getInteger("steel.nodes.faults", 3);
+    private static final int KILL_COUNT = Integer.getInteger("steel.nodes.faults", 3);
     private static final long SEED = Long.getLong("steel.seed", 23);
-    private static final int LINES = 20;
-    private static final int FILES_PER_SET = 20 * (1 + FAULTS);
+    private static final int LINES_PER_FILE = 20;
+    private static final int FILES_PER_SET = 20 * (1 + KILL_COUNT);
     private static final Duration WAIT = Duration.ofMinutes(4);
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -44,10 +44,10 @@ class DataNodesSystemTest {
     private JsonNode expectedReport;
 
     @BeforeAll
-    void cleanInOneProcess(@TempDir Path shared) throws Exception {
+    void prepareSingleProcessBaseline(@TempDir Path shared) throws Exception {
         folder = shared;
         Path raw = folder.resolve("raw");
-        units = write(
+        units = writeInputFiles(
                 raw, QuickstartCorpus.write(folder.resolve("corpus"), SEED).raw());
         Files.writeString(
                 folder.resolve("clean.yaml"),
@@ -70,17 +70,17 @@ class DataNodesSystemTest {
      * Splits two datasets into small files of one work unit each, and copies one compressed file unsplit. Returns the
      * file count.
      */
-    private static int write(Path to, Path corpus) throws IOException {
+    private static int writeInputFiles(Path to, Path corpus) throws IOException {
         int files = 1;
         for (String name : List.of("stories/stories-0.jsonl", "exercises/book-0.jsonl")) {
             // ISO-8859-1 preserves the bytes; some lines are not valid UTF-8
             List<String> lines = Files.readAllLines(corpus.resolve(name), StandardCharsets.ISO_8859_1);
             Files.createDirectories(to.resolve(name).getParent());
-            int lineCount = Math.min(lines.size(), LINES * FILES_PER_SET);
-            for (int line = 0; line < lineCount; line += LINES) {
+            int lineCount = Math.min(lines.size(), LINES_PER_FILE * FILES_PER_SET);
+            for (int line = 0; line < lineCount; line += LINES_PER_FILE) {
                 Files.write(
-                        to.resolve(name).resolveSibling("part-%04d.jsonl".formatted(line / LINES)),
-                        lines.subList(line, Math.min(lineCount, line + LINES)),
+                        to.resolve(name).resolveSibling("part-%04d.jsonl".formatted(line / LINES_PER_FILE)),
+                        lines.subList(line, Math.min(lineCount, line + LINES_PER_FILE)),
                         StandardCharsets.ISO_8859_1);
                 files++;
             }
@@ -115,7 +115,7 @@ class DataNodesSystemTest {
         return cluster.json("job", id, "--json").path("state").asText();
     }
 
-    private void assertEnded(NodeProcesses cluster, String id, String out) throws Exception {
+    private void assertMatchesBaseline(NodeProcesses cluster, String id, String out) throws Exception {
         JsonNode job = cluster.json("job", id, "--json");
         assertThat(job.path("state").asText()).as("%s%n%s", job, cluster.logs()).isEqualTo("succeeded");
         assertThat(folder(out).digests()).as("seed %d", SEED).isEqualTo(expectedDigests);
@@ -133,7 +133,7 @@ class DataNodesSystemTest {
             String id = submit(cluster, out);
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
 
-            assertEnded(cluster, id, out);
+            assertMatchesBaseline(cluster, id, out);
             String log = cluster.steel("logs", id).out();
             assertThat(log.lines().filter(line -> line.contains("node_joined"))).hasSizeGreaterThanOrEqualTo(3);
             // the number of busy nodes is only reported every few seconds
@@ -155,15 +155,15 @@ class DataNodesSystemTest {
     }
 
     @Test
-    void shouldGiveTheSameFilesWhicheverProcessIsKilled() throws Exception {
+    void shouldProduceIdenticalOutputDespiteProcessKills() throws Exception {
         Random random = new Random(SEED);
         List<String> nodes = List.of("data-0", "data-1", "data-2");
         String out = "killed";
         try (NodeProcesses cluster = startCluster(out, nodes)) {
             String id = submit(cluster, out);
             int killed = 0;
-            for (int fault = 0; fault < FAULTS; fault++) {
-                long unitsBeforeKill = (units - 10L) * (fault + 1) / (FAULTS + 1) + random.nextInt(5);
+            for (int fault = 0; fault < KILL_COUNT; fault++) {
+                long unitsBeforeKill = (units - 10L) * (fault + 1) / (KILL_COUNT + 1) + random.nextInt(5);
                 awaitUnits(cluster, id, out, unitsBeforeKill);
                 if (state(cluster, id).equals("succeeded")) {
                     break;
@@ -176,8 +176,8 @@ class DataNodesSystemTest {
             }
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
 
-            assertThat(killed).as("seed %d", SEED).isEqualTo(FAULTS);
-            assertEnded(cluster, id, out);
+            assertThat(killed).as("seed %d", SEED).isEqualTo(KILL_COUNT);
+            assertMatchesBaseline(cluster, id, out);
         }
     }
 
@@ -197,7 +197,7 @@ class DataNodesSystemTest {
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
             await().atMost(WAIT).until(() -> cluster.countUpMembers() == 3);
 
-            assertEnded(cluster, id, out);
+            assertMatchesBaseline(cluster, id, out);
             assertThat(cluster.steel("logs", id).out()).contains("node_lost", "unit_moved", "is done elsewhere");
         }
     }
@@ -253,7 +253,7 @@ class DataNodesSystemTest {
 
             assertThat(cluster.steel("resume", id).exitCode()).isZero();
             await().atMost(WAIT).until(() -> state(cluster, id).matches("succeeded|failed"));
-            assertEnded(cluster, id, out);
+            assertMatchesBaseline(cluster, id, out);
             assertThat(events(cluster, id)).containsSubsequence("started", "stopped", "started", "ended");
         }
     }

@@ -25,7 +25,7 @@ class DataShowCommandTest {
     /** The test tokenizer has one token per byte, except for "he" and the message delimiters. */
     @Test
     void shouldShowTargetTokensAndExampleLengths() throws IOException {
-        recipe(
+        writeRecipe(
                 "sft",
                 "{\"instruction\": \"a\", \"output\": \"b\"}",
                 "{\"instruction\": \"a\", \"output\": \"" + "b".repeat(200) + "\"}");
@@ -41,8 +41,8 @@ class DataShowCommandTest {
 
     /** In the test tokenizer, a character's id is its byte value. Ids 260 and 261 start and end a message. */
     @Test
-    void shouldGiveIdsAndLabels() throws IOException {
-        recipe("dpo", "{\"prompt\": \"a\", \"chosen\": \"b\", \"rejected\": \"c\"}");
+    void shouldPrintIdsAndLabelsAsJson() throws IOException {
+        writeRecipe("dpo", "{\"prompt\": \"a\", \"chosen\": \"b\", \"rejected\": \"c\"}");
 
         CliRun json = CliRun.of("data", "show", folder.resolve("recipe.yaml"), "--json");
 
@@ -55,7 +55,7 @@ class DataShowCommandTest {
 
     @Test
     void shouldFailOnExamplesThatTrainingWouldReject() throws IOException {
-        recipe("grpo", "{\"prompt\": \"a\", \"answer\": \"12\"}", "{\"prompt\": \"a\", \"answer\": \"twelve\"}");
+        writeRecipe("grpo", "{\"prompt\": \"a\", \"answer\": \"12\"}", "{\"prompt\": \"a\", \"answer\": \"twelve\"}");
 
         CliRun refused = CliRun.of("data", "show", folder.resolve("recipe.yaml"));
 
@@ -66,8 +66,8 @@ class DataShowCommandTest {
     }
 
     @Test
-    void shouldNameUnusedFieldsInShowTrainAndSubmitUntilTheRecipeMapsThem() throws IOException {
-        recipe("sft", "{\"question\": \"a\", \"hint\": \"warm\", \"answer\": \"b\"}");
+    void shouldReportUnmappedFieldsInShowTrainAndSubmit() throws IOException {
+        writeRecipe("sft", "{\"question\": \"a\", \"hint\": \"warm\", \"answer\": \"b\"}");
         Path file = folder.resolve("recipe.yaml");
         Recipe parsedRecipe = RunRecipes.reader().read(file, Overrides.none());
         Path run = Files.createDirectory(folder.resolve("run"));
@@ -93,7 +93,7 @@ class DataShowCommandTest {
     @ParameterizedTest
     @CsvSource({"sft", "grpo"})
     void shouldShowEscapeCodesAsText(String kind) throws IOException {
-        recipe(kind, "{\"question\": \"a\\u001b[2J\\u009b1m\\rb\\tc\", \"answer\": \"1\"}");
+        writeRecipe(kind, "{\"question\": \"a\\u001b[2J\\u009b1m\\rb\\tc\", \"answer\": \"1\"}");
 
         assertThat(CliRun.of("data", "show", folder.resolve("recipe.yaml")).out())
                 .contains("user\na\\u001b[2J\\u009b1m\\u000db\tc")
@@ -103,7 +103,7 @@ class DataShowCommandTest {
     @ParameterizedTest
     @CsvSource({"question", "text"})
     void shouldNameTheColumnsOfATableWithoutAnswers(String column) throws IOException {
-        recipe("sft");
+        writeRecipe("sft");
         Path table = Files.writeString(folder.resolve("rows.csv"), column + ",notes\nWhy?,none\nHow?,some\n");
 
         CliRun refused =
@@ -120,7 +120,7 @@ class DataShowCommandTest {
                 .contains("is of kind prepare, which has no examples");
     }
 
-    private void recipe(String kind, String... rows) throws IOException {
+    private void writeRecipe(String kind, String... rows) throws IOException {
         TinyModel.write(folder.resolve("model"));
         Files.write(folder.resolve("rows.jsonl"), List.of(rows));
         String length = kind.equals("grpo") ? "grpo: {prompt_tokens: 100, new_tokens: 8}" : "";

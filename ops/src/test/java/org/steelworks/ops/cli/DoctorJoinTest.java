@@ -61,7 +61,7 @@ class DoctorJoinTest {
     }
 
     @Test
-    void shouldSayThatNoControlNodeRuns() throws IOException {
+    void shouldReportAnUnreachableControlNode() throws IOException {
         CliRun run = CliRun.of("doctor", "--join", createJoinFile("gpu-2", "127.0.0.1"), "--workers", 1, "--json");
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(1);
@@ -76,7 +76,7 @@ class DoctorJoinTest {
     }
 
     @Test
-    void shouldFindTakenPortsAndTheFileOfAnotherMachine() throws IOException {
+    void shouldDetectPortsInUseAndAJoinFileForAnotherHost() throws IOException {
         Path file = createJoinFile("gpu-3", "192.0.2.7");
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName("0.0.0.0"))) {
             CliRun run = CliRun.of("doctor", "--join", file, "--json");
@@ -90,7 +90,7 @@ class DoctorJoinTest {
     }
 
     @Test
-    void shouldCheckTheMachinesOwnSettings() throws IOException {
+    void shouldCheckLocalConfigOverrides() throws IOException {
         Path local = Files.writeString(dir.resolve("local.conf"), "steel.aeron.udp-mtu = 1024");
 
         CliRun run = CliRun.of("doctor", "--join", createJoinFile("gpu-2", "127.0.0.1"), "--config", local, "--json");

@@ -58,8 +58,8 @@ class DocumentedCommandsTest {
                             .results()
                             .toList()) {
                         commands++;
-                        problem(command.group(1).replaceAll(" \\[(--[^]]*)]", " $1"), true)
-                                .ifPresent(found -> problems.add(page + ": " + found));
+                        parseError(command.group(1).replaceAll(" \\[(--[^]]*)]", " $1"), true)
+                                .ifPresent(error -> problems.add(page + ": " + error));
                     }
                 }
             }
@@ -67,7 +67,7 @@ class DocumentedCommandsTest {
                     .matcher(CODE_BLOCK.matcher(text).replaceAll(""))
                     .results()
                     .forEach(command ->
-                            problem(command.group(1), false).ifPresent(found -> problems.add(page + ": " + found)));
+                            parseError(command.group(1), false).ifPresent(error -> problems.add(page + ": " + error)));
         }
 
         assertThat(commands).isGreaterThan(100);
@@ -91,8 +91,8 @@ class DocumentedCommandsTest {
                         : next.isEmpty() || command.getSubcommands().containsKey(next.strip());
                 if (isCommand) {
                     commands++;
-                    problem(hint.group(1) + next + hint.group(3), false)
-                            .ifPresent(found -> problems.add(file + ": " + found));
+                    parseError(hint.group(1) + next + hint.group(3), false)
+                            .ifPresent(error -> problems.add(file + ": " + error));
                 }
             }
         }
@@ -103,16 +103,16 @@ class DocumentedCommandsTest {
 
     @Test
     void shouldFindWrongCommandsButAcceptPlaceholders() {
-        assertThat(problem("scale ID N", true)).isEmpty();
-        assertThat(problem("chat --model run", true)).isEmpty();
-        assertThat(problem("chat run --modle x", false)).isPresent();
-        assertThat(problem("trian recipe.yaml", false)).isPresent();
-        assertThat(problem("export", false)).isEmpty();
-        assertThat(problem("export", true)).isPresent();
+        assertThat(parseError("scale ID N", true)).isEmpty();
+        assertThat(parseError("chat --model run", true)).isEmpty();
+        assertThat(parseError("chat run --modle x", false)).isPresent();
+        assertThat(parseError("trian recipe.yaml", false)).isPresent();
+        assertThat(parseError("export", false)).isEmpty();
+        assertThat(parseError("export", true)).isPresent();
     }
 
     /** Returns the parser's error. A command that is not {@code complete} may omit required arguments. */
-    private Optional<String> problem(String command, boolean complete) {
+    private Optional<String> parseError(String command, boolean complete) {
         String[] words = WORD.matcher(command)
                 .results()
                 .map(word -> word.group().replaceAll("['\"]", "").replaceAll("^([A-Z]|STEP|\\{\\d})$", "1"))

@@ -42,7 +42,7 @@ class DrillCampaignSystemTest {
     }
 
     @Test
-    void shouldReportAnExactRunWithMoreMachinesThanWorkers() throws Exception {
+    void shouldReportABitIdenticalRunWithMoreMachinesThanWorkers() throws Exception {
         Path log = dir.resolve("campaign.log");
         Path drill = dir.resolve("drill");
         Process campaign = SteelProcess.start(
@@ -72,12 +72,12 @@ class DrillCampaignSystemTest {
                 .isNotEmpty()
                 .isEqualTo(report.path("calm_hash").asText());
         assertThat(report.path("seconds").asDouble()).isGreaterThanOrEqualTo(SECONDS);
-        double parts = 0;
+        double breakdownSeconds = 0;
         for (JsonNode part : report.path("time_seconds")) {
-            parts += part.asDouble();
+            breakdownSeconds += part.asDouble();
         }
         // each of the four values is rounded to a millisecond
-        assertThat(parts).isCloseTo(report.path("seconds").asDouble(), within(0.002));
+        assertThat(breakdownSeconds).isCloseTo(report.path("seconds").asDouble(), within(0.002));
         assertThat(report.path("effective_time").asDouble()).isStrictlyBetween(0.0, 1.0);
         assertThat(drill.resolve("campaign.html")).content().contains("a run without faults");
     }

@@ -83,11 +83,11 @@ class DrillCommandSystemTest {
                     .until(() -> trained.steps() > stepAfterPause + 30);
 
             Path checkpoint = stop(run);
-            byte[] before = bytes(checkpoint);
+            byte[] before = readLastTensorFile(checkpoint);
             CliRun corrupt = CliRun.of("drill", "corrupt", checkpoint, "--yes", checkpoint);
             assertThat(corrupt.exitCode()).as(corrupt.err()).isZero();
             assertThat(corrupt.out()).contains("was found; the bit is restored");
-            assertThat(bytes(checkpoint)).isEqualTo(before);
+            assertThat(readLastTensorFile(checkpoint)).isEqualTo(before);
         } finally {
             cluster.destroyForcibly().waitFor();
         }
@@ -105,7 +105,7 @@ class DrillCommandSystemTest {
         }
     }
 
-    private static byte[] bytes(Path checkpoint) throws IOException {
+    private static byte[] readLastTensorFile(Path checkpoint) throws IOException {
         try (Stream<Path> files = Files.list(checkpoint)) {
             return Files.readAllBytes(files.filter(file -> file.toString().endsWith(".safetensors"))
                     .max(Path::compareTo)

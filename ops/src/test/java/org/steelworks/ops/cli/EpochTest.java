@@ -36,7 +36,7 @@ class EpochTest {
     private Path run;
 
     @BeforeEach
-    void write() throws IOException {
+    void setUp() throws IOException {
         TinyModel.write(folder.resolve("model"));
         run = Files.createDirectory(folder.resolve("run"));
         rows("large", 36);
@@ -54,20 +54,20 @@ class EpochTest {
                 "dpo | sequence_length: 96 | 51",
                 "grpo | order: permuted | 51"
             })
-    void shouldHaveEachRowOnceInEachEpoch(String kind, String keys, long rows) throws IOException {
+    void shouldVisitEachRowOncePerEpoch(String kind, String dataOptions, long rows) throws IOException {
         RunSpec.Training spec =
-                TuningRun.prepare(recipe(kind, FILES + ", " + keys).training(), run);
+                TuningRun.prepare(recipe(kind, FILES + ", " + dataOptions).training(), run);
 
         assertThat(spec.train().steps()).isEqualTo(rows);
-        assertEpochs(spec);
+        assertEachRowOncePerEpoch(spec);
     }
 
     @Test
-    void shouldWeightHeldOutRowsByTheirNumberToo() throws IOException {
+    void shouldWeightValidationFilesByRowCount() throws IOException {
         RunSpec.Training spec = TuningRun.prepare(
                 recipe("sft", FILES + ", validation: {share: 0.3}").training(), run);
 
-        assertEpochs(spec);
+        assertEachRowOncePerEpoch(spec);
         assertThat(spec.data().validation().stream()
                         .mapToDouble(DataSpec.ShardSource::weight)
                         .sum())
@@ -80,7 +80,8 @@ class EpochTest {
         RunSpec.Training spec =
                 TuningRun.prepare(recipe("sft", FILES + ", order: sequential").training(), run);
 
-        assertThat(blocks(spec, 0)).isEqualTo(LongStream.range(0, 51).boxed().toList());
+        assertThat(blockOrder(spec, 0))
+                .isEqualTo(LongStream.range(0, 51).boxed().toList());
     }
 
     @Test
@@ -89,7 +90,7 @@ class EpochTest {
         RunSpec.Training spec = TuningRun.prepare(recipe.training(), run);
         CliRun plan = CliRun.of("plan", folder.resolve("recipe.yaml"), "--workers", 1);
 
-        assertThat(blocks(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
+        assertThat(blockOrder(spec, 0)).filteredOn(block -> block >= 36).hasSize(20);
         assertThat(List.of(
                         TuningRun.examples(spec, run),
                         plan.out() + plan.err(),
@@ -115,7 +116,8 @@ class EpochTest {
                 train: {steps: 18, global_batch: 4, micro_batch: 1}
                 """);
 
-        assertThat(RecipeEpochs.ofJob(OnePromptTest.read(file, List.of())).toString())
+        assertThat(RecipeEpochs.ofJob(PromptConsistencyTest.read(file, List.of()))
+                        .toString())
                 .contains("1.00 passes through", "9.00 passes through", "train-2 is repeated far more");
     }
 
@@ -124,29 +126,29 @@ class EpochTest {
         Recipe recipe = recipe("sft", FILES);
         Path recorded = Files.writeString(run.resolve("recipe.resolved.yaml"), recipe.resolvedYaml());
 
-        assertThat(OnePromptTest.read(recorded, List.of()).training().examples())
+        assertThat(PromptConsistencyTest.read(recorded, List.of()).training().examples())
                 .isEqualTo(recipe.training().examples());
         assertThat(RecipeOptions.forResume(recipe, run).resolvedYaml()).isEqualTo(recipe.resolvedYaml());
     }
 
     @Test
     @Tag("long")
-    void shouldKeepEpochsWholeThroughContinueAndFork() throws IOException {
+    void shouldVisitEachRowOncePerEpochAfterContinueAndFork() throws IOException {
         recipe("sft", FILES + ", sequence_length: 96");
         Path fork = folder.resolve("fork");
-        succeed("train", folder.resolve("recipe.yaml"), "--dir", run, "--workers", 1, "--set", "train.global_batch=17");
-        succeed("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
+        runCli("train", folder.resolve("recipe.yaml"), "--dir", run, "--workers", 1, "--set", "train.global_batch=17");
+        runCli("continue", run, "--steps", "+3", "--workers", 1, "--rate-zero");
         Files.delete(run.resolve("examples/rows.json"));
         // missing tokenized rows are regenerated, provided that the result is identical
         TuningRun.prepare(
-                OnePromptTest.read(run.resolve("recipe.resolved.yaml"), List.of())
+                PromptConsistencyTest.read(run.resolve("recipe.resolved.yaml"), List.of())
                         .training(),
                 run);
-        succeed("fork", run, "--at", 4, "--dir", fork, "--workers", 1, "--set", "train.optimizer.lr=1e-5");
+        runCli("fork", run, "--at", 4, "--dir", fork, "--workers", 1, "--set", "train.optimizer.lr=1e-5");
 
         for (Path dir : List.of(run, fork)) {
             assertThat(IntStream.rangeClosed(4, 6)
-                            .mapToObj(step -> succeed("data", "show", dir, "--step", step))
+                            .mapToObj(step -> runCli("data", "show", dir, "--step", step))
                             .flatMap(String::lines)
                             .filter(line -> line.matches(".*│ (large|small|medium)\\d+.*")))
                     .hasSize(51)
@@ -158,15 +160,15 @@ class EpochTest {
         }
     }
 
-    private static String succeed(Object... arguments) {
+    private static String runCli(Object... arguments) {
         CliRun result = CliRun.of(arguments);
         assertThat(result.exitCode()).as(result.err()).isZero();
         return result.out();
     }
 
-    private void assertEpochs(RunSpec.Training spec) throws IOException {
+    private void assertEachRowOncePerEpoch(RunSpec.Training spec) throws IOException {
         for (int epoch = 0; epoch < 3; epoch++) {
-            assertThat(blocks(spec, epoch))
+            assertThat(blockOrder(spec, epoch))
                     .containsExactlyInAnyOrderElementsOf(
                             LongStream.range(0, spec.train().steps()).boxed().toList());
         }
@@ -176,7 +178,7 @@ class EpochTest {
     }
 
     /** Returns the block order of an epoch. Each step has one sample. */
-    private List<Long> blocks(RunSpec.Training spec, int epoch) throws IOException {
+    private List<Long> blockOrder(RunSpec.Training spec, int epoch) throws IOException {
         try (RunData data = RunData.open(spec, run)) {
             long rows = spec.train().steps();
             assertThat(data.ledger().blocks()).isEqualTo(rows);
@@ -200,6 +202,6 @@ class EpochTest {
         String text = "kind: " + kind + "\nmodel: {init: model}\ndata: {" + data + "}\n"
                 + "train: {epochs: 1, global_batch: 1, micro_batch: 1, precision: fp32}\n"
                 + (kind.equals("grpo") ? "grpo: {prompt_tokens: 100, new_tokens: 8}" : "");
-        return OnePromptTest.read(Files.writeString(folder.resolve("recipe.yaml"), text), List.of());
+        return PromptConsistencyTest.read(Files.writeString(folder.resolve("recipe.yaml"), text), List.of());
     }
 }

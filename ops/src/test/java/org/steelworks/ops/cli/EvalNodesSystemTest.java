@@ -30,14 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(900)
 class EvalNodesSystemTest {
     private static final int QUESTIONS = 60;
-    private static final Duration WAIT = Duration.ofMinutes(4);
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
     Path folder;
 
     @BeforeEach
-    void write() throws IOException {
+    void setUp() throws IOException {
         TinyModel.write(folder.resolve("model"));
         StringBuilder problems = new StringBuilder();
         for (int i = 1; i <= QUESTIONS; i++) {
@@ -89,28 +89,28 @@ class EvalNodesSystemTest {
             cluster.start(NodeProcesses.CONTROL);
             cluster.start("gpu-1", "gpu", "  worker.slots = 1");
             cluster.start("gpu-2", "gpu", "  worker.slots = 1");
-            await().atMost(WAIT).until(() -> !cluster.json("jobs", "--json").isEmpty());
+            await().atMost(TIMEOUT).until(() -> !cluster.json("jobs", "--json").isEmpty());
             CliRun submitted = cluster.steel("submit", folder.resolve("exam.yaml"));
             assertThat(submitted.exitCode()).as(submitted.err()).isZero();
             String id = submitted.out().strip();
 
-            await().atMost(WAIT).until(() -> job(cluster, id).path("step").asLong() > 3);
+            await().atMost(TIMEOUT).until(() -> job(cluster, id).path("step").asLong() > 3);
             cluster.kill("gpu-1");
             long before = job(cluster, id).path("step").asLong();
-            await().atMost(WAIT).until(() -> job(cluster, id).path("step").asLong() > before);
+            await().atMost(TIMEOUT).until(() -> job(cluster, id).path("step").asLong() > before);
             cluster.kill(NodeProcesses.CONTROL);
             cluster.start(NodeProcesses.CONTROL);
             cluster.start("gpu-1", "gpu", "  worker.slots = 1");
-            await().atMost(WAIT)
+            await().atMost(TIMEOUT)
                     .until(() -> job(cluster, id).path("state").asText().matches("succeeded|failed"));
 
-            JsonNode end = job(cluster, id);
-            assertThat(end.path("state").asText())
-                    .as("%s%n%s", end, cluster.logs())
+            JsonNode finishedJob = job(cluster, id);
+            assertThat(finishedJob.path("state").asText())
+                    .as("%s%n%s", finishedJob, cluster.logs())
                     .isEqualTo("succeeded");
-            assertThat(end.path("step").asLong()).isEqualTo(QUESTIONS);
-            assertThat(end.path("scores").path("gsm8k_chat").has("acc")).isTrue();
-            assertThat(files(Path.of(end.path("dir").asText()).resolve("results")))
+            assertThat(finishedJob.path("step").asLong()).isEqualTo(QUESTIONS);
+            assertThat(finishedJob.path("scores").path("gsm8k_chat").has("acc")).isTrue();
+            assertThat(files(Path.of(finishedJob.path("dir").asText()).resolve("results")))
                     .hasSize(2)
                     .isEqualTo(files(folder.resolve("alone")));
         }

@@ -34,63 +34,64 @@ class FailureMatrixSystemTest {
     @TempDir
     private Path dir;
 
-    private LabRun commands;
+    private LabRun labRun;
     /** False once a scenario has failed. Later scenarios are skipped, because they would only time out. */
     private boolean healthy = true;
 
     @AfterEach
     void tearDown() throws Exception {
-        if (commands != null) {
-            commands.close();
+        if (labRun != null) {
+            labRun.close();
         }
     }
 
     @TestFactory
     Stream<DynamicTest> faults() throws Exception {
-        List<Method> rows = Arrays.stream(LabFaults.class.getDeclaredMethods())
-                .filter(row -> row.isAnnotationPresent(Faults.class))
-                .filter(row -> SELECTED_FAULTS.contains("all")
-                        || Arrays.stream(numbers(row))
+        List<Method> scenarios = Arrays.stream(LabFaults.class.getDeclaredMethods())
+                .filter(scenario -> scenario.isAnnotationPresent(Faults.class))
+                .filter(scenario -> SELECTED_FAULTS.contains("all")
+                        || Arrays.stream(faultNumbers(scenario))
                                 .anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
-                .sorted(Comparator.comparing(FailureMatrixSystemTest::numbers, Arrays::compare))
+                .sorted(Comparator.comparing(FailureMatrixSystemTest::faultNumbers, Arrays::compare))
                 .toList();
-        assertThat(rows).as("fault scenarios matching %s", SELECTED_FAULTS).isNotEmpty();
+        assertThat(scenarios).as("fault scenarios matching %s", SELECTED_FAULTS).isNotEmpty();
 
-        commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1);
-        Path recipe = commands.machinesWithDrillRun(LabFaults.MACHINES.size());
-        List<TrainedRun> copies = commands.submitted(recipe);
-        WatchedRun run = new WatchedRun(copies);
-        LabFaults faults = new LabFaults(commands, copies, run);
+        labRun = LabRun.withSharedDatabase(dir.resolve("lab"), 1);
+        Path recipe = labRun.startMachinesAndWriteRecipe(LabFaults.MACHINES.size());
+        List<TrainedRun> runReplicas = labRun.submitted(recipe);
+        WatchedRun run = new WatchedRun(runReplicas);
+        LabFaults faults = new LabFaults(labRun, runReplicas, run);
         run.awaitSteadyTraining(LabFaults.MACHINES.size());
         return Stream.concat(
-                rows.stream()
-                        .takeWhile(row -> healthy)
-                        .map(row -> DynamicTest.dynamicTest(name(row), () -> inject(row, faults, run))),
+                scenarios.stream()
+                        .takeWhile(scenario -> healthy)
+                        .map(scenario -> DynamicTest.dynamicTest(name(scenario), () -> inject(scenario, faults, run))),
                 Stream.of(DynamicTest.dynamicTest(
-                        "the bits of a calm run", () -> commands.stopAndCompare(copies, recipe, dir.resolve("calm")))));
+                        "the bits of a calm run",
+                        () -> labRun.stopAndCompare(runReplicas, recipe, dir.resolve("calm")))));
     }
 
-    private static int[] numbers(Method row) {
-        return row.getAnnotation(Faults.class).value();
+    private static int[] faultNumbers(Method scenario) {
+        return scenario.getAnnotation(Faults.class).value();
     }
 
-    private static String name(Method row) {
-        return "fault " + Arrays.toString(numbers(row)) + " " + row.getName();
+    private static String name(Method scenario) {
+        return "fault " + Arrays.toString(faultNumbers(scenario)) + " " + scenario.getName();
     }
 
-    private void inject(Method row, LabFaults faults, WatchedRun run) throws Throwable {
+    private void inject(Method scenario, LabFaults faults, WatchedRun run) throws Throwable {
         LocalTime startTime = LocalTime.now(ZoneOffset.UTC).withNano(0);
         double from = run.now();
-        run.mark();
+        run.markFault();
         try {
             healthy = false;
-            row.invoke(faults);
+            scenario.invoke(faults);
             run.awaitSteadyTraining(LabFaults.MACHINES.size());
             healthy = true;
         } catch (InvocationTargetException e) {
             throw e.getCause();
         } finally {
-            System.out.println(startTime + " " + name(row) + ": " + run.report(from));
+            System.out.println(startTime + " " + name(scenario) + ": " + run.report(from));
         }
     }
 }

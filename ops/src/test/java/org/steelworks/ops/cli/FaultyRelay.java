@@ -25,8 +25,8 @@ public final class FaultyRelay implements AutoCloseable {
 
     private final ServerSocket listener = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final AtomicLong relayed = new AtomicLong();
-    private final AtomicInteger faults;
+    private final AtomicLong relayedBytes = new AtomicLong();
+    private final AtomicInteger remainingFaults;
     private final Fault fault;
     private final long faultOffset;
     private final Callable<?> onFault;
@@ -39,7 +39,7 @@ public final class FaultyRelay implements AutoCloseable {
             throws IOException {
         this.fault = fault;
         this.faultOffset = faultOffset;
-        this.faults = new AtomicInteger(times);
+        this.remainingFaults = new AtomicInteger(times);
         this.onFault = onFault;
         var unused = threads.submit(() -> {
             while (true) {
@@ -58,7 +58,7 @@ public final class FaultyRelay implements AutoCloseable {
             byte[] buffer = new byte[8192];
             long sent = 0;
             for (int count = in.read(buffer); count >= 0; sent += count, count = in.read(buffer)) {
-                if (sent <= faultOffset && faultOffset < sent + count && faults.getAndDecrement() > 0) {
+                if (sent <= faultOffset && faultOffset < sent + count && remainingFaults.getAndDecrement() > 0) {
                     onFault.call();
                     if (fault == Fault.CUT) {
                         return null;
@@ -66,7 +66,7 @@ public final class FaultyRelay implements AutoCloseable {
                     buffer[(int) (faultOffset - sent)] ^= 1;
                 }
                 out.write(buffer, 0, count);
-                relayed.addAndGet(count);
+                relayedBytes.addAndGet(count);
             }
             return null;
         }
@@ -77,8 +77,8 @@ public final class FaultyRelay implements AutoCloseable {
     }
 
     /** Bytes sent to clients. */
-    public long relayed() {
-        return relayed.get();
+    public long relayedBytes() {
+        return relayedBytes.get();
     }
 
     @Override

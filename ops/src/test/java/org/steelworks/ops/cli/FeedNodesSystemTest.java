@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class FeedNodesSystemTest {
     private static final int STEPS = 400;
-    private static final Duration WAIT = Duration.ofMinutes(2);
-    private static final List<String> NODES = List.of("data-1", "data-2", "data-3");
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final List<String> DATA_NODES = List.of("data-1", "data-2", "data-3");
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
@@ -43,22 +43,24 @@ class FeedNodesSystemTest {
                 Files.readString(recipe)
                         .replace("order: sequential", "order: permuted")
                         .replace("{min: 1, max: 1}", "{min: 2, max: 2}"));
-        TinyRun.writeMore(work, "added", 13);
+        TinyRun.writeExtraShards(work, "added", 13);
         List<String> folders = List.of("shards", "more", "added");
         distributeShards(work, folders);
         Path run;
         try (NodeProcesses cluster = new NodeProcesses(dir.resolve("cluster"))) {
             cluster.start(NodeProcesses.CONTROL, "control, gpu", "  worker.slots = 2");
-            CliRun early = CliRun.of("train", recipe, "--dir", dir.resolve("nothing"), "--workers", 1);
-            assertThat(early.exitCode()).as("this machine has no shards").isNotZero();
-            assertThat(early.err()).contains(work.resolve("shards").toString());
+            CliRun withoutShards = CliRun.of("train", recipe, "--dir", dir.resolve("nothing"), "--workers", 1);
+            assertThat(withoutShards.exitCode())
+                    .as("this machine has no shards")
+                    .isNotZero();
+            assertThat(withoutShards.err()).contains(work.resolve("shards").toString());
             startDataNodes(cluster, work);
             String id = submit(cluster, recipe);
             awaitStep(cluster, id, 40);
             run = Path.of(job(cluster, id).path("dir").asText());
             Set<String> killed = new HashSet<>();
-            killed.add(killFeed(cluster, run));
-            awaitFeed(cluster, id, run, killed);
+            killed.add(killFeedNode(cluster, run));
+            awaitFailover(cluster, id, run, killed);
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 30);
 
             CliRun missing = cluster.steel("data", "add", id, work.resolve("nowhere"), "--set", 0);
@@ -66,14 +68,14 @@ class FeedNodesSystemTest {
             assertThat(missing.err()).contains("nowhere: there is no such file or folder");
             CliRun added = cluster.steel("data", "add", id, work.resolve("added"), "--set", 0);
             assertThat(added.exitCode()).as(added.err()).isZero();
-            CliRun twice = cluster.steel("data", "add", id, work.resolve("added"), "--set", 0);
-            assertThat(twice.err()).contains("added/tiny_process0_0000000000.bin has the same content");
+            CliRun duplicateAdd = cluster.steel("data", "add", id, work.resolve("added"), "--set", 0);
+            assertThat(duplicateAdd.err()).contains("added/tiny_process0_0000000000.bin has the same content");
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 30);
-            killed.add(killFeed(cluster, run));
-            awaitFeed(cluster, id, run, killed);
+            killed.add(killFeedNode(cluster, run));
+            awaitFailover(cluster, id, run, killed);
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 30);
             assertThat(cluster.steel("stop", id).exitCode()).isZero();
-            awaitEnd(cluster, id, "stopped");
+            awaitFinalState(cluster, id, "stopped");
             assertThat(killed).hasSize(2);
             assertThat(killed).doesNotContain(currentFeedNode(run));
             // one event at the start and one per kill, plus one whenever a slow node is mistaken for a dead one
@@ -85,7 +87,7 @@ class FeedNodesSystemTest {
                                     + " from data-\\d.*"));
         }
         restoreShards(work, folders);
-        assertSameAsUndisturbed(recipe, run, (int) new TrainedRun(run).steps());
+        assertMatchesFaultFreeRun(recipe, run, (int) new TrainedRun(run).steps());
     }
 
     @Test
@@ -109,15 +111,15 @@ class FeedNodesSystemTest {
             awaitStep(cluster, id, 60);
             run = Path.of(job(cluster, id).path("dir").asText());
             Set<String> killed = new HashSet<>();
-            killed.add(killFeed(cluster, run));
-            awaitFeed(cluster, id, run, killed);
+            killed.add(killFeedNode(cluster, run));
+            awaitFailover(cluster, id, run, killed);
             awaitStep(cluster, id, job(cluster, id).path("step").asLong() + 60);
-            killed.add(killFeed(cluster, run));
-            awaitEnd(cluster, id, "succeeded");
+            killed.add(killFeedNode(cluster, run));
+            awaitFinalState(cluster, id, "succeeded");
             assertThat(killed).hasSize(2).doesNotContain(currentFeedNode(run));
         }
         restoreShards(work, folders);
-        Path referenceDir = assertSameAsUndisturbed(recipe, run, STEPS);
+        Path referenceDir = assertMatchesFaultFreeRun(recipe, run, STEPS);
         assertThat(validationLosses(run)).hasSize(1 + STEPS / 50).isEqualTo(validationLosses(referenceDir));
     }
 
@@ -137,7 +139,7 @@ class FeedNodesSystemTest {
     /** Copies the folders to each data node, and moves the originals away from the recipe's paths. */
     private void distributeShards(Path work, List<String> folders) throws IOException {
         for (String folder : folders) {
-            for (String node : NODES) {
+            for (String node : DATA_NODES) {
                 copy(work.resolve(folder), dir.resolve(node).resolve(folder));
             }
             move(work.resolve(folder), dir.resolve("aside").resolve(folder));
@@ -151,24 +153,27 @@ class FeedNodesSystemTest {
     }
 
     private void startDataNodes(NodeProcesses cluster, Path work) throws Exception {
-        for (String node : NODES) {
+        for (String node : DATA_NODES) {
             cluster.start(
                     node, "data", "  data.copies = [{of = \"%s\", at = \"%s\"}]".formatted(work, dir.resolve(node)));
         }
-        await().atMost(WAIT).until(() -> {
+        await().atMost(TIMEOUT).until(() -> {
             cluster.requireAlive();
-            return cluster.countUpMembers() == 1 + NODES.size();
+            return cluster.countUpMembers() == 1 + DATA_NODES.size();
         });
     }
 
-    private static void awaitEnd(NodeProcesses cluster, String id, String state) throws IOException {
-        await().atMost(WAIT).until(() -> job(cluster, id).path("state").asText().matches(state + "|failed"));
-        JsonNode end = job(cluster, id);
-        assertThat(end.path("state").asText()).as("%s%n%s", end, cluster.logs()).isEqualTo(state);
+    private static void awaitFinalState(NodeProcesses cluster, String id, String state) throws IOException {
+        await().atMost(TIMEOUT)
+                .until(() -> job(cluster, id).path("state").asText().matches(state + "|failed"));
+        JsonNode finishedJob = job(cluster, id);
+        assertThat(finishedJob.path("state").asText())
+                .as("%s%n%s", finishedJob, cluster.logs())
+                .isEqualTo(state);
     }
 
     /** Compares the run with a local run that has the same data schedule. Returns the local run's folder. */
-    private Path assertSameAsUndisturbed(Path recipe, Path run, int steps) throws IOException {
+    private Path assertMatchesFaultFreeRun(Path recipe, Path run, int steps) throws IOException {
         Path referenceDir = Files.createDirectories(dir.resolve("calm"));
         if (Files.exists(run.resolve("data.json"))) {
             Files.copy(run.resolve("data.json"), referenceDir.resolve("data.json"));
@@ -189,7 +194,7 @@ class FeedNodesSystemTest {
 
     private static void awaitStep(NodeProcesses cluster, String id, long step) throws IOException {
         try {
-            await().atMost(WAIT).until(() -> {
+            await().atMost(TIMEOUT).until(() -> {
                 JsonNode job = job(cluster, id);
                 assertThat(job.path("state").asText()).as(job.toString()).isNotEqualTo("failed");
                 return job.path("step").asLong() >= step;
@@ -199,16 +204,17 @@ class FeedNodesSystemTest {
         }
     }
 
-    private static void awaitFeed(NodeProcesses cluster, String id, Path run, Set<String> killed) throws IOException {
+    private static void awaitFailover(NodeProcesses cluster, String id, Path run, Set<String> killed)
+            throws IOException {
         try {
-            await().atMost(WAIT).until(() -> !killed.contains(currentFeedNode(run)));
+            await().atMost(TIMEOUT).until(() -> !killed.contains(currentFeedNode(run)));
         } catch (ConditionTimeoutException e) {
             throw new AssertionError(job(cluster, id) + "\n" + cluster.logs(), e);
         }
     }
 
     /** Kills the data node that is serving the run, and returns its name. */
-    private static String killFeed(NodeProcesses cluster, Path run) throws Exception {
+    private static String killFeedNode(NodeProcesses cluster, Path run) throws Exception {
         String node = currentFeedNode(run);
         cluster.kill(node);
         return node;

@@ -25,7 +25,7 @@ class FirewallSystemTest {
     Path dir;
 
     @Test
-    void shouldTrainWithoutTheMachineAndNameThePort() throws Exception {
+    void shouldExcludeTheBlockedMachineAndReportThePort() throws Exception {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             lab.lab().add();
             lab.lab().blockDataPorts(lab.lab().add());
@@ -35,12 +35,12 @@ class FirewallSystemTest {
 
             String reason = "nothing arrives at UDP port 7711 of 10.77.0.2 from 10.77.0.1";
             await("the status says why")
-                    .atMost(LabRun.DEADLINE)
+                    .atMost(LabRun.TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> lab.steel("status").out().contains(reason));
             assertThat(run.dir().resolve("events.jsonl")).content().contains(reason);
             long before = run.steps();
-            await("the run goes on").atMost(LabRun.DEADLINE).until(() -> run.steps() > before + 100);
+            await("the run goes on").atMost(LabRun.TIMEOUT).until(() -> run.steps() > before + 100);
         }
     }
 
@@ -49,13 +49,13 @@ class FirewallSystemTest {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             lab.lab().add();
             lab.lab().lab().block(lab.lab().add(), "tcp", 7710, 7711);
-            Path recipe = lab.drillRun();
+            Path recipe = lab.writeDrillRecipe();
             TrainedRun run = lab.submit(recipe);
             Path events = run.dir().resolve("events.jsonl");
 
             String reason = "TCP port 7711 of 10.77.0.2 cannot be used from 10.77.0.1 (no answer within 3 s)";
             await("an event says why")
-                    .atMost(LabRun.DEADLINE)
+                    .atMost(LabRun.TIMEOUT)
                     .until(() ->
                             Files.exists(events) && Files.readString(events).contains(reason));
             new WatchedRun(List.of(run)).awaitSteadyTraining(2);

@@ -44,7 +44,7 @@ class ForkChangesSystemTest {
         assertThat(Disk.list(parent.resolve("checkpoints")))
                 .extracting(path -> path.getFileName().toString())
                 .containsExactly("step-00000004", "step-00000008", "step-00000012");
-        assertThat(Steel.refused("config", "validate", recipe, "--set", "checkpoint.keep_every=150"))
+        assertThat(Steel.expectFailure("config", "validate", recipe, "--set", "checkpoint.keep_every=150"))
                 .contains("checkpoint.keep_every", "Choose 200");
     }
 
@@ -107,22 +107,22 @@ class ForkChangesSystemTest {
     @Tag("long")
     @Test
     void workersReplayEachStepWithItsSettingsAndResumeWithoutTheParent() throws IOException {
-        Path faster = folder.resolve("faster");
+        Path higherLrFork = folder.resolve("faster");
         Path fork = folder.resolve("staged");
-        Steel.ok("fork", parent, "--at", 4, "--dir", faster, "--workers", 1, "--set", "train.optimizer.lr=4e-3");
-        Disk.delete(faster.resolve("checkpoints/step-00000004"));
-        String localReplayHash = Steel.hash(faster + "@7");
-        List<String> lines = Files.readAllLines(faster.resolve("ledger.jsonl"));
-        String seventh = lines.get(7);
-        String forged = seventh.replaceFirst("[0-9a-f]{32}", "0".repeat(32));
-        replace(faster.resolve("ledger.jsonl"), seventh, forged);
+        Steel.ok("fork", parent, "--at", 4, "--dir", higherLrFork, "--workers", 1, "--set", "train.optimizer.lr=4e-3");
+        Disk.delete(higherLrFork.resolve("checkpoints/step-00000004"));
+        String localReplayHash = Steel.hash(higherLrFork + "@7");
+        List<String> lines = Files.readAllLines(higherLrFork.resolve("ledger.jsonl"));
+        String originalLine = lines.get(7);
+        String forged = originalLine.replaceFirst("[0-9a-f]{32}", "0".repeat(32));
+        replace(higherLrFork.resolve("ledger.jsonl"), originalLine, forged);
 
-        assertThat(Steel.refused("fork", faster, "--at", 7, "--dir", fork, "--workers", 2, "--cooldown", 2))
+        assertThat(Steel.expectFailure("fork", higherLrFork, "--at", 7, "--dir", fork, "--workers", 2, "--cooldown", 2))
                 .contains("step 7");
-        Disk.delete(faster);
+        Disk.delete(higherLrFork);
         Files.delete(fork.resolve("events.jsonl"));
-        replace(fork.resolve("ledger.jsonl"), forged, seventh);
-        Steel.ok("fork", faster, "--at", 7, "--dir", fork, "--workers", 1, "--resume");
+        replace(fork.resolve("ledger.jsonl"), forged, originalLine);
+        Steel.ok("fork", higherLrFork, "--at", 7, "--dir", fork, "--workers", 1, "--resume");
 
         JsonNode resumed = Steel.JSON.readTree(Files.readAllLines(fork.resolve("events.jsonl")).stream()
                 .filter(line -> line.contains("\"type\":\"generation\""))
@@ -139,7 +139,7 @@ class ForkChangesSystemTest {
 
     @Tag("long")
     @Test
-    void aForkWithOtherThreadsIsReplayedWithThoseOfItsParent() {
+    void shouldReplayWithTheParentsThreadCount() {
         Path fork = folder.resolve("other-threads");
         Steel.ok("fork", parent, "--at", 7, "--dir", fork, "--workers", 1, "--threads", 2, "--new-chapter");
 
@@ -154,11 +154,12 @@ class ForkChangesSystemTest {
 
         assertThat(Steel.hash(fork)).isEqualTo(Steel.hash(parent + "@5"));
         assertThat(Steel.hash(fork + "@0")).isEqualTo(Steel.hash(parent + "@0"));
-        assertThat(Steel.refused("fork", parent, "--at", 0, "--dir", fork)).contains("add --resume");
+        assertThat(Steel.expectFailure("fork", parent, "--at", 0, "--dir", fork))
+                .contains("add --resume");
     }
 
     @Test
-    void aRunStartsFromTheWeightsOfAStep() {
+    void shouldInitializeARunFromAStepReference() {
         Path run = folder.resolve("from-step");
 
         Steel.ok(
@@ -178,12 +179,12 @@ class ForkChangesSystemTest {
     }
 
     @Test
-    void aFolderWinsOverAHubName() {
+    void shouldPreferALocalFolderToAHubName() {
         String name = folder.getFileName() + "/parent@7";
 
         assertThat(HubName.parse(name)).isPresent();
         assertThat(HubName.parseUnlessLocal(name, folder.getParent())).isEmpty();
-        assertThat(Steel.refused("export", parent + "@main", "--out", folder.resolve("none")))
+        assertThat(Steel.expectFailure("export", parent + "@main", "--out", folder.resolve("none")))
                 .contains("must be the number of a step");
     }
 
@@ -205,11 +206,11 @@ class ForkChangesSystemTest {
             --at 0 --cooldown 3                       | nothing to cool down
             --at 5 --workers 3                        | cluster.workers.min
             """)
-    void aForkThatCannotWorkLeavesNothing(String options, String reason) {
+    void shouldRejectAnInvalidForkWithoutCreatingFiles(String options, String reason) {
         Path fork = folder.resolve("refused");
         Stream<Object> command = Stream.of("fork", parent, "--dir", fork);
 
-        assertThat(Steel.refused(
+        assertThat(Steel.expectFailure(
                         Stream.concat(command, Stream.of(options.split(" "))).toArray()))
                 .contains(reason);
         assertThat(fork).doesNotExist();
@@ -217,12 +218,15 @@ class ForkChangesSystemTest {
 
     @Test
     void aForkNeverWritesIntoItsParentOrOverFiles() throws IOException {
-        Path taken = Files.createDirectories(folder.resolve("taken/tokenizer")).getParent();
+        Path nonEmptyDir =
+                Files.createDirectories(folder.resolve("taken/tokenizer")).getParent();
 
-        assertThat(Steel.refused("fork", parent, "--at", 4, "--dir", parent.resolve("inner")))
+        assertThat(Steel.expectFailure("fork", parent, "--at", 4, "--dir", parent.resolve("inner")))
                 .contains("inside the parent");
-        assertThat(Steel.refused("fork", parent, "--at", 4, "--dir", parent)).contains("holds another run");
-        assertThat(Steel.refused("fork", parent, "--at", 4, "--dir", taken)).contains("is in the way");
+        assertThat(Steel.expectFailure("fork", parent, "--at", 4, "--dir", parent))
+                .contains("holds another run");
+        assertThat(Steel.expectFailure("fork", parent, "--at", 4, "--dir", nonEmptyDir))
+                .contains("is in the way");
     }
 
     @Test
@@ -232,17 +236,17 @@ class ForkChangesSystemTest {
         lines.set(5, lines.get(5).replaceFirst("[0-9a-f]{32}", "0".repeat(32)));
         Files.write(forged.resolve("ledger.jsonl"), lines);
 
-        assertThat(Steel.refused("fork", forged, "--at", 7, "--dir", folder.resolve("of-forged")))
+        assertThat(Steel.expectFailure("fork", forged, "--at", 7, "--dir", folder.resolve("of-forged")))
                 .contains("step 6", "gradient digest was 0000", "fork at an earlier step");
         assertThat(Disk.list(folder.resolve("of-forged/checkpoints")))
                 .extracting(path -> path.getFileName().toString())
                 .doesNotContain("step-00000006", "step-00000007");
-        assertThat(Steel.refused("checkpoint", "hash", forged + "@7"))
+        assertThat(Steel.expectFailure("checkpoint", "hash", forged + "@7"))
                 .contains("step 6", "Steps up to 5 can be rebuilt", "step 4 and step 8");
     }
 
     @Test
-    void aChapterOfAnotherMachineIsRefusedWithTheNearestCheckpoints() throws IOException {
+    void shouldRefuseToReplayStepsFromOtherHardwareAndSuggestCheckpoints() throws IOException {
         Path moved = copy("moved");
         List<String> lines = new ArrayList<>(Files.readAllLines(moved.resolve("ledger.jsonl")));
         lines.add(
@@ -250,28 +254,28 @@ class ForkChangesSystemTest {
                 "{\"chapter\":2,\"after_step\":4,\"supersedes\":null,\"differs\":\"\",\"fingerprint\":{\"cpu\":\"other\"}}");
         Files.write(moved.resolve("ledger.jsonl"), lines);
 
-        assertThat(Steel.refused("export", moved + "@6", "--out", folder.resolve("none")))
+        assertThat(Steel.expectFailure("export", moved + "@6", "--out", folder.resolve("none")))
                 .contains("cannot be reproduced on this machine", "step 4 and step 8");
-        assertThat(Steel.refused("fork", moved, "--at", 6, "--dir", folder.resolve("none")))
+        assertThat(Steel.expectFailure("fork", moved, "--at", 6, "--dir", folder.resolve("none")))
                 .contains("cannot be reproduced on this machine");
         Disk.delete(moved.resolve("checkpoints/step-00000004"));
-        assertThat(Steel.refused("export", moved + "@6", "--out", folder.resolve("none")))
+        assertThat(Steel.expectFailure("export", moved + "@6", "--out", folder.resolve("none")))
                 .contains("none of its checkpoints up to step 6", "The nearest checkpoint is step 8");
     }
 
     @Test
-    void shardsThatAreGoneOrChangedAreNamed() throws IOException {
+    void shouldReportMissingOrModifiedShards() throws IOException {
         Path run = copy("without-shards");
-        Path shards = TinyRun.writeMore(folder, "other/shards", 5);
+        Path shards = TinyRun.writeExtraShards(folder, "other/shards", 5);
         Path file = run.resolve("recipe.resolved.yaml");
         Files.writeString(file, Files.readString(file).replace(folder + "/more", shards.toString()));
 
-        assertThat(Steel.refused("data", "show", run, "--step", 1)).contains("was changed", "more/tiny_process0");
-        assertThat(Steel.refused("blame", run, "--step", 1)).contains("more/tiny_process0", "Restore");
+        assertThat(Steel.expectFailure("data", "show", run, "--step", 1)).contains("was changed", "more/tiny_process0");
+        assertThat(Steel.expectFailure("blame", run, "--step", 1)).contains("more/tiny_process0", "Restore");
     }
 
     @Test
-    void withoutATokenizerSamplesAreTokenIds() throws IOException {
+    void shouldShowTokenIdsIfThereIsNoTokenizer() throws IOException {
         List<String> lines =
                 Steel.ok("data", "show", parent, "--step", 1, "--json").lines().toList();
         JsonNode first = Steel.JSON.readTree(lines.get(0));

@@ -23,17 +23,17 @@ import org.steelworks.core.io.Disk;
 @Tag("long")
 @Timeout(600)
 class ForkClusterSystemTest {
-    private static final Duration WAIT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @TempDir
     private Path folder;
 
     @Test
-    void workersReplayFromTheStartThroughAStopAndKilledNodes() throws Exception {
+    void shouldReplayFromStepZeroDespiteAStopAndKilledNodes() throws Exception {
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL);
             cluster.start("worker", "gpu", "worker.slots = 1");
-            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 2);
+            await().atMost(TIMEOUT).until(() -> cluster.countUpMembers() == 2);
             Path parent = folder.resolve("parent");
             String job = cluster.ok(
                     "submit",
@@ -76,7 +76,7 @@ class ForkClusterSystemTest {
 
     private static void awaitNextCheckpoint(Path run) throws IOException {
         long before = newestCheckpointStep(run);
-        await().atMost(WAIT)
+        await().atMost(TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> newestCheckpointStep(run) > before);
     }

@@ -64,7 +64,7 @@ class ForkSystemTest {
                     });
         }
         Files.writeString(folder.resolve("rows.jsonl"), rows);
-        String rest = "model: {init: model}\ndata: {train: [{path: rows.jsonl}]}";
+        String modelAndDataYaml = "model: {init: model}\ndata: {train: [{path: rows.jsonl}]}";
         if (kind.equals("pretrain")) {
             Steel.ok(
                     "pack",
@@ -76,10 +76,10 @@ class ForkSystemTest {
                     17,
                     "--out",
                     folder.resolve("shards"));
-            rest =
+            modelAndDataYaml =
                     "model: {config: model/config.json, init: model, tokenizer: model}\ndata: {train: [{path: shards}], sequence_length: 16}";
         } else if (kind.equals("grpo")) {
-            rest += "\ngrpo: {completions: 3, prompt_tokens: 120, new_tokens: 6}";
+            modelAndDataYaml += "\ngrpo: {completions: 3, prompt_tokens: 120, new_tokens: 6}";
         }
         return Files.writeString(
                 folder.resolve("recipe.yaml"),
@@ -96,7 +96,7 @@ class ForkSystemTest {
                   schedule: {warmup_steps: 2}
                 checkpoint: {every_steps: 4, keep: 1, keep_every: 4}
                 """
-                        .formatted(kind, rest, lora ? 4 : 0, steps));
+                        .formatted(kind, modelAndDataYaml, lora ? 4 : 0, steps));
     }
 
     @ParameterizedTest
@@ -105,13 +105,13 @@ class ForkSystemTest {
         Path parent = folder.resolve("parent");
         Path fork = folder.resolve("fork");
         Steel.ok("train", recipe(kind, lora, 10), "--dir", parent, "--workers", 1);
-        Map<Path, String> before = Steel.contents(parent);
+        Map<Path, String> before = Steel.fileDigests(parent);
         String hash = Steel.hash(parent);
         String replayed = Steel.hash(parent + "@" + FORK_STEP);
 
         Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", fork, "--workers", 2);
 
-        assertThat(Steel.contents(parent)).isEqualTo(before);
+        assertThat(Steel.fileDigests(parent)).isEqualTo(before);
         for (String name : List.of("parent", "model", "rows.jsonl")) {
             Disk.delete(folder.resolve(name));
         }
@@ -145,7 +145,7 @@ class ForkSystemTest {
                 String reference = "dpo.reference=" + folder.resolve(model);
                 Steel.ok(submit(node, recipe, run, "--set", reference, "--set", "train.steps=2"));
                 Path scores = folder.resolve("scores-" + results.size());
-                Steel.ok(submit(node, evaluation(model), scores));
+                Steel.ok(submit(node, writeEvalRecipe(model), scores));
 
                 results.add(List.of(
                         Steel.hash("--weights", run), EvalScores.read(scores).get("bpb")));
@@ -153,15 +153,15 @@ class ForkSystemTest {
                 assertThat(run.resolve("reference.step")).doesNotExist();
                 assertThat(scores.resolve("replayed")).doesNotExist();
             }
-            assertThat(Steel.refused(submit(node, evaluation("parent@9"), folder.resolve("none"))))
+            assertThat(Steel.expectFailure(submit(node, writeEvalRecipe("parent@9"), folder.resolve("none"))))
                     .contains("choose a step from 0 to 7");
         }
 
         assertThat(results.get(0)).isEqualTo(results.get(1));
-        assertStopsDuringTheReplay(evaluation("parent@6"));
+        assertStopsDuringTheReplay(writeEvalRecipe("parent@6"));
     }
 
-    private Path evaluation(String model) throws IOException {
+    private Path writeEvalRecipe(String model) throws IOException {
         return Files.writeString(
                 folder.resolve("eval.yaml"),
                 "kind: eval\neval: {model: " + model + ", tasks: [bpb], data: text.txt}\n");
@@ -202,7 +202,7 @@ class ForkSystemTest {
     @Tag("long")
     @ParameterizedTest
     @CsvSource({"sft, true", "dpo, false", "grpo, true"})
-    void skippedSamplesAddNothingWithAnyWorkers(String kind, boolean lora) throws Exception {
+    void shouldExcludeSkippedSamplesFromTheLossForAnyWorkerCount(String kind, boolean lora) throws Exception {
         Path parent = folder.resolve("parent");
         Path recipe = recipe(kind, lora, 10);
         Steel.ok("train", recipe, "--dir", parent, "--workers", 1);
@@ -250,7 +250,7 @@ class ForkSystemTest {
         List<Object> command = List.of("fork", parent, "--at", FORK_STEP, "--dir", fork.dir(), "--resume", "--workers");
 
         Process replaying = start(command, 2);
-        killAt(replaying, () -> Files.exists(fork.dir().resolve("fork.tmp")));
+        killWhen(replaying, () -> Files.exists(fork.dir().resolve("fork.tmp")));
         Process training = start(command, 2);
         try {
             await(() -> fork.steps() >= steps / 5);
@@ -260,7 +260,7 @@ class ForkSystemTest {
                     .orElseThrow()
                     .destroyForcibly();
         } finally {
-            killAt(training, () -> fork.steps() >= steps / 2);
+            killWhen(training, () -> fork.steps() >= steps / 2);
         }
         assertThat(fork.steps()).isLessThan(steps);
         Steel.ok(Stream.concat(command.stream(), Stream.of(3)).toArray());
@@ -279,7 +279,7 @@ class ForkSystemTest {
                 Stream.concat(command.stream(), Stream.of(workers)).toList());
     }
 
-    private static void killAt(Process node, Callable<Boolean> condition) throws InterruptedException {
+    private static void killWhen(Process node, Callable<Boolean> condition) throws InterruptedException {
         try {
             await(condition);
         } finally {

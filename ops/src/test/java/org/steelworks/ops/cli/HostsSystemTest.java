@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(200)
 class HostsSystemTest {
     /** The launcher script of a fake release. The node of a broken release exits early. */
-    private static final String PROGRAM =
+    private static final String LAUNCHER_SCRIPT =
             """
             #!/bin/sh
             case $1 in
@@ -62,19 +62,20 @@ class HostsSystemTest {
         assertThat(process.waitFor()).isZero();
     }
 
-    private Path release(String version, String missing, int lifetimeSeconds) throws Exception {
-        return release(version, missing, lifetimeSeconds, "exit 2");
+    private Path buildRelease(String version, String missing, int lifetimeSeconds) throws Exception {
+        return buildRelease(version, missing, lifetimeSeconds, "exit 2");
     }
 
     /**
      * Builds the archive of a fake release.
      *
-     * @param ready the script for {@code steel hosts ready}. Releases without that command exit with code 2.
+     * @param readyScript the script for {@code steel hosts readyScript}. Releases without that command exit with code 2.
      */
-    private Path release(String version, String missing, int lifetimeSeconds, String ready) throws Exception {
+    private Path buildRelease(String version, String missing, int lifetimeSeconds, String readyScript)
+            throws Exception {
         Path folder = Files.createDirectories(dir.resolve("steelworks-" + version));
-        Path program =
-                Files.writeString(folder.resolve("steel"), PROGRAM.formatted(version, missing, lifetimeSeconds, ready));
+        Path program = Files.writeString(
+                folder.resolve("steel"), LAUNCHER_SCRIPT.formatted(version, missing, lifetimeSeconds, readyScript));
         assertThat(program.toFile().setExecutable(true)).isTrue();
         Path archive = dir.resolve("steelworks-" + version + ".tar.gz");
         run(
@@ -97,25 +98,27 @@ class HostsSystemTest {
     void shouldRollBackAReleaseThatDoesNotStayUp() throws Exception {
         assertThat(steel("check", inventory).out()).contains("node-1").contains("steel hosts upgrade makes it");
 
-        CliRun first = steel("upgrade", inventory, "--archive", release("1.0", "good", 600, "echo joined"));
+        CliRun first = steel("upgrade", inventory, "--archive", buildRelease("1.0", "good", 600, "echo joined"));
         assertThat(first.exitCode()).as(first.out() + first.err()).isZero();
         assertThat(first.out()).contains("node-1: runs steelworks-1.0; joined");
         CliRun check = steel("check", inventory);
         assertThat(check.exitCode()).as(check.out()).isZero();
         assertThat(check.out()).contains("running 1.0 0a1b2c3d");
 
-        CliRun broken = steel("upgrade", inventory, "--archive", release("2.0", "missing", 2));
+        CliRun broken = steel("upgrade", inventory, "--archive", buildRelease("2.0", "missing", 2));
         assertThat(broken.exitCode()).isEqualTo(1);
         assertThat(broken.out()).contains("steelworks-2.0 did not come up (its node ended): steelworks-1.0 is back");
         assertThat(steel("check", inventory).out()).contains("running 1.0");
 
-        CliRun sameName = steel("upgrade", inventory, "--archive", release("1.0", "missing", 1, "exec sleep 300"));
+        CliRun sameName = steel("upgrade", inventory, "--archive", buildRelease("1.0", "missing", 1, "exec sleep 300"));
         assertThat(sameName.out())
                 .containsPattern("steelworks-1.0-[0-9a-f]{8} did not come up .its node ended.: steelworks-1.0 is back");
 
-        CliRun outside = steel("upgrade", inventory, "--archive", release("3.0", "good", 500, "echo outside; exit 1"));
-        assertThat(outside.exitCode()).isEqualTo(1);
-        assertThat(outside.out()).contains("steelworks-3.0 did not come up (outside): steelworks-1.0 is back");
+        CliRun failsReadinessCheck =
+                steel("upgrade", inventory, "--archive", buildRelease("3.0", "good", 500, "echo outside; exit 1"));
+        assertThat(failsReadinessCheck.exitCode()).isEqualTo(1);
+        assertThat(failsReadinessCheck.out())
+                .contains("steelworks-3.0 did not come up (outside): steelworks-1.0 is back");
         assertThat(dir.resolve("there/current/steel")).content().contains("sleep 600");
 
         assertThat(steel("stop", inventory, "node-1").out()).contains("node-1: stopped");
@@ -125,14 +128,14 @@ class HostsSystemTest {
 
     @Test
     void shouldExplainInventoryErrors() throws IOException {
-        Path wrong = Files.writeString(dir.resolve("wrong.yaml"), "hosts:\n  a: {adress: b}\n");
+        Path invalidInventory = Files.writeString(dir.resolve("wrong.yaml"), "hosts:\n  a: {adress: b}\n");
 
-        assertThat(steel("check", wrong).err())
+        assertThat(steel("check", invalidInventory).err())
                 .contains("wrong.yaml:2: there is no key 'adress'")
                 .contains("address");
-        Files.writeString(wrong, "hosts: {A b: {address: c}}\n");
-        assertThat(steel("check", wrong).err()).contains("the host 'A b' needs a name of letters");
-        Files.writeString(wrong, "directory: /opt\n");
-        assertThat(steel("check", wrong).err()).contains("it lists no hosts");
+        Files.writeString(invalidInventory, "hosts: {A b: {address: c}}\n");
+        assertThat(steel("check", invalidInventory).err()).contains("the host 'A b' needs a name of letters");
+        Files.writeString(invalidInventory, "directory: /opt\n");
+        assertThat(steel("check", invalidInventory).err()).contains("it lists no hosts");
     }
 }

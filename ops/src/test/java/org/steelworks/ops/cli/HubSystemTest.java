@@ -2,9 +2,9 @@ package org.steelworks.ops.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
-import static org.steelworks.ops.remote.hub.LocalHub.NAME;
-import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST_COMMIT;
+import static org.steelworks.ops.remote.hub.LocalHub.REPO_ID;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND_COMMIT;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ class HubSystemTest {
     void start() throws IOException {
         server = new LocalHub();
         files = LocalHub.tinyModel(folder.resolve("model"));
-        server.push("main", FIRST, files);
+        server.push("main", FIRST_COMMIT, files);
         Files.writeString(folder.resolve("rows.jsonl"), "{\"instruction\": \"1+1\", \"output\": \"2\"}\n".repeat(16));
         Files.writeString(
                 folder.resolve("sft.yaml"),
@@ -61,8 +61,8 @@ class HubSystemTest {
         server.close();
     }
 
-    private Process launch(String line, Path log) throws IOException {
-        ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), List.of(line.split(" ")))
+    private Process launch(String commandLine, Path log) throws IOException {
+        ProcessBuilder builder = SteelProcess.builder(List.of("-XX:+UseSerialGC"), List.of(commandLine.split(" ")))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
@@ -72,11 +72,11 @@ class HubSystemTest {
     }
 
     /** Runs a command, checks its exit code, and returns its combined output. */
-    private String steel(int exitCode, String line) throws Exception {
+    private String steel(int expectedExitCode, String commandLine) throws Exception {
         Path log = folder.resolve("log");
-        Process process = launch(line, log);
+        Process process = launch(commandLine, log);
         try {
-            assertThat(process.waitFor()).as(Files.readString(log)).isEqualTo(exitCode);
+            assertThat(process.waitFor()).as(Files.readString(log)).isEqualTo(expectedExitCode);
         } finally {
             process.destroyForcibly();
         }
@@ -85,9 +85,9 @@ class HubSystemTest {
 
     @Test
     void aModelArgumentMayBeAHubName() throws Exception {
-        steel(0, "export " + NAME + " --out copy");
+        steel(0, "export " + REPO_ID + " --out copy");
         assertThat(Files.isSymbolicLink(folder.resolve("copy/vocab.json"))).isFalse();
-        assertThat(folder.resolve("copy/README.md")).content().contains(NAME + "@" + FIRST);
+        assertThat(folder.resolve("copy/README.md")).content().contains(REPO_ID + "@" + FIRST_COMMIT);
         assertThat(steel(CommandFailure.NOT_FOUND, "chat runs/typo"))
                 .contains("runs/typo: there is no such folder, and ", "no public model");
     }
@@ -103,12 +103,12 @@ class HubSystemTest {
         steel(0, "train sft.yaml --dir local --workers 1 --set model.init=model");
         TrainedRun local = new TrainedRun(folder.resolve("local"));
         List<String> recorded = Files.readAllLines(folder.resolve("hub/recipe.resolved.yaml"));
-        assertThat(recorded).contains("  init: \"" + NAME + "@" + FIRST + "\"");
+        assertThat(recorded).contains("  init: \"" + REPO_ID + "@" + FIRST_COMMIT + "\"");
         assertThat(local.dir().resolve("recipe.resolved.yaml")).content().startsWith(recorded.get(0));
 
         files.put("config.json", (new String(files.get("config.json"), UTF_8) + "\n").getBytes(UTF_8));
-        server.push("main", SECOND, files);
-        assertThat(steel(0, "config print sft.yaml")).contains(SECOND);
+        server.push("main", SECOND_COMMIT, files);
+        assertThat(steel(0, "config print sft.yaml")).contains(SECOND_COMMIT);
         Files.move(folder.resolve(home), folder.resolve("moved"));
         home = "moved";
         server.seen.clear();
@@ -125,7 +125,7 @@ class HubSystemTest {
     /** The fast counterparts are in {@code HubJobsTest}. */
     @Test
     @Tag("long")
-    void aClusterDownloadsOnceAndAnswersMeanwhile() throws Exception {
+    void shouldDownloadOnceAndStayResponsiveDuringTheDownload() throws Exception {
         Files.createDirectories(folder.resolve("gsm"));
         for (String split : List.of("train", "test")) {
             Files.writeString(
@@ -156,7 +156,7 @@ class HubSystemTest {
                     .out();
             home = "client";
             steel(0, "submit both.yaml --cluster " + url + " --token-file " + token);
-            Awaitility.await().atMost(TIMEOUT).until(job, output -> output.contains("downloading " + NAME));
+            Awaitility.await().atMost(TIMEOUT).until(job, output -> output.contains("downloading " + REPO_ID));
             allowDownload.countDown();
             Awaitility.await()
                     .atMost(TIMEOUT)

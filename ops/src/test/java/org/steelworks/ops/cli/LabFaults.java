@@ -26,26 +26,26 @@ import org.steelworks.ops.node.process.Signals;
 final class LabFaults {
     static final List<Integer> MACHINES = List.of(1, 2, 3);
 
-    private final LabRun commands;
+    private final LabRun labRun;
     private final LabCluster lab;
-    private final List<TrainedRun> copies;
+    private final List<TrainedRun> runReplicas;
     private final WatchedRun run;
     private final String job;
     private final Random random = new Random(Long.getLong("steel.seed", 0));
 
-    LabFaults(LabRun commands, List<TrainedRun> copies, WatchedRun run) {
-        this.commands = commands;
-        this.lab = commands.lab();
-        this.copies = copies;
+    LabFaults(LabRun labRun, List<TrainedRun> runReplicas, WatchedRun run) {
+        this.labRun = labRun;
+        this.lab = labRun.lab();
+        this.runReplicas = runReplicas;
         this.run = run;
-        this.job = copies.get(0).dir().getFileName().toString();
+        this.job = runReplicas.get(0).dir().getFileName().toString();
     }
 
     @Faults({1, 2, 3, 4, 5, 6, 7})
     void workerKilledInAnyPhase() throws IOException {
         for (int kill = 0; kill < Integer.getInteger("steel.faults.kills", 1); kill++) {
             run.awaitSteadyTraining(3);
-            run.mark();
+            run.markFault();
             run.awaitSecondsAfterMark(0.3 * random.nextDouble());
             signalWorkers("KILL", 1 + kill % 3);
             run.awaitRecovery();
@@ -54,16 +54,16 @@ final class LabFaults {
     }
 
     @Faults(10)
-    void joinerKilled() throws IOException {
-        killWhileOneJoins(1, 1);
+    void joiningWorkerKilled() throws IOException {
+        killDuringJoin(1, 1);
     }
 
     @Faults({11, 71})
-    void sourceOfAJoinerKilled() throws IOException {
-        killWhileOneJoins(2, 3);
+    void stateSourceKilledDuringAJoin() throws IOException {
+        killDuringJoin(2, 3);
     }
 
-    private void killWhileOneJoins(int joiner, int victim) throws IOException {
+    private void killDuringJoin(int joiner, int victim) throws IOException {
         signalWorkers("KILL", joiner);
         run.awaitEvent(" joins");
         signalWorkers("KILL", victim);
@@ -94,7 +94,7 @@ final class LabFaults {
     }
 
     @Faults({14, 29})
-    void allStartAgainWithoutTheFirstAndThenWithItsOldCopy() throws IOException {
+    void clusterRestartsWithAStaleReplica() throws IOException {
         for (int machine : MACHINES) {
             lab.kill(machine);
         }
@@ -102,10 +102,10 @@ final class LabFaults {
         restart(3);
         run.awaitRecovery();
         long staleStep = run.step();
-        run.until("two more checkpoints", () -> run.step() > staleStep + 3 * DrillRun.CHECKPOINT_EVERY);
+        run.pollUntil("two more checkpoints", () -> run.step() > staleStep + 3 * DrillRun.CHECKPOINT_EVERY);
         lab.kill(2);
         lab.kill(3);
-        run.mark();
+        run.markFault();
         for (int machine : MACHINES) {
             restart(machine);
         }
@@ -146,7 +146,7 @@ final class LabFaults {
                         Long.toString(worker.get(0).pid()))
                 .start();
         try {
-            run.time("named", () -> run.events().contains("\"type\":\"slow\""));
+            run.awaitAndTime("named", () -> run.events().contains("\"type\":\"slow\""));
             run.noteLongestStep();
         } finally {
             throttle.destroyForcibly().waitFor();
@@ -157,21 +157,22 @@ final class LabFaults {
     @Faults({25, 62})
     void coordinatorWithoutWorkerKilled() throws IOException {
         int leader = lab.leader();
-        succeeds("drain", "machine-" + leader);
+        retryUntilSuccess("drain", "machine-" + leader);
         run.awaitSteadyTraining(2);
         boolean leaderHostsFeed = run.isFedBy("machine-" + leader);
-        run.mark();
+        run.markFault();
         lab.kill(leader);
-        run.time("status", () -> commands.steel("status").exitCode() == 0);
-        run.time("job", () -> commands.steel("job", job).exitCode() == 0);
-        run.time("a repeated submit", () -> commands.submitAgain().out().strip().equals(job));
+        run.awaitAndTime("status", () -> labRun.steel("status").exitCode() == 0);
+        run.awaitAndTime("job", () -> labRun.steel("job", job).exitCode() == 0);
+        run.awaitAndTime(
+                "a repeated submit", () -> labRun.submitAgain().out().strip().equals(job));
         run.awaitSteadyTraining(2);
         // A new coordinator starts 7 s after the node is removed. If that node also served the training data, training
         // stalls for at least that long.
         assertThat(run.noteLongestStep()).isLessThan(leaderHostsFeed ? 60 : 7);
         assertThat(run.events()).doesNotContain("has no holder");
         restart(leader);
-        succeeds("drain", "machine-" + leader, "--undo");
+        retryUntilSuccess("drain", "machine-" + leader, "--undo");
     }
 
     @Faults(26)
@@ -180,7 +181,7 @@ final class LabFaults {
         signalWorkers("KILL", leader);
         run.awaitEvent("\"stopping\"");
         lab.kill(leader);
-        run.mark();
+        run.markFault();
         run.awaitRecovery();
         restart(leader);
     }
@@ -190,7 +191,7 @@ final class LabFaults {
         for (int turn = 0; turn < 2; turn++) {
             run.awaitSteadyTraining(3);
             int leader = lab.leader();
-            run.mark();
+            run.markFault();
             lab.kill(leader);
             restart(leader);
             run.awaitRecovery();
@@ -198,7 +199,7 @@ final class LabFaults {
     }
 
     @Faults(28)
-    void coordinatorStandsStillForAMinute() throws IOException {
+    void coordinatorPausedForAMinute() throws IOException {
         List<ProcessHandle> node = List.of(lab.node(lab.leader()));
         Signals.send("STOP", node);
         run.awaitRecovery();
@@ -207,11 +208,12 @@ final class LabFaults {
     }
 
     @Faults({29, 31, 43})
-    void nodeKilledAndStartedAtOnce() throws IOException {
+    void nodeKilledAndRestartedImmediately() throws IOException {
         int machine = follower();
         List<ProcessHandle> workers = lab.workers(machine);
         lab.node(machine).destroyForcibly();
-        run.until("its workers end with it", () -> lab.workers(machine).stream().noneMatch(workers::contains));
+        run.pollUntil(
+                "its workers end with it", () -> lab.workers(machine).stream().noneMatch(workers::contains));
         restart(machine);
         run.awaitRecovery();
     }
@@ -221,7 +223,7 @@ final class LabFaults {
         int leader = lab.leader();
         for (int machine : List.of(leader % 3 + 1, (leader + 1) % 3 + 1, leader)) {
             run.awaitSteadyTraining(3);
-            run.mark();
+            run.markFault();
             lab.node(machine).destroy();
             run.awaitRecovery();
             restart(machine);
@@ -229,24 +231,24 @@ final class LabFaults {
     }
 
     @Faults(35)
-    void machineCutOff() throws IOException {
+    void machinePartitioned() throws IOException {
         // isolate the first seed node for long enough that it forms its own cluster
         if (lab.leader() == 1) {
             lab.node(1).destroy();
             restart(1);
             run.awaitRecovery();
             run.awaitSteadyTraining(3);
-            run.mark();
+            run.markFault();
         }
-        cutFor(1, 40);
+        partitionFor(1, 40);
     }
 
     @Faults(36)
-    void coordinatorCutOff() throws IOException {
-        cutFor(lab.leader(), 30);
+    void coordinatorPartitioned() throws IOException {
+        partitionFor(lab.leader(), 30);
     }
 
-    private void cutFor(int machine, int seconds) throws IOException {
+    private void partitionFor(int machine, int seconds) throws IOException {
         lab.disconnect(machine);
         run.awaitRecovery();
         run.awaitSecondsAfterMark(seconds);
@@ -254,7 +256,7 @@ final class LabFaults {
     }
 
     @Faults(37)
-    void oneWayLoss() throws IOException {
+    void oneWayPartition() throws IOException {
         int leader = lab.leader();
         lab.lab().blockFrom(leader % 3 + 1, (leader + 1) % 3 + 1);
         run.awaitRecovery();
@@ -262,18 +264,18 @@ final class LabFaults {
     }
 
     @Faults(38)
-    void everyMachineAlone() throws IOException {
+    void allMachinesPartitioned() throws IOException {
         lab.disconnect(1);
         lab.disconnect(2);
         run.awaitSecondsAfterMark(25);
         lab.heal(1);
         lab.heal(2);
-        run.mark();
+        run.markFault();
         run.awaitRecovery();
     }
 
     @Faults(39)
-    void linkOnAndOff() throws IOException {
+    void linkFlaps() throws IOException {
         int machine = follower();
         for (int second = 0; second < 24; second += 4) {
             lab.disconnect(machine);
@@ -284,7 +286,7 @@ final class LabFaults {
     }
 
     @Faults(40)
-    void linkOfOneMegabit() throws IOException {
+    void linkThrottledToOneMegabit() throws IOException {
         int machine = follower();
         lab.throttle(machine, LinkRate.of("1Mbit"));
         run.awaitSecondsAfterMark(30);
@@ -293,7 +295,7 @@ final class LabFaults {
     }
 
     @Faults(42)
-    void dataPortsCut() throws IOException {
+    void dataPortsBlocked() throws IOException {
         int machine = follower();
         lab.blockDataPorts(machine);
         run.awaitRecovery();
@@ -301,14 +303,14 @@ final class LabFaults {
     }
 
     @Faults(48)
-    void checkpointsRefused() throws Exception {
-        Path folder = copies.get(lab.leader() - 1).dir();
+    void checkpointWritesFail() throws Exception {
+        Path folder = runReplicas.get(lab.leader() - 1).dir();
         CompletableFuture<CliRun> drill = CompletableFuture.supplyAsync(
                 () -> CliRun.of("drill", "fill", folder, "--yes", folder, "--for", "10s"));
-        run.until("the drill ends", drill::isDone);
+        run.pollUntil("the drill ends", drill::isDone);
         assertThat(drill.get().exitCode()).as(drill.get().err()).isZero();
         run.awaitEvent("checkpoint_failed");
-        run.mark();
+        run.markFault();
         run.awaitEvent("checkpoint published");
     }
 
@@ -316,8 +318,8 @@ final class LabFaults {
     void newestCheckpointDamagedAndAllWorkersKilled() throws IOException {
         run.awaitEvent("checkpoint published");
         signalWorkers("KILL", 1, 2, 3);
-        Path newest = last(copies.get(lab.leader() - 1).dir().resolve("checkpoints"), "step-\\d+");
-        Path file = last(newest, ".*\\.safetensors");
+        Path newest = lastMatchingFile(runReplicas.get(lab.leader() - 1).dir().resolve("checkpoints"), "step-\\d+");
+        Path file = lastMatchingFile(newest, ".*\\.safetensors");
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
         run.awaitRecovery();
@@ -327,23 +329,23 @@ final class LabFaults {
     }
 
     @Faults(55)
-    void databaseAwayForAMinute() throws Exception {
-        commands.database().stop();
+    void databaseDownForAMinute() throws Exception {
+        labRun.database().stop();
         run.awaitSecondsAfterMark(30);
         CompletableFuture<CliRun> change =
-                CompletableFuture.supplyAsync(() -> commands.steel("scale", job, "--workers", 1));
+                CompletableFuture.supplyAsync(() -> labRun.steel("scale", job, "--workers", 1));
         long before = run.step();
         run.awaitSecondsAfterMark(60);
         assertThat(run.step()).isGreaterThan(before);
         assertThat(change.get().err()).contains("STEEL-2006");
-        commands.database().serve();
+        labRun.database().startAndWait();
     }
 
     @Faults(68)
-    void fewerAndMoreWorkers() throws IOException {
+    void scaleDownAndUp() throws IOException {
         for (int workers : List.of(1, 3, 2, 3)) {
-            run.mark();
-            succeeds("scale", job, "--workers", workers);
+            run.markFault();
+            retryUntilSuccess("scale", job, "--workers", workers);
             run.awaitRecovery();
             run.awaitSteadyTraining(workers);
         }
@@ -355,24 +357,24 @@ final class LabFaults {
     }
 
     private void signalWorkers(String signal, int... machines) throws IOException {
-        run.mark();
+        run.markFault();
         for (int machine : machines) {
             Signals.send(signal, lab.workers(machine));
         }
     }
 
     private void restart(int machine) throws IOException {
-        run.until("its node has ended", () -> lab.hasEnded(machine));
+        run.pollUntil("its node has ended", () -> lab.hasEnded(machine));
         lab.start(machine);
     }
 
-    private void succeeds(Object... arguments) {
-        run.until(Arrays.toString(arguments), () -> commands.steel(arguments).exitCode() == 0);
+    private void retryUntilSuccess(Object... arguments) {
+        run.pollUntil(Arrays.toString(arguments), () -> labRun.steel(arguments).exitCode() == 0);
     }
 
-    private static Path last(Path folder, String name) throws IOException {
+    private static Path lastMatchingFile(Path folder, String namePattern) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
-            return files.filter(file -> file.getFileName().toString().matches(name))
+            return files.filter(file -> file.getFileName().toString().matches(namePattern))
                     .max(Path::compareTo)
                     .orElseThrow();
         }

@@ -16,13 +16,13 @@ import org.steelworks.ops.lab.drill.DrillRun;
  * A lab cluster (several simulated machines on this host), with helpers that run commands against its control nodes.
  */
 final class LabRun implements AutoCloseable {
-    static final Duration DEADLINE = Duration.ofMinutes(3);
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /**
      * The model's hidden size. It is small because, with the C2 JIT disabled, gradient encryption would dominate a
      * larger model's step time.
      */
-    static final int WIDTH = 32;
+    static final int HIDDEN_SIZE = 32;
 
     static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
 
@@ -58,7 +58,7 @@ final class LabRun implements AutoCloseable {
             run.database =
                     PostgresServer.start(run.lab.lab().bridge(), run.lab.lab().bridgeCommandPrefix());
             String url = run.database.url().replace("jdbc:postgresql://", "postgresql://steel@");
-            run.lab.useSharedStorage(JobStorage.of(url, "", run.jobs(), true), run.controlNodeCount);
+            run.lab.useSharedStorage(JobStorage.of(url, "", run.jobsDir(), true), run.controlNodeCount);
             return run;
         } catch (IOException | InterruptedException | RuntimeException e) {
             run.close();
@@ -66,7 +66,7 @@ final class LabRun implements AutoCloseable {
         }
     }
 
-    private Path jobs() {
+    private Path jobsDir() {
         return lab.lab().localFolder().resolve("jobs");
     }
 
@@ -89,46 +89,46 @@ final class LabRun implements AutoCloseable {
     }
 
     /** Starts the machines. Returns a recipe that has the same path on every control node and on the host. */
-    Path machinesWithDrillRun(int machines) throws IOException {
+    Path startMachinesAndWriteRecipe(int machines) throws IOException {
         for (int i = 0; i < machines; i++) {
             lab.add();
         }
-        return drillRun();
+        return writeDrillRecipe();
     }
 
     /** Writes the drill recipe for machines that are already running. */
-    Path drillRun() throws IOException {
+    Path writeDrillRecipe() throws IOException {
         for (int machine = 2; machine <= controlNodeCount; machine++) {
-            DrillRun.write(lab.folder(machine).resolve("drill"), WIDTH);
+            DrillRun.write(lab.folder(machine).resolve("drill"), HIDDEN_SIZE);
         }
-        Path first = DrillRun.write(lab.folder(1).resolve("drill"), WIDTH);
+        Path first = DrillRun.write(lab.folder(1).resolve("drill"), HIDDEN_SIZE);
         return controlNodeCount == 1
                 ? first
-                : DrillRun.write(lab.lab().localFolder().resolve("drill"), WIDTH);
+                : DrillRun.write(lab.lab().localFolder().resolve("drill"), HIDDEN_SIZE);
     }
 
     /**
      * Submits a recipe that the control nodes can read, once they respond. Returns each control node's copy of the run.
      */
     List<TrainedRun> submitted(Path recipe) throws IOException {
-        await("the first machine serves").atMost(DEADLINE).until(lab::isServing);
+        await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
         for (int machine = 1; machine <= controlNodeCount; machine++) {
             ports.add(FreePort.find());
             lab.serve(machine, ports.get(machine - 1));
         }
         submitted = recipe;
-        CliRun[] answer = new CliRun[1];
-        await("the first machine answers").atMost(DEADLINE).until(() -> {
-            answer[0] = submitAgain();
-            return answer[0].exitCode() == 0;
+        CliRun[] submitResult = new CliRun[1];
+        await("the first machine answers").atMost(TIMEOUT).until(() -> {
+            submitResult[0] = submitAgain();
+            return submitResult[0].exitCode() == 0;
         });
-        String job = answer[0].out().strip();
+        String job = submitResult[0].out().strip();
         List<TrainedRun> runs = new ArrayList<>();
         for (int machine = 1; machine <= controlNodeCount; machine++) {
-            Path jobs = controlNodeCount == 1
+            Path jobsDir = controlNodeCount == 1
                     ? lab.stateDir().resolve("jobs")
                     : lab.folder(machine).resolve("jobs");
-            runs.add(new TrainedRun(jobs.resolve(job)));
+            runs.add(new TrainedRun(jobsDir.resolve(job)));
         }
         return runs;
     }
@@ -149,7 +149,7 @@ final class LabRun implements AutoCloseable {
     void stopAndCompare(List<TrainedRun> copies, Path recipe, Path referenceDir) throws IOException {
         for (TrainedRun copy : copies) {
             await("the run ends with a checkpoint, and is copied")
-                    .atMost(DEADLINE)
+                    .atMost(TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> {
                         steel("stop", copy.dir().getFileName());
@@ -163,7 +163,7 @@ final class LabRun implements AutoCloseable {
         int steps = last;
         TrainedRun reference = TrainedRun.reference(recipe, referenceDir, steps);
         for (TrainedRun copy : copies) {
-            await("its last lines are copied").atMost(DEADLINE).until(() -> copy.steps() == steps);
+            await("its last lines are copied").atMost(TIMEOUT).until(() -> copy.steps() == steps);
             copy.assertSameAs(reference, steps);
         }
     }

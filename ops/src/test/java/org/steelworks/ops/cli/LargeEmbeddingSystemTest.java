@@ -32,12 +32,12 @@ import org.steelworks.data.shard.format.TokenType;
 @Tag("long")
 @Timeout(1800)
 class LargeEmbeddingSystemTest {
-    private static final int VOCABULARY = 525_000;
-    private static final int WIDTH = 1024;
-    private static final int SEQUENCE = 8;
+    private static final int VOCAB_SIZE = 525_000;
+    private static final int HIDDEN_SIZE = 1024;
+    private static final int SEQUENCE_LENGTH = 8;
     private static final float LEARNING_RATE = 1e-4f;
     /** The first and last row of each of the three blocks into which the embedding is split. */
-    private static final int[] ROWS = {0, 262_142, 262_143, 524_285, 524_286, VOCABULARY - 1};
+    private static final int[] BOUNDARY_ROWS = {0, 262_142, 262_143, 524_285, 524_286, VOCAB_SIZE - 1};
 
     private static final String RECIPE =
             """
@@ -65,13 +65,14 @@ class LargeEmbeddingSystemTest {
 
         try (ModelImport export = ModelImport.open(folder.resolve("export"))) {
             Parameter embedding = export.table().find("model.embed_tokens.weight");
-            for (int row : ROWS) {
-                ByteBuffer values = ByteBuffer.allocate(WIDTH * Float.BYTES);
-                export.read(embedding, (long) row * WIDTH, values);
+            for (int row : BOUNDARY_ROWS) {
+                ByteBuffer values = ByteBuffer.allocate(HIDDEN_SIZE * Float.BYTES);
+                export.read(embedding, (long) row * HIDDEN_SIZE, values);
                 float maxChange = 0;
-                for (int i = 0; i < WIDTH; i++) {
+                for (int i = 0; i < HIDDEN_SIZE; i++) {
                     maxChange = Math.max(
-                            maxChange, Math.abs(values.getFloat(i * Float.BYTES) - weight((long) row * WIDTH + i)));
+                            maxChange,
+                            Math.abs(values.getFloat(i * Float.BYTES) - initialWeight((long) row * HIDDEN_SIZE + i)));
                 }
                 // the first step of AdamW moves a weight by the learning rate at most
                 assertThat(maxChange).as("row %d", row).isBetween(0.9f * LEARNING_RATE, 1.01f * LEARNING_RATE);
@@ -107,7 +108,7 @@ class LargeEmbeddingSystemTest {
     }
 
     /** Returns a pseudo-random weight that is exact in bf16: a multiple of 2^-12 with magnitude at most 2^-5. */
-    private static float weight(long element) {
+    private static float initialWeight(long element) {
         long mixed = element * 0x9e3779b97f4a7c15L;
         return (((mixed ^ (mixed >>> 29)) * 0xbf58476d1ce4e5b9L) >> 56) * 0x1p-12f;
     }
@@ -116,8 +117,8 @@ class LargeEmbeddingSystemTest {
         ModelSpec model = ModelSpec.builder()
                 .family("llama")
                 .attentionBias(AttentionSpec.Bias.NONE)
-                .vocabSize(VOCABULARY)
-                .hiddenSize(WIDTH)
+                .vocabSize(VOCAB_SIZE)
+                .hiddenSize(HIDDEN_SIZE)
                 .layers(1)
                 .maxPositions(32)
                 .heads(2, 1)
@@ -129,7 +130,7 @@ class LargeEmbeddingSystemTest {
             boolean embedding = parameter.name().contains("embed_tokens");
             float constant = (float) parameter.init().mean();
             for (long i = first; out.hasRemaining(); i++) {
-                out.putFloat(embedding ? weight(i) : constant);
+                out.putFloat(embedding ? initialWeight(i) : constant);
             }
         };
         ModelCard card = new ModelCard("A large embedding", List.of(), List.of());
@@ -138,11 +139,11 @@ class LargeEmbeddingSystemTest {
     }
 
     private void writeShard() throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES + (SEQUENCE + 1) * Integer.BYTES)
+        ByteBuffer bytes = ByteBuffer.allocate(ShardHeader.BYTES + (SEQUENCE_LENGTH + 1) * Integer.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
-        bytes.put(new ShardHeader(TokenType.INT32, SEQUENCE + 1).encode());
-        for (int i = 0; i <= SEQUENCE; i++) {
-            bytes.putInt(ROWS[i % ROWS.length]);
+        bytes.put(new ShardHeader(TokenType.INT32, SEQUENCE_LENGTH + 1).encode());
+        for (int i = 0; i <= SEQUENCE_LENGTH; i++) {
+            bytes.putInt(BOUNDARY_ROWS[i % BOUNDARY_ROWS.length]);
         }
         Files.write(
                 Files.createDirectory(folder.resolve("shards")).resolve("large_process0_0000000000.bin"),

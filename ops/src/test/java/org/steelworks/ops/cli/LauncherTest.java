@@ -26,7 +26,7 @@ class LauncherTest {
     Path temporary;
 
     private Path dir;
-    private List<String> prefix = List.of();
+    private List<String> commandPrefix = List.of();
 
     @BeforeEach
     void install() throws IOException {
@@ -36,7 +36,7 @@ class LauncherTest {
         write("lib/classpath", "@/classpath");
         write("lib/archives/place", dir + "/lib " + dir + "/jdk");
         write("jdk/release", "JAVA_VERSION=\"17.0.1\"\n");
-        program("jdk/bin/java", "printf '%s\\n' \"$@\"");
+        writeExecutable("jdk/bin/java", "printf '%s\\n' \"$@\"");
         write("proc/meminfo", "MemTotal:       25165824 kB\n");
     }
 
@@ -46,16 +46,16 @@ class LauncherTest {
         return Files.writeString(file, text);
     }
 
-    private void program(String name, String script) throws IOException {
+    private void writeExecutable(String name, String script) throws IOException {
         assertThat(write(name, "#!/bin/sh\n" + script + "\n").toFile().setExecutable(true))
                 .isTrue();
     }
 
-    private List<String> flags(int cores, String command) throws Exception {
+    private List<String> jvmFlags(int cores, String command) throws Exception {
         // mimics coreutils' nproc, which honours OMP_NUM_THREADS
-        program("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
+        writeExecutable("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
         ProcessBuilder builder = new ProcessBuilder("sh", dir.resolve("steel").toString(), command);
-        builder.command().addAll(0, prefix);
+        builder.command().addAll(0, commandPrefix);
         builder.environment().clear();
         builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("STEEL_JAVA_HOME", dir.resolve("jdk").toString());
@@ -70,25 +70,25 @@ class LauncherTest {
     @Test
     void shouldKeepHeapsSmallOnOneOrTwoCores() throws Exception {
         for (int cores = 1; cores <= 2; cores++) {
-            assertThat(flags(cores, "prepare")).contains("-Xmn64m", "-Xms128m", "-Xmx8192m");
-            assertThat(flags(cores, "pack")).contains("-XX:+UseSerialGC", "-Xmn16m", "-Xmx8192m");
-            assertThat(flags(cores, "tokenize")).contains("-XX:+UseSerialGC", "-Xmn8m", "-Xms24m");
+            assertThat(jvmFlags(cores, "prepare")).contains("-Xmn64m", "-Xms128m", "-Xmx8192m");
+            assertThat(jvmFlags(cores, "pack")).contains("-XX:+UseSerialGC", "-Xmn16m", "-Xmx8192m");
+            assertThat(jvmFlags(cores, "tokenize")).contains("-XX:+UseSerialGC", "-Xmn8m", "-Xms24m");
         }
     }
 
     @Test
     void shouldIgnoreOmpNumThreadsWhenCountingCores() throws Exception {
-        assertThat(flags(64, "prepare")).contains("-Xmn2048m");
+        assertThat(jvmFlags(64, "prepare")).contains("-Xmn2048m");
         environment.put("OMP_NUM_THREADS", "1");
-        assertThat(flags(64, "pack")).contains("-XX:+UseParallelGC", "-Xmn512m");
+        assertThat(jvmFlags(64, "pack")).contains("-XX:+UseParallelGC", "-Xmn512m");
     }
 
     @Test
-    void shouldFitInAHeapThatTheUserLimits() throws Exception {
+    void shouldRespectAUserDefinedMaxHeap() throws Exception {
         environment.put("STEEL_JVM_FLAGS", "-Xmx128m");
 
-        assertThat(flags(64, "prepare")).contains("-Xmn64m");
-        assertThat(flags(64, "tokenize")).contains("-Xmn8m", "-Xms24m");
+        assertThat(jvmFlags(64, "prepare")).contains("-Xmn64m");
+        assertThat(jvmFlags(64, "tokenize")).contains("-Xmn8m", "-Xms24m");
     }
 
     @Test
@@ -99,43 +99,43 @@ class LauncherTest {
         write("sys/fs/cgroup/job/memory.max", (6L << 30) + "\n");
         write("sys/fs/cgroup/job/cpu.max", "350000 100000\n");
 
-        assertThat(flags(64, "prepare")).contains("-Xmx2048m", "-Xmn128m", "-XX:MaxDirectMemorySize=5529m");
+        assertThat(jvmFlags(64, "prepare")).contains("-Xmx2048m", "-Xmn128m", "-XX:MaxDirectMemorySize=5529m");
     }
 
     @Test
-    void shouldAllowNativeAccessOnlyWhereJavaWarnsOfIt() throws Exception {
+    void shouldPassNativeAccessFlagsOnlyToNewerJdks() throws Exception {
         String unsafe = "--sun-misc-unsafe-memory-access=allow";
         write("jdk/release", "JAVA_VERSION=\"21.0.4\"\n");
-        assertThat(flags(2, "version")).contains("version").doesNotContain(unsafe);
+        assertThat(jvmFlags(2, "version")).contains("version").doesNotContain(unsafe);
         write("jdk/release", "JAVA_VERSION=\"25\"\n");
-        assertThat(flags(2, "version")).contains(unsafe, "--enable-native-access=ALL-UNNAMED");
+        assertThat(jvmFlags(2, "version")).contains(unsafe, "--enable-native-access=ALL-UNNAMED");
     }
 
     @Test
-    void shouldUseTheClassArchivesOfAnInstallationThatItCannotWrite() throws Exception {
+    void shouldUseTheCdsArchivesOfAReadOnlyInstallation() throws Exception {
         Path archive = write("lib/archives/node.jsa", "");
         assertThat(dir.resolve("lib").toFile().setWritable(false, false)).isTrue();
         environment.put("HOME", dir.resolve("home").toString());
         if (Files.isWritable(dir.resolve("lib"))) {
             // root ignores file permissions unless it drops this capability
-            prefix = List.of("setpriv", "--bounding-set=-dac_override");
+            commandPrefix = List.of("setpriv", "--bounding-set=-dac_override");
         }
 
-        assertThat(flags(2, "node")).contains("-XX:SharedArchiveFile=" + archive);
+        assertThat(jvmFlags(2, "node")).contains("-XX:SharedArchiveFile=" + archive);
         assertThat(dir.resolve("home")).doesNotExist();
     }
 
     /** A container sees the host's path of its cgroup, and has that cgroup mounted as the root. */
     @Test
-    void shouldObeyVersionOneLimitsInAContainer() throws Exception {
+    void shouldObeyCgroupV1LimitsInAContainer() throws Exception {
         write("proc/self/cgroup", "4:memory:/docker/a1\n3:cpuset:/\n2:cpu,cpuacct:/docker/a1\n0::/\n");
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
-        assertThat(flags(64, "pack")).contains("-Xmx8192m", "-Xmn512m");
+        assertThat(jvmFlags(64, "pack")).contains("-Xmx8192m", "-Xmn512m");
 
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", (3L << 30) + "\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "400000\n");
-        assertThat(flags(64, "pack")).contains("-Xmx1024m", "-Xmn32m");
+        assertThat(jvmFlags(64, "pack")).contains("-Xmx1024m", "-Xmn32m");
     }
 }

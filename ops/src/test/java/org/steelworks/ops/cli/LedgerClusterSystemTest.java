@@ -28,8 +28,8 @@ import org.steelworks.ops.jobs.eval.EvalMain;
 @Timeout(900)
 class LedgerClusterSystemTest {
     private static final int STEPS = 100;
-    private static final int ALTERED = 90;
-    private static final Duration WAIT = Duration.ofMinutes(4);
+    private static final int CORRUPTED_STEP = 90;
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
     @TempDir
     Path folder;
@@ -47,27 +47,27 @@ class LedgerClusterSystemTest {
     }
 
     @Test
-    void shouldNameTheStepThatDiffersThoughAProcessIsKilled() throws Exception {
+    void shouldReportTheMismatchedStepEvenIfAVerifierIsKilled() throws Exception {
         try (NodeProcesses cluster = new NodeProcesses(folder.resolve("nodes"))) {
             cluster.start(NodeProcesses.CONTROL, "control, gpu", "  worker.slots = 2");
             Path recipe = TinyRun.write(folder, STEPS);
-            await().atMost(WAIT).until(() -> cluster.countUpMembers() == 1);
+            await().atMost(TIMEOUT).until(() -> cluster.countUpMembers() == 1);
             CliRun submitted =
                     cluster.steel("submit", recipe, "--set", "checkpoint.every_steps=25", "--set", "checkpoint.keep=4");
             assertThat(submitted.exitCode()).as(submitted.err()).isZero();
             String id = submitted.out().strip();
-            await().atMost(WAIT).until(() -> cluster.json("job", id, "--json")
+            await().atMost(TIMEOUT).until(() -> cluster.json("job", id, "--json")
                     .path("state")
                     .asText()
                     .equals("succeeded"));
             JsonNode job = cluster.json("job", id, "--json");
             Path run = Path.of(job.path("dir").asText());
-            String digest = alter(run.resolve("ledger.jsonl"));
+            String originalDigest = corruptGradientDigest(run.resolve("ledger.jsonl"));
             Path events = run.resolveSibling("verify-0002").resolve("events.jsonl");
 
             CompletableFuture<CliRun> verify =
                     CompletableFuture.supplyAsync(() -> cluster.steel("ledger", "verify", id));
-            await().atMost(WAIT)
+            await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(20))
                     .until(() ->
                             Files.exists(events) && Files.readString(events).contains("verifier_joined"));
@@ -80,9 +80,9 @@ class LedgerClusterSystemTest {
 
             assertThat(result.exitCode()).as(result.err() + cluster.logs()).isEqualTo(1);
             assertThat(result.err())
-                    .contains(id + ": steps 76 to 100, computed from step 75: step " + ALTERED
+                    .contains(id + ": steps 76 to 100, computed from step 75: step " + CORRUPTED_STEP
                             + " does not repeat the ledger: gradient digest was ")
-                    .contains("now " + digest);
+                    .contains("now " + originalDigest);
             assertThat(events).content().contains("verifier_lost");
             assertThat(run.resolve("scoring-verify-0002")).doesNotExist();
             assertThat(result.out().lines())
@@ -94,13 +94,13 @@ class LedgerClusterSystemTest {
     }
 
     /** Corrupts one step's gradient digest, and returns the original digest. */
-    private static String alter(Path ledger) throws IOException {
+    private static String corruptGradientDigest(Path ledger) throws IOException {
         List<String> lines = new ArrayList<>(Files.readAllLines(ledger));
-        String line = lines.get(ALTERED - 1);
-        String digest = line.replaceAll(".*\"gradient\":\"([0-9a-f]{32})\".*", "$1");
-        String altered = digest.substring(0, 31) + (digest.charAt(31) == '0' ? '1' : '0');
-        lines.set(ALTERED - 1, line.replace(digest, altered));
+        String line = lines.get(CORRUPTED_STEP - 1);
+        String originalDigest = line.replaceAll(".*\"gradient\":\"([0-9a-f]{32})\".*", "$1");
+        String corruptedDigest = originalDigest.substring(0, 31) + (originalDigest.charAt(31) == '0' ? '1' : '0');
+        lines.set(CORRUPTED_STEP - 1, line.replace(originalDigest, corruptedDigest));
         Files.write(ledger, lines);
-        return digest;
+        return originalDigest;
     }
 }

@@ -28,7 +28,7 @@ class LedgerCommandSystemTest {
     private Path run;
 
     @Test
-    void theStepsOfARunAreComputedAgainAndCompared() throws IOException {
+    void shouldRecomputeStepsAndCompareThemWithTheLedger() throws IOException {
         run = folder.resolve("run");
         CliRun train = CliRun.of(
                 "train",
@@ -43,12 +43,12 @@ class LedgerCommandSystemTest {
                 "checkpoint.keep=2");
         assertThat(train.exitCode()).as(train.err()).isZero();
 
-        CliRun all = verify();
-        assertThat(all.exitCode()).as(all.err()).isZero();
-        assertThat(all.out()).contains("steps 1 to 30 repeat the ledger, computed from step 0");
-        CliRun late = verify("--from", 25);
-        assertThat(late.exitCode()).as(late.err()).isZero();
-        assertThat(late.out()).contains("steps 25 to 30 repeat the ledger, computed from step 20");
+        CliRun allSteps = verify();
+        assertThat(allSteps.exitCode()).as(allSteps.err()).isZero();
+        assertThat(allSteps.out()).contains("steps 1 to 30 repeat the ledger, computed from step 0");
+        CliRun fromCheckpoint = verify("--from", 25);
+        assertThat(fromCheckpoint.exitCode()).as(fromCheckpoint.err()).isZero();
+        assertThat(fromCheckpoint.out()).contains("steps 25 to 30 repeat the ledger, computed from step 20");
         CliRun withoutCheckpoint = verify("--from", 15, "--to", 16);
         assertThat(withoutCheckpoint.exitCode()).as(withoutCheckpoint.err()).isZero();
         assertThat(withoutCheckpoint.err())
@@ -61,16 +61,18 @@ class LedgerCommandSystemTest {
     }
 
     @Test
-    void aRunOnAMixtureIsComputedAgainAndKeepsItsWeights() throws IOException {
+    void shouldVerifyADataMixtureAndDetectEditedMixtureWeights() throws IOException {
         Path recipe = TinyRun.writeMixture(folder, 15);
         run = folder.resolve("mixed");
         CliRun train = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--set", "checkpoint.every_steps=10");
         assertThat(train.exitCode()).as(train.err()).isZero();
 
-        CliRun all = verify();
-        assertThat(all.exitCode()).as(all.err()).isZero();
-        CliRun late = verify("--from", 12);
-        assertThat(late.out()).as(late.err()).contains("steps 12 to 15 repeat the ledger, computed from step 10");
+        CliRun allSteps = verify();
+        assertThat(allSteps.exitCode()).as(allSteps.err()).isZero();
+        CliRun fromCheckpoint = verify("--from", 12);
+        assertThat(fromCheckpoint.out())
+                .as(fromCheckpoint.err())
+                .contains("steps 12 to 15 repeat the ledger, computed from step 10");
 
         // Editing the mixture in the recorded recipe changes both the samples and the recipe digest.
         Path resolved = run.resolve("recipe.resolved.yaml");
@@ -85,9 +87,9 @@ class LedgerCommandSystemTest {
     private void assertInvalidArgumentsRejected() {
         assertThat(verify("--from", 0).exitCode()).isEqualTo(2);
         assertThat(verify("--from", 9, "--to", 8).exitCode()).isEqualTo(2);
-        CliRun beyond = verify("--to", 31);
-        assertThat(beyond.exitCode()).isEqualTo(2);
-        assertThat(beyond.err()).contains("steps 1 to 31").contains("steps 1 to 30");
+        CliRun outOfRange = verify("--to", 31);
+        assertThat(outOfRange.exitCode()).isEqualTo(2);
+        assertThat(outOfRange.err()).contains("steps 1 to 31").contains("steps 1 to 30");
         assertThat(CliRun.of("ledger", "verify", folder.resolve("none")).exitCode())
                 .isEqualTo(4);
         CliRun noRun = CliRun.of("ledger", "verify", folder);
@@ -129,33 +131,33 @@ class LedgerCommandSystemTest {
         assertThat(text).contains("threads_per_worker: 1");
         Files.writeString(recipe, text.replace("threads_per_worker: 1", "threads_per_worker: 2"));
 
-        CliRun ownThreads = verify("--from", 21, "--to", 22);
-        assertThat(ownThreads.exitCode()).as(ownThreads.err()).isZero();
-        assertThat(ownThreads.err())
+        CliRun editedThreadCount = verify("--from", 21, "--to", 22);
+        assertThat(editedThreadCount.exitCode()).as(editedThreadCount.err()).isZero();
+        assertThat(editedThreadCount.err())
                 .as("a replay uses the threads of its chapter")
                 .doesNotContain("fingerprint");
 
-        recordOtherCpu(run.resolve("checkpoints/step-00000020").resolve(Manifest.FILE));
-        recordOtherCpu(run.resolve("checkpoints/step-00000030").resolve(Manifest.FILE));
+        overwriteCpuVendor(run.resolve("checkpoints/step-00000020").resolve(Manifest.FILE));
+        overwriteCpuVendor(run.resolve("checkpoints/step-00000030").resolve(Manifest.FILE));
         assertThat(verify("--from", 21, "--to", 22).err())
                 .contains("fingerprint item 'cpu.vendor'", "the run has 'Other'", "bits may differ");
     }
 
-    private static void recordOtherCpu(Path file) throws IOException {
+    private static void overwriteCpuVendor(Path file) throws IOException {
         Manifest manifest = ManifestCodec.parse(Files.readAllBytes(file), file.toString());
-        CheckpointMetadata facts = manifest.facts();
-        Map<String, String> items = new HashMap<>(facts.fingerprint().items());
+        CheckpointMetadata metadata = manifest.facts();
+        Map<String, String> items = new HashMap<>(metadata.fingerprint().items());
         items.put("cpu.vendor", "Other");
         CheckpointMetadata other = new CheckpointMetadata(
-                facts.recipeDigest(),
+                metadata.recipeDigest(),
                 new Fingerprint(items),
-                facts.step(),
-                facts.appliedSteps(),
-                facts.dataLedger(),
-                facts.nextSample(),
-                facts.model(),
-                facts.tokenizerDigest(),
-                facts.base());
+                metadata.step(),
+                metadata.appliedSteps(),
+                metadata.dataLedger(),
+                metadata.nextSample(),
+                metadata.model(),
+                metadata.tokenizerDigest(),
+                metadata.base());
         Files.write(file, ManifestCodec.write(Manifest.of(other, manifest.buckets())));
     }
 

@@ -27,10 +27,10 @@ import org.steelworks.core.spec.ModelSpec;
 @Timeout(1800)
 class LongValidationSystemTest {
     /** The number of blocks in the validation set. The default takes more than ten seconds on one core. */
-    private static final int BLOCKS = Integer.getInteger("steel.validation.blocks", 200);
+    private static final int VALIDATION_BLOCKS = Integer.getInteger("steel.validation.blocks", 200);
 
-    private static final int LENGTH = 256;
-    private static final int VOCABULARY = 900;
+    private static final int SEQUENCE_LENGTH = 256;
+    private static final int VOCAB_SIZE = 900;
     private static final int STEPS = 2;
 
     @TempDir
@@ -40,28 +40,29 @@ class LongValidationSystemTest {
     @Test
     void shouldSaveDuringTheLastValidationAndCompleteItOnResume() throws Exception {
         writeRecipe();
-        List<Object> train =
-                new ArrayList<>(List.of("train", folder.resolve("recipe.yaml"), "--dir", run(), "--workers", 1));
-        Process node = SteelProcess.start(folder.resolve("log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), train);
+        List<Object> trainArguments =
+                new ArrayList<>(List.of("train", folder.resolve("recipe.yaml"), "--dir", runDir(), "--workers", 1));
+        Process node =
+                SteelProcess.start(folder.resolve("log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), trainArguments);
         try {
             // A step is logged only after the next step has been decided.
             Awaitility.await("the last validation")
                     .atMost(Duration.ofMinutes(15))
                     .pollInterval(Duration.ofMillis(50))
-                    .until(() -> new TrainedRun(run()).steps() >= STEPS - 1);
+                    .until(() -> new TrainedRun(runDir()).steps() >= STEPS - 1);
             assertThat(events("generation")).hasSize(1);
             node.destroy();
             assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
         } finally {
             node.destroyForcibly();
         }
-        assertThat(run().resolve("checkpoints/step-%08d".formatted(STEPS))).exists();
+        assertThat(runDir().resolve("checkpoints/step-%08d".formatted(STEPS))).exists();
         assertThat(lines("metrics.jsonl").get(STEPS - 1).path("validation_loss").isNull())
                 .as("the command did not wait for the validation")
                 .isTrue();
 
-        train.add("--resume");
-        CliRun resumed = CliRun.of(train.toArray());
+        trainArguments.add("--resume");
+        CliRun resumed = CliRun.of(trainArguments.toArray());
 
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         List<JsonNode> metrics = lines("metrics.jsonl");
@@ -69,11 +70,13 @@ class LongValidationSystemTest {
         assertThat(metrics.get(STEPS - 1).path("validation_loss").doubleValue())
                 .isPositive()
                 .isEqualTo(metrics.get(0).path("validation_loss_before").doubleValue());
-        assertThat(events("generation")).as("one generation each for training, saving and validation").hasSize(3);
+        assertThat(events("generation"))
+                .as("one generation each for training, saving and validation")
+                .hasSize(3);
         assertThat(events("checkpoint_failed")).isEmpty();
     }
 
-    private Path run() {
+    private Path runDir() {
         return folder.resolve("run");
     }
 
@@ -86,23 +89,23 @@ class LongValidationSystemTest {
     private List<JsonNode> lines(String file) throws IOException {
         return new ObjectMapper()
                 .readerFor(JsonNode.class)
-                .<JsonNode>readValues(Files.readString(run().resolve(file)))
+                .<JsonNode>readValues(Files.readString(runDir().resolve(file)))
                 .readAll();
     }
 
     private void writeRecipe() throws IOException {
         ModelSpec model = ModelSpec.builder()
-                .vocabSize(VOCABULARY)
+                .vocabSize(VOCAB_SIZE)
                 .hiddenSize(320)
                 .layers(5)
-                .maxPositions(LENGTH)
+                .maxPositions(SEQUENCE_LENGTH)
                 .heads(5, 5)
                 .feedForward(FeedForwardSpec.swiGlu(960))
                 .build();
         Files.writeString(
                 folder.resolve("config.json"), ModelConfigReader.write(model).toString());
         writeShard("train", 8);
-        writeShard("held-out", BLOCKS);
+        writeShard("held-out", VALIDATION_BLOCKS);
         Files.writeString(
                 folder.resolve("recipe.yaml"),
                 """
@@ -118,17 +121,17 @@ class LongValidationSystemTest {
                   ignore_index: 0
                 cluster: {threads_per_worker: 1}
                 """
-                        .formatted(LENGTH, STEPS));
+                        .formatted(SEQUENCE_LENGTH, STEPS));
     }
 
     private void writeShard(String set, int blocks) throws IOException {
-        int tokens = (LENGTH + 1) * blocks;
+        int tokens = (SEQUENCE_LENGTH + 1) * blocks;
         ByteBuffer bytes = ByteBuffer.allocate(24 + 4 * tokens).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put("LITPKDS".getBytes(StandardCharsets.US_ASCII))
                 .putLong(1)
                 .put((byte) 4)
                 .putLong(tokens);
-        new SplittableRandom(blocks).ints(tokens, 1, VOCABULARY).forEach(bytes::putInt);
+        new SplittableRandom(blocks).ints(tokens, 1, VOCAB_SIZE).forEach(bytes::putInt);
         Files.createDirectories(folder.resolve(set));
         Files.write(folder.resolve(set).resolve("s_process0_0000000000.bin"), bytes.array());
     }

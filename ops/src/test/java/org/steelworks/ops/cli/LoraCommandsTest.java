@@ -49,7 +49,7 @@ class LoraCommandsTest {
     }
 
     @Test
-    void aRunItsAdapterAndItsMergedExportAreOneModel() throws IOException {
+    void shouldGiveMatchingLogitsForARunItsAdapterAndItsMergedExport() throws IOException {
         Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
         Path run = folder.resolve("a-run");
         assertThat(CliRun.of("export", run, "--out", folder.resolve("merged")).exitCode())
@@ -69,7 +69,8 @@ class LoraCommandsTest {
         Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
         float[] logits = logits(adapter);
 
-        configure(adapter, "{\"use_rslora\": true, \"lora_alpha\": 4, \"use_dora\": false, \"rank_pattern\": {}}");
+        patchAdapterConfig(
+                adapter, "{\"use_rslora\": true, \"lora_alpha\": 4, \"use_dora\": false, \"rank_pattern\": {}}");
 
         assertThat(logits(adapter)).isEqualTo(logits);
     }
@@ -89,28 +90,28 @@ class LoraCommandsTest {
                     {"r": 5}                               | is for another base model
                     {"base_model_name_or_path": "/absent"} | the base model /absent
                     """)
-    void anAdapterThatCannotBeComputedIsRefused(String keys, String reason) throws IOException {
+    void shouldRejectUnsupportedAdapterOptions(String configOverrides, String reason) throws IOException {
         Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
-        configure(adapter, keys);
+        patchAdapterConfig(adapter, configOverrides);
 
-        assertThat(refusal(adapter)).contains(reason);
+        assertThat(generationError(adapter)).contains(reason);
         assertThatThrownBy(() -> read("{rank: 2}", "a"))
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContaining(reason);
     }
 
     @Test
-    void aBaseIsRecognizedByItsWeightsWhereverItIs() throws IOException {
+    void shouldIdentifyTheBaseModelByWeightsRatherThanPath() throws IOException {
         Path adapter = TinyLora.writeAdapter(folder.resolve("a"), base, 1);
         Path run = folder.resolve("a-run");
         float[] logits = logits(run);
         CliRun.of("export", run, "--out", folder.resolve("other"));
 
         Files.move(base, folder.resolve("moved"));
-        assertThat(refusal(run)).contains("its base model is no longer in " + base);
+        assertThat(generationError(run)).contains("its base model is no longer in " + base);
         Files.move(folder.resolve("other"), base);
-        assertThat(refusal(run)).contains("is for another base model");
-        assertThat(refusal(adapter)).contains("is for another base model");
+        assertThat(generationError(run)).contains("is for another base model");
+        assertThat(generationError(adapter)).contains("is for another base model");
         assertThat(CliRun.of("export", run, "--out", folder.resolve("wrong")).err())
                 .contains("is for another base model");
         Files.move(folder.resolve("moved"), run.resolve("start"));
@@ -126,13 +127,13 @@ class LoraCommandsTest {
                 quantized.resolve("config.json"),
                 Files.readString(base.resolve("config.json"))
                         .replaceFirst("\\{", "{\"quantization_config\": {\"load_in_4bit\": true},"));
-        configure(adapter, "{\"base_model_name_or_path\": \"../base-4bit\"}");
+        patchAdapterConfig(adapter, "{\"base_model_name_or_path\": \"../base-4bit\"}");
 
-        assertThat(refusal(adapter)).contains("adapter " + adapter, "quantization_config", "--base");
+        assertThat(generationError(adapter)).contains("adapter " + adapter, "quantization_config", "--base");
         assertThat(generate(adapter, "--base", base).out())
                 .isEqualTo(expected)
                 .isNotEqualTo(generate(base).out());
-        configure(adapter, "{\"base_model_name_or_path\": null}");
+        patchAdapterConfig(adapter, "{\"base_model_name_or_path\": null}");
         assertThat(generate(adapter, "--base", base).out()).isEqualTo(expected);
         CliRun.of("export", adapter, "--base", base, "--out", folder.resolve("merged"));
         assertThat(generate(folder.resolve("merged")).out()).isEqualTo(expected);
@@ -141,7 +142,7 @@ class LoraCommandsTest {
     }
 
     @Test
-    void aChosenBaseMayHaveMovedOrHaveOtherWeights() throws IOException {
+    void shouldAcceptAnExplicitBaseAndWarnIfItsWeightsDiffer() throws IOException {
         Path run = TinyLora.writeRun(folder.resolve("run"), base, 1);
         String expected = generate(run).out();
         Path other = folder.resolve("other");
@@ -192,14 +193,14 @@ class LoraCommandsTest {
                     {alpha: 16}                           | without lora.rank
             {}                                    | would train all weights
                     """)
-    void aRecipeWithAWrongAdapterIsRefused(String lora, String reason) {
+    void shouldRejectInvalidLoraSettings(String lora, String reason) {
         assertThatThrownBy(() -> read(lora, "base"))
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContaining(reason);
     }
 
     @Test
-    void onlyTheAttentionOfAMixtureIsAdapted() throws IOException {
+    void shouldAdaptOnlyAttentionInMoeModels() throws IOException {
         Files.copy(TinyModel.golden("softmoe_v1_raw/config.json"), folder.resolve("config.json"));
         String recipe =
                 "{kind: pretrain, model: {config: config.json%s}, lora: %s, data: {train: [{path: shards}], sequence_length: 8},"
@@ -221,10 +222,10 @@ class LoraCommandsTest {
 
     @Test
     void eachStageOfAPipelineHasItsOwnAdapterOrNone() {
-        String rest = "kind: sft, data: {train: [{path: sft.jsonl}]}, train: {global_batch: 1, micro_batch: 1}";
+        String commonKeys = "kind: sft, data: {train: [{path: sft.jsonl}]}, train: {global_batch: 1, micro_batch: 1}";
         String text =
                 "{kind: pipeline, stages: [{%1$s, model: {init: base}, lora: {rank: 2}}, {%1$s, lora: {rank: 3}}, {%1$s}]}"
-                        .formatted(rest);
+                        .formatted(commonKeys);
 
         Recipe pipeline = RunRecipes.reader().read(text, "pipeline", folder, Overrides.none());
 
@@ -249,9 +250,9 @@ class LoraCommandsTest {
         return RunRecipes.reader().read(text.formatted(init, lora), "recipe", folder, Overrides.none());
     }
 
-    private static void configure(Path adapter, String keys) throws IOException {
+    private static void patchAdapterConfig(Path adapter, String configOverrides) throws IOException {
         File file = adapter.resolve(PeftConfig.FILE).toFile();
-        JSON.writeValue(file, ((ObjectNode) JSON.readTree(file)).setAll((ObjectNode) JSON.readTree(keys)));
+        JSON.writeValue(file, ((ObjectNode) JSON.readTree(file)).setAll((ObjectNode) JSON.readTree(configOverrides)));
     }
 
     private static CliRun generate(Path model, Object... options) {
@@ -262,7 +263,7 @@ class LoraCommandsTest {
                 .toArray());
     }
 
-    private static String refusal(Path model) {
+    private static String generationError(Path model) {
         CliRun run = CliRun.of("generate", "--model", model, "--prompt", "a", "--max-new-tokens", 1);
         assertThat(run.exitCode()).isNotZero();
         assertThat(run.err()).hasLineCount(1).doesNotContain("Exception");

@@ -51,27 +51,27 @@ class LostClusterSystemTest {
     private Path dir;
 
     @Test
-    void aNewClusterFinishesWithTheHashOfAnUndisturbedRun() throws Exception {
+    void shouldResumeOnANewClusterAndMatchAnUninterruptedRun() throws Exception {
         S3Url bucket = server.newBucket();
-        Path local = TinyRun.write(dir.resolve("job"), STEPS);
-        String text = Files.readString(local).replace("global_batch: 2", "global_batch: 8");
-        Files.writeString(local, text);
+        Path localRecipe = TinyRun.write(dir.resolve("job"), STEPS);
+        String text = Files.readString(localRecipe).replace("global_batch: 2", "global_batch: 8");
+        Files.writeString(localRecipe, text);
         Path recipe = Files.writeString(
-                local.resolveSibling("s3.yaml"),
+                localRecipe.resolveSibling("s3.yaml"),
                 text.replace("path: shards", "path: " + bucket + "/shards")
                         .replace("every_steps: 100", "every_steps: 10, mirror: " + bucket + "/mirror")
                         .replace("{min: 1, max: 1}, replicas: all", "{min: 2, max: 2}, replicas: 2"));
         try (S3Storage storage = S3Storage.open(server.settings())) {
-            for (Path shard : Disk.list(local.resolveSibling("shards"))) {
+            for (Path shard : Disk.list(localRecipe.resolveSibling("shards"))) {
                 storage.upload(shard, bucket.resolve("shards/" + shard.getFileName()));
             }
         }
 
-        long mirrored;
+        long mirroredStep;
         ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)
                 .bind(UnixDomainSocketAddress.of(dir.resolve("s3.sock")));
         try (Relay relay = Relay.start(socket, () -> SocketChannel.open(new InetSocketAddress("127.0.0.1", port)))) {
-            try (Site first = new Site("first")) {
+            try (TestCluster first = new TestCluster("first")) {
                 first.start(8);
                 for (int machine = 2; machine <= 8; machine++) {
                     // Throttling the network keeps the run from finishing on this cluster without using CPU time.
@@ -84,12 +84,12 @@ class LostClusterSystemTest {
                 first.lab.kill(2);
                 first.awaitWorkers(7);
                 first.lab.kill(8);
-                long afterLoss = first.awaitWorkers(6);
-                mirrored = first.awaitLine("events.jsonl", line -> isMirrored(line, afterLoss));
+                long stepAfterFailures = first.awaitWorkers(6);
+                mirroredStep = first.awaitLine("events.jsonl", line -> isMirrored(line, stepAfterFailures));
             }
             Disk.delete(dir.resolve("first"));
 
-            try (Site second = new Site("second")) {
+            try (TestCluster second = new TestCluster("second")) {
                 second.start(1);
                 second.submit(Files.writeString(recipe, Files.readString(recipe).replace("min: 2", "min: 1")));
                 second.awaitLine("events.jsonl", line -> isMirrored(line, STEPS));
@@ -97,9 +97,10 @@ class LostClusterSystemTest {
                 Matcher restored = Pattern.compile("step (\\d+) was restored")
                         .matcher(Files.readString(second.run.resolve("events.jsonl")));
                 assertThat(restored.find()).isTrue();
-                assertThat(Long.parseLong(restored.group(1))).isBetween(mirrored, STEPS - 1L);
+                assertThat(Long.parseLong(restored.group(1))).isBetween(mirroredStep, STEPS - 1L);
                 System.out.println("On the new cluster, " + restored.group());
-                new TrainedRun(second.run).assertSameAs(TrainedRun.reference(local, dir.resolve("calm"), STEPS), STEPS);
+                new TrainedRun(second.run)
+                        .assertSameAs(TrainedRun.reference(localRecipe, dir.resolve("calm"), STEPS), STEPS);
             }
         }
     }
@@ -110,13 +111,13 @@ class LostClusterSystemTest {
     }
 
     /** A cluster with one job. Closing it cuts the power of all its machines. */
-    private final class Site implements AutoCloseable {
+    private final class TestCluster implements AutoCloseable {
         private final LabCluster lab;
         private final int httpPort;
         private Path run;
         private long lastAwaitedStep;
 
-        Site(String name) throws IOException {
+        TestCluster(String name) throws IOException {
             List<String> launcher = new ArrayList<>(List.of("env"));
             server.environment().forEach((key, value) -> launcher.add(key + "=" + value));
             launcher.addAll(
@@ -168,7 +169,7 @@ class LostClusterSystemTest {
         }
 
         void submit(Path recipe) throws IOException, InterruptedException {
-            new S3Commands(server.environment(), dir).ok(withClusterOptions("submit", recipe));
+            new S3Commands(server.environment(), dir).runExpectingSuccess(withClusterOptions("submit", recipe));
             run = lab.stateDir().resolve("jobs/pretrain-0001");
         }
 

@@ -33,7 +33,7 @@ import org.steelworks.ops.lab.LabCluster;
 class MachineBurstsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int WORKER_MACHINES = 3;
-    private static final List<Integer> GAPS = Arrays.stream(
+    private static final List<Integer> FAILURE_INTERVALS_SECONDS = Arrays.stream(
                     System.getProperty("steel.bursts.gaps", "2,4,8,12").split(","))
             .map(Integer::valueOf)
             .toList();
@@ -41,139 +41,143 @@ class MachineBurstsSystemTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path dir;
 
-    private final List<Integer> controls = new ArrayList<>();
-    private final List<Integer> machines = new ArrayList<>();
+    private final List<Integer> controlMachines = new ArrayList<>();
+    private final List<Integer> workerMachines = new ArrayList<>();
     private LabCluster lab;
     private Path recipe;
-    private List<TrainedRun> copies;
+    private List<TrainedRun> runCopies;
     private WatchedRun run;
 
     @Test
-    void oneControlNodeOutlivesItsWorkerMachinesAndTheyOutliveIt() throws Exception {
+    void shouldSurviveWorkerFailureBurstsAndARestartOfTheOnlyControlNode() throws Exception {
         try (LabRun commands = new LabRun(dir.resolve("lab"))) {
             start(commands, 1);
-            bursts();
-            controlNodeRestarts();
-            commands.stopAndCompare(copies, recipe, dir.resolve("calm"));
+            runFailureBursts();
+            restartControlNodeAndVerify();
+            commands.stopAndCompare(runCopies, recipe, dir.resolve("calm"));
         }
     }
 
     @Test
-    void threeControlNodesOutliveTheirWorkerMachines() throws Exception {
+    void shouldSurviveWorkerFailureBurstsWithThreeControlNodes() throws Exception {
         try (LabRun commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1)) {
             start(commands, 3);
-            bursts();
-            commands.stopAndCompare(copies, recipe, dir.resolve("calm"));
+            runFailureBursts();
+            commands.stopAndCompare(runCopies, recipe, dir.resolve("calm"));
         }
     }
 
     private void start(LabRun commands, int controlNodes) throws IOException {
         lab = commands.lab();
         for (int i = 0; i < controlNodes; i++) {
-            controls.add(lab.add(0));
+            controlMachines.add(lab.add(0));
         }
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            machines.add(lab.add());
+            workerMachines.add(lab.add());
         }
-        recipe = commands.drillRun();
-        copies = commands.submitted(recipe);
-        run = new WatchedRun(copies);
+        recipe = commands.writeDrillRecipe();
+        runCopies = commands.submitted(recipe);
+        run = new WatchedRun(runCopies);
         run.awaitSteadyTraining(WORKER_MACHINES);
     }
 
-    private void bursts() throws IOException {
-        for (int gap : GAPS) {
+    private void runFailureBursts() throws IOException {
+        for (int intervalSeconds : FAILURE_INTERVALS_SECONDS) {
             // Every bucket has two replicas, so one survives unless more than one machine is killed.
-            for (int killed : gap == GAPS.get(0) ? List.of(0, 1, WORKER_MACHINES) : List.of(1, WORKER_MACHINES)) {
-                burst(gap, killed);
-                Collections.rotate(machines, 1);
+            for (int killCount : intervalSeconds == FAILURE_INTERVALS_SECONDS.get(0)
+                    ? List.of(0, 1, WORKER_MACHINES)
+                    : List.of(1, WORKER_MACHINES)) {
+                runFailureBurst(intervalSeconds, killCount);
+                Collections.rotate(workerMachines, 1);
             }
         }
     }
 
     /**
-     * Kills the first {@code killed} machines and disconnects the rest. Once the cluster has removed them all, restores
+     * Kills the first {@code killCount} machines and disconnects the rest. Once the cluster has removed them all, restores
      * them, starting with the one that has the oldest state.
      */
-    private void burst(int gap, int killed) throws IOException {
-        List<Integer> cut = machines.subList(killed, WORKER_MACHINES);
-        List<ProcessHandle> holders = workers(cut);
+    private void runFailureBurst(int intervalSeconds, int killCount) throws IOException {
+        List<Integer> disconnected = workerMachines.subList(killCount, WORKER_MACHINES);
+        List<ProcessHandle> originalProcesses = workerProcesses(disconnected);
         List<Long> removals = new ArrayList<>();
-        double from = run.now();
-        run.mark();
+        double startTime = run.now();
+        run.markFault();
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            run.awaitSecondsAfterMark(i * gap);
-            removals.add(removals(machines.get(i)));
-            if (i < killed) {
-                lab.kill(machines.get(i));
+            run.awaitSecondsAfterMark(i * intervalSeconds);
+            removals.add(removals(workerMachines.get(i)));
+            if (i < killCount) {
+                lab.kill(workerMachines.get(i));
             } else {
-                lab.disconnect(machines.get(i));
+                lab.disconnect(workerMachines.get(i));
             }
         }
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            int machine = machines.get(i);
+            int machine = workerMachines.get(i);
             long before = removals.get(i);
-            run.until("machine " + machine + " is removed with a reason", () -> removals(machine) > before);
+            run.pollUntil("machine " + machine + " is removed with a reason", () -> removals(machine) > before);
         }
         assertNoControlNodeRestarted();
-        if (killed <= 1) {
+        if (killCount <= 1) {
             assertContinuedFrom(0);
         }
         long lastStep = run.step();
-        run.mark();
+        run.markFault();
         for (int i = 0; i < WORKER_MACHINES; i++) {
-            run.awaitSecondsAfterMark(i * gap);
-            if (i < killed) {
-                lab.start(machines.get(i));
+            run.awaitSecondsAfterMark(i * intervalSeconds);
+            if (i < killCount) {
+                lab.start(workerMachines.get(i));
             } else {
-                lab.heal(machines.get(i));
+                lab.heal(workerMachines.get(i));
             }
         }
         run.awaitRecovery();
         run.awaitSteadyTraining(WORKER_MACHINES);
-        System.out.printf("%d s apart, %d killed, %d cut off: %s%n", gap, killed, cut.size(), run.report(from));
+        System.out.printf(
+                "%d s apart, %d killed, %d cut off: %s%n",
+                intervalSeconds, killCount, disconnected.size(), run.report(startTime));
         assertNoControlNodeRestarted();
-        assertThat(workers(cut))
+        assertThat(workerProcesses(disconnected))
                 .as("processes of the machines that were cut off")
-                .isEqualTo(holders);
-        if (killed <= 1) {
+                .isEqualTo(originalProcesses);
+        if (killCount <= 1) {
             assertContinuedFrom(lastStep);
         }
     }
 
-    private void controlNodeRestarts() throws IOException {
-        List<ProcessHandle> holders = workers(machines);
-        double from = run.now();
+    private void restartControlNodeAndVerify() throws IOException {
+        List<ProcessHandle> originalProcesses = workerProcesses(workerMachines);
+        double startTime = run.now();
         lab.killControl(1);
-        run.until("its node has ended", () -> lab.hasEnded(1));
+        run.pollUntil("its node has ended", () -> lab.hasEnded(1));
         long lastStep = run.step();
-        run.mark();
+        run.markFault();
         lab.start(1);
         run.awaitSteadyTraining(WORKER_MACHINES);
-        System.out.println("control node killed: " + run.report(from));
-        assertThat(workers(machines)).as("worker processes").isEqualTo(holders);
+        System.out.println("control node killed: " + run.report(startTime));
+        assertThat(workerProcesses(workerMachines)).as("worker processes").isEqualTo(originalProcesses);
         assertContinuedFrom(lastStep);
     }
 
-    private List<ProcessHandle> workers(List<Integer> machineIds) throws IOException {
-        List<ProcessHandle> workers = new ArrayList<>();
+    private List<ProcessHandle> workerProcesses(List<Integer> machineIds) throws IOException {
+        List<ProcessHandle> workerProcesses = new ArrayList<>();
         for (int machine : machineIds) {
-            workers.addAll(lab.workers(machine));
+            workerProcesses.addAll(lab.workers(machine));
         }
-        return workers;
+        return workerProcesses;
     }
 
     private long removals(int machine) throws IOException {
         Pattern line = Pattern.compile("machine-" + machine + " at \\S+ is removed from the cluster: its link to");
         long count = 0;
-        for (int control : controls) {
+        for (int control : controlMachines) {
             count += line.matcher(Files.readString(lab.log(control))).results().count();
         }
         return count;
     }
 
     private void assertNoControlNodeRestarted() throws IOException {
-        for (int control : controls) {
+        for (int control : controlMachines) {
             assertThat(lab.hasEnded(control)).isFalse();
             assertThat(lab.log(control)).content().doesNotContain("is out of the cluster", "is in no cluster");
         }

@@ -32,7 +32,7 @@ class MachinesSystemTest {
     @TempDir
     Path dir;
 
-    private JsonNode lastStep(Path run) throws IOException {
+    private JsonNode latestMetrics(Path run) throws IOException {
         Path metrics = run.resolve("metrics.jsonl");
         if (!Files.exists(metrics)) {
             return JSON.createObjectNode();
@@ -44,16 +44,16 @@ class MachinesSystemTest {
 
     private void awaitWorkers(Path run, int workers) {
         await(workers + " workers train")
-                .atMost(LabRun.DEADLINE)
+                .atMost(LabRun.TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
-                .until(() -> lastStep(run).path("workers").asInt() == workers);
+                .until(() -> latestMetrics(run).path("workers").asInt() == workers);
     }
 
     /** Runs a drill and ignores its exit code, because concurrent tests can make it miss its recovery deadline. */
     private static String drill(LabRun commands, String fault, String machine, Object... options) {
-        List<Object> all = new ArrayList<>(List.of("drill", fault, machine, "--yes", machine));
-        all.addAll(List.of(options));
-        CliRun drill = commands.steel(all.toArray());
+        List<Object> arguments = new ArrayList<>(List.of("drill", fault, machine, "--yes", machine));
+        arguments.addAll(List.of(options));
+        CliRun drill = commands.steel(arguments.toArray());
         assertThat(drill.out()).as(drill.err()).containsPattern("observed: step \\d+");
         return drill.out();
     }
@@ -86,10 +86,10 @@ class MachinesSystemTest {
             assertThat(lab.hasEnded(second)).isTrue();
             lab.wipe(second);
             awaitWorkers(run, 2);
-            CompletableFuture<String> cut = CompletableFuture.supplyAsync(
+            CompletableFuture<String> partitionDrill = CompletableFuture.supplyAsync(
                     () -> drill(commands, "cut", "machine-3", "--dir", folder, "--for", "15s"));
             awaitWorkers(run, 1);
-            assertThat(cut.get()).contains("promised: it is removed");
+            assertThat(partitionDrill.get()).contains("promised: it is removed");
             lab.add();
             awaitWorkers(run, 3);
 

@@ -28,11 +28,11 @@ class MirrorSystemTest {
     private Path dir;
 
     @Test
-    void aForkOfALoraRunContinuesWithoutItsFolderItsParentAndItsInputs() throws Exception {
+    void shouldResumeAForkedLoraRunFromItsMirrorAlone() throws Exception {
         S3Url bucket = S3Server.shared().newBucket();
-        Path old = dir.resolve("old");
-        TinyModel.write(old.resolve("base"));
-        Files.writeString(old.resolve("rows.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
+        Path originalDir = dir.resolve("old");
+        TinyModel.write(originalDir.resolve("base"));
+        Files.writeString(originalDir.resolve("rows.jsonl"), "{\"instruction\": \"Tide?\", \"output\": \"High.\"}\n");
         Path recipe = Files.writeString(
                 dir.resolve("recipe.yaml"),
                 """
@@ -46,10 +46,10 @@ class MirrorSystemTest {
                 """
                         .formatted(bucket));
         S3Commands steel = new S3Commands(S3Server.shared().environment(), dir);
-        Path parent = old.resolve("parent");
-        Path fork = old.resolve("fork");
-        assertThat(steel.ok("train", recipe, "--dir", parent)).contains("step 4: mirrored");
-        assertThat(steel.refused("train", recipe, "--dir", dir.resolve("twin")))
+        Path parent = originalDir.resolve("parent");
+        Path fork = originalDir.resolve("fork");
+        assertThat(steel.runExpectingSuccess("train", recipe, "--dir", parent)).contains("step 4: mirrored");
+        assertThat(steel.runExpectingFailure("train", recipe, "--dir", dir.resolve("twin")))
                 .contains("Two runs cannot share a mirror");
         try (RecordedRun run = RecordedRun.open(parent)) {
             assertThat(new ForkRequest(2, List.of(), List.of(), 0)
@@ -67,7 +67,7 @@ class MirrorSystemTest {
         try (FaultyProxy proxy = S3Server.shared().proxy()) {
             proxy.unreachable(true);
             assertThat(new S3Commands(proxy.environment(), dir)
-                            .ok(
+                            .runExpectingSuccess(
                                     "fork",
                                     parent,
                                     "--at",
@@ -78,25 +78,25 @@ class MirrorSystemTest {
                                     "checkpoint.mirror=" + bucket + "/fork"))
                     .contains("steel checkpoint mirror " + fork, "Done: step 4");
         }
-        String expected = Steel.hash(parent);
+        String expectedHash = Steel.hash(parent);
         Disk.delete(fork.resolve("checkpoints/step-00000004"));
-        assertThat(steel.ok("checkpoint", "mirror", fork)).contains("up to date at step 3");
+        assertThat(steel.runExpectingSuccess("checkpoint", "mirror", fork)).contains("up to date at step 3");
         Path forkRecipe = Files.copy(fork.resolve(RunFolder.RECIPE), dir.resolve("fork.yaml"));
-        Files.move(old, dir.resolve("away"));
+        Files.move(originalDir, dir.resolve("away"));
 
         Path resumed = dir.resolve("new");
-        assertThat(steel.ok("train", forkRecipe, "--dir", resumed, "--resume"))
+        assertThat(steel.runExpectingSuccess("train", forkRecipe, "--dir", resumed, "--resume"))
                 .contains("step 3 was restored", "step 4: mirrored");
-        assertThat(Steel.hash(resumed)).isEqualTo(expected);
+        assertThat(Steel.hash(resumed)).isEqualTo(expectedHash);
         assertThat(resumed.resolve("checkpoints/step-00000002"))
                 .as("the fork's starting checkpoint")
                 .exists();
 
-        Files.move(dir.resolve("away"), old);
-        assertThat(steel.refused("continue", fork, "--steps", "+100000", "--rate-zero"))
+        Files.move(dir.resolve("away"), originalDir);
+        assertThat(steel.runExpectingFailure("continue", fork, "--steps", "+100000", "--rate-zero"))
                 .contains("belongs to the run in " + resumed);
 
-        steel.ok("checkpoint", "restore", bucket + "/parent", "--dir", dir.resolve("copy"), "--all");
+        steel.runExpectingSuccess("checkpoint", "restore", bucket + "/parent", "--dir", dir.resolve("copy"), "--all");
         assertThat(Disk.list(dir.resolve("copy/checkpoints"))).hasSize(4);
     }
 }

@@ -58,17 +58,17 @@ class NatSystemTest {
     void shouldTrainAndServeHttpsThroughAddressTranslation() throws Exception {
         try (Lab lab = new Lab(dir.resolve("machines"))) {
             setUpNetwork(lab);
-            assertThat(output(steel(lab, WORKER, "node", "--join", "node.join"), 1))
+            assertThat(runCommand(steel(lab, WORKER, "node", "--join", "node.join"), 1))
                     .contains("it is for the machine at 10.77.0.2", "--bind 0.0.0.0");
-            assertThat(output(steel(lab, WORKER, "node", "--join", "node.join", "--bind", "10.77.0.2"), 2))
+            assertThat(runCommand(steel(lab, WORKER, "node", "--join", "node.join", "--bind", "10.77.0.2"), 2))
                     .contains("--bind: '10.77.0.2' is not an address of this machine, which has 192.168.2.2");
 
-            Path recipe = DrillRun.write(lab.folder(CONTROL).resolve("drill"), LabRun.WIDTH);
+            Path recipe = DrillRun.write(lab.folder(CONTROL).resolve("drill"), LabRun.HIDDEN_SIZE);
             TrainedRun trained = new TrainedRun(lab.folder(CONTROL).resolve("run"));
             WatchedRun run = new WatchedRun(List.of(trained));
             Path log = start(lab, CONTROL, "--bind", "0.0.0.0", "--https");
-            run.until("it serves", () -> Files.readString(log).contains("HTTPS   https://10.77.0.1:7600"));
-            assertThat(output(steel(lab, WORKER, "doctor", "--join", "node.join", "--bind", "0.0.0.0"), 0))
+            run.pollUntil("it serves", () -> Files.readString(log).contains("HTTPS   https://10.77.0.1:7600"));
+            assertThat(runCommand(steel(lab, WORKER, "doctor", "--join", "node.join", "--bind", "0.0.0.0"), 0))
                     .contains("listens at 0.0.0.0; 10.77.0.2 must forward", "1500 bytes");
             start(lab, WORKER, "--bind", "192.168.2.2");
 
@@ -78,19 +78,20 @@ class NatSystemTest {
             Object[] status = {
                 "status", "--cluster", "https://10.77.0.1:7600", "--ca", "ca.pem", "--token-file", "token"
             };
-            assertThat(output(steel(lab, WORKER, status), 0)).contains("machine-1");
+            assertThat(runCommand(steel(lab, WORKER, status), 0)).contains("machine-1");
             // plain HTTP keeps the same port on the control node's loopback
-            output(steel(lab, CONTROL, "submit", recipe, "--dir", trained.dir(), "--set", "cluster.workers.min=2"), 0);
+            runCommand(
+                    steel(lab, CONTROL, "submit", recipe, "--dir", trained.dir(), "--set", "cluster.workers.min=2"), 0);
             run.awaitSteadyTraining(2);
             for (int machine : List.of(CONTROL, WORKER)) {
                 ProcessBuilder sockets = new ProcessBuilder("ss", "-Htn", "state", "established", "sport = :7711");
-                assertThat(output(lab.wrapCommand(machine, sockets), 0))
+                assertThat(runCommand(lab.wrapCommand(machine, sockets), 0))
                         .as("gradients arrive over TCP")
                         .contains(":7711");
             }
 
-            output(steel(lab, CONTROL, "stop", "pretrain-0001"), 0);
-            run.until("it ends", trained::stopped);
+            runCommand(steel(lab, CONTROL, "stop", "pretrain-0001"), 0);
+            run.pollUntil("it ends", trained::stopped);
             int steps = (int) trained.steps();
             trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
         }
@@ -102,11 +103,11 @@ class NatSystemTest {
         for (int router : List.of(lab.add(), lab.add())) {
             int machine = lab.add();
             String number = String.valueOf(router);
-            output(
+            runCommand(
                     lab.wrapCommand(
                             router, new ProcessBuilder("sh", "-c", ROUTER_SCRIPT, "sh", number, lab.address(router))),
                     0);
-            output(lab.wrapCommand(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
+            runCommand(lab.wrapCommand(machine, new ProcessBuilder("sh", "-c", PRIVATE_HOST_SCRIPT, "sh", number)), 0);
             List<String> roles = machine == CONTROL ? List.of("control", "data", "gpu") : List.of("gpu");
             List<String> seeds = List.of(lab.address(1) + ":7701");
             JoinBundle.issue(authority, "machine-" + router, lab.address(router), 7701, 7710, roles, seeds, null)
@@ -130,10 +131,10 @@ class NatSystemTest {
         return lab.wrapCommand(machine, steel);
     }
 
-    private static String output(ProcessBuilder command, int exitCode) throws Exception {
+    private static String runCommand(ProcessBuilder command, int expectedExitCode) throws Exception {
         Process process = command.redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(output).isEqualTo(exitCode);
-        return output;
+        String runCommand = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(runCommand).isEqualTo(expectedExitCode);
+        return runCommand;
     }
 }

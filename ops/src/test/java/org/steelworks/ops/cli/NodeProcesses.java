@@ -120,10 +120,10 @@ final class NodeProcesses implements AutoCloseable {
 
     /** Runs a command against the cluster. */
     CliRun steel(Object... arguments) {
-        List<Object> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--cluster", "http://127.0.0.1:" + httpPort));
-        all.addAll(List.of("--token-file", folder.resolve(CONTROL).resolve("token")));
-        return CliRun.of(all.toArray());
+        List<Object> command = new ArrayList<>(List.of(arguments));
+        command.addAll(List.of("--cluster", "http://127.0.0.1:" + httpPort));
+        command.addAll(List.of("--token-file", folder.resolve(CONTROL).resolve("token")));
+        return CliRun.of(command.toArray());
     }
 
     /** Returns a command's JSON output, or an empty object if it fails or the control node is not up yet. */
@@ -152,7 +152,7 @@ final class NodeProcesses implements AutoCloseable {
      * Waits until the job is in {@code state} with a reason that matches the regex. Fails if the job ends in another
      * state.
      */
-    void awaitJob(String id, String state, String reason) {
+    void awaitJob(String id, String state, String reasonRegex) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(200))
@@ -163,17 +163,17 @@ final class NodeProcesses implements AutoCloseable {
                         throw new IllegalStateException(job.toString());
                     }
                     return currentState.equals(state)
-                            && job.path("reason").asText().matches(reason);
+                            && job.path("reason").asText().matches(reasonRegex);
                 });
     }
 
     /** Returns the number of members with status "up". */
     long countUpMembers() {
-        long countUpMembers = 0;
+        long count = 0;
         for (JsonNode member : json("status", "--json").path("members")) {
-            countUpMembers += member.path("status").asText().equals("up") ? 1 : 0;
+            count += member.path("status").asText().equals("up") ? 1 : 0;
         }
-        return countUpMembers;
+        return count;
     }
 
     /** Fails with the nodes' logs if any node has exited. */

@@ -52,7 +52,7 @@ class ObjectStorageSystemTest {
         proxy = S3Server.shared().proxy();
         storage = S3Storage.open(S3Server.shared().settings());
         bucket = S3Server.shared().newBucket();
-        steel = machine("first");
+        steel = commandsOnNewMachine("first");
     }
 
     @AfterEach
@@ -63,8 +63,8 @@ class ObjectStorageSystemTest {
 
     @Test
     void shouldPrepareAndPack() throws Exception {
-        rawText();
-        steel.ok(
+        uploadRawText();
+        steel.runExpectingSuccess(
                 "prepare",
                 "--in",
                 bucket + "/raw.jsonl",
@@ -78,29 +78,29 @@ class ObjectStorageSystemTest {
             "pack", "--in", dir.resolve("raw.jsonl"), "--tokenizer", TinyModel.tokenizer(), "--block", 9, "--out", out
         };
         String local = Steel.ok(pack.apply(dir.resolve("shards")));
-        proxy.fail(request -> request.path().endsWith(".bin"), 2, FaultyProxy.Fault.SLOW_DOWN);
-        assertThat(steel.refused(pack.apply(bucket + "/shards"))).contains("503");
-        assertThat(steel.ok(pack.apply(bucket + "/shards")))
+        proxy.injectFault(request -> request.path().endsWith(".bin"), 2, FaultyProxy.Fault.SLOW_DOWN);
+        assertThat(steel.runExpectingFailure(pack.apply(bucket + "/shards"))).contains("503");
+        assertThat(steel.runExpectingSuccess(pack.apply(bucket + "/shards")))
                 .contains(
                         "resuming the upload",
                         "1 rows were rejected",
                         local.replace(dir.toString(), bucket.toString()));
         assertSameFiles("shards");
 
-        proxy.fail(request -> request.path().endsWith(".bin"), 2, FaultyProxy.Fault.SLOW_DOWN);
-        steel.refused(pack.apply(bucket + "/changed"));
+        proxy.injectFault(request -> request.path().endsWith(".bin"), 2, FaultyProxy.Fault.SLOW_DOWN);
+        steel.runExpectingFailure(pack.apply(bucket + "/changed"));
         Files.writeString(dir.resolve("raw.jsonl"), "{\"text\": \"The input changed after the failed upload.\"}\n");
         Steel.ok(pack.apply(dir.resolve("changed")));
-        steel.ok(pack.apply(bucket + "/changed"));
+        steel.runExpectingSuccess(pack.apply(bucket + "/changed"));
         assertSameFiles("changed");
-        assertThat(Steel.refused("prepare", "--in", dir, "--out", bucket)).contains("give a local path");
+        assertThat(Steel.expectFailure("prepare", "--in", dir, "--out", bucket)).contains("give a local path");
     }
 
     @Test
-    void shouldExportAndTuneWithoutStoringCredentials() throws Exception {
+    void shouldExportAndFineTuneWithoutStoringCredentials() throws Exception {
         Path model = TinyModel.write(dir.resolve("model"));
         Steel.ok("export", model, "--out", dir.resolve("base"));
-        steel.ok("export", model, "--out", bucket + "/base");
+        steel.runExpectingSuccess("export", model, "--out", bucket + "/base");
         assertSameFiles("base");
         storage.upload(
                 Files.writeString(dir.resolve("rows.jsonl"), "{\"prompt\": \"Say yes\", \"answer\": \"yes\"}\n"),
@@ -116,18 +116,18 @@ class ObjectStorageSystemTest {
                 grpo: {completions: 2, prompt_tokens: 128, new_tokens: 4, reward: {command: [sh, reward.sh]}}
                 """
                         .replace("BUCKET", bucket.toString()));
-        assertThat(steel.ok("data", "show", recipe)).contains("Say yes");
+        assertThat(steel.runExpectingSuccess("data", "show", recipe)).contains("Say yes");
         assertThat(proxy.requests())
                 .noneMatch(request -> request.isDownload() && request.path().endsWith(".safetensors"));
 
         Path run = dir.resolve("run");
-        steel.ok("train", recipe, "--dir", run, "--workers", 1, "--port", 0);
+        steel.runExpectingSuccess("train", recipe, "--dir", run, "--workers", 1, "--port", 0);
 
-        for (Path file : Steel.contents(run).keySet()) {
+        for (Path file : Steel.fileDigests(run).keySet()) {
             assertThat(file).content(StandardCharsets.ISO_8859_1).doesNotContain(S3Server.SECRET);
         }
         proxy.unreachable(true);
-        machine("second").ok("ledger", "verify", run);
+        commandsOnNewMachine("second").runExpectingSuccess("ledger", "verify", run);
     }
 
     @Test
@@ -150,7 +150,7 @@ class ObjectStorageSystemTest {
             assertThat(nodes.s3Cache("data").path(bucket.resolve(FIRST_SHARD))).exists();
             assertThat(nodes.s3Cache(NodeProcesses.CONTROL).root()).doesNotExist();
 
-            rawText();
+            uploadRawText();
             Path prepareRecipe = Files.writeString(
                     dir.resolve("prepare.yaml"),
                     "kind: prepare\nprepare: {recipe: clean.yaml, out: clean, in: " + bucket + "/raw.jsonl}");
@@ -162,15 +162,16 @@ class ObjectStorageSystemTest {
                 .isEqualTo(RunData.recipeDigestOf(
                         RunRecipes.reader().read(local, Overrides.none()).training(), dir.resolve("none")));
 
-        assertThat(steel.ok("data", "show", run, "--step", 1)).contains("0 11 22 33");
-        steel.ok("fork", run, "--at", 2, "--dir", dir.resolve("fork"), "--port", 0);
+        assertThat(steel.runExpectingSuccess("data", "show", run, "--step", 1)).contains("0 11 22 33");
+        steel.runExpectingSuccess("fork", run, "--at", 2, "--dir", dir.resolve("fork"), "--port", 0);
         assertThat(Steel.hash(dir.resolve("fork"))).isEqualTo(Steel.hash(run));
         proxy.reset();
-        steel.ok("ledger", "verify", run);
+        steel.runExpectingSuccess("ledger", "verify", run);
         assertThat(proxy.requests()).isEmpty();
 
-        storage.upload(Disk.list(TinyRun.writeMore(dir, "other", 13)).get(0), bucket.resolve(FIRST_SHARD));
-        assertThat(machine("second").refused("ledger", "verify", run)).contains(FIRST_SHARD + " was changed");
+        storage.upload(Disk.list(TinyRun.writeExtraShards(dir, "other", 13)).get(0), bucket.resolve(FIRST_SHARD));
+        assertThat(commandsOnNewMachine("second").runExpectingFailure("ledger", "verify", run))
+                .contains(FIRST_SHARD + " was changed");
     }
 
     @Test
@@ -184,22 +185,22 @@ class ObjectStorageSystemTest {
                 .noneMatch(line -> line.contains("software.amazon"));
     }
 
-    private S3Commands machine(String name) throws IOException {
+    private S3Commands commandsOnNewMachine(String name) throws IOException {
         return new S3Commands(proxy.environment(), Files.createDirectory(dir.resolve(name)));
     }
 
-    private void rawText() throws IOException {
+    private void uploadRawText() throws IOException {
         Files.writeString(dir.resolve("clean.yaml"), "process:\n  - whitespace_normalization_mapper:\n");
         String text = "{\"text\": \"The first page\"}\n{\"text\": \"The second page\"}\n{broken\n";
         storage.upload(Files.writeString(dir.resolve("raw.jsonl"), text), bucket.resolve("raw.jsonl"));
     }
 
     private void assertSameFiles(String folder) throws IOException {
-        Map<Path, String> stored = new HashMap<>();
+        Map<Path, String> storedDigests = new HashMap<>();
         for (S3Object object : storage.list(bucket.resolve(folder))) {
             storage.download(object, dir.resolve("object"));
-            stored.put(dir.resolve(object.url().key()), FileDigest.sha256(dir.resolve("object")));
+            storedDigests.put(dir.resolve(object.url().key()), FileDigest.sha256(dir.resolve("object")));
         }
-        assertThat(stored).isEqualTo(Steel.contents(dir.resolve(folder)));
+        assertThat(storedDigests).isEqualTo(Steel.fileDigests(dir.resolve(folder)));
     }
 }

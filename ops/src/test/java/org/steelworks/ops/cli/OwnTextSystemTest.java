@@ -39,7 +39,7 @@ class OwnTextSystemTest {
             Files.copy(EXAMPLES.resolve(file), project.resolve(file));
         }
         tokenizer(project.resolve("tokenizer"));
-        texts(folder.resolve("texts/a.jsonl"));
+        writeCorpus(folder.resolve("texts/a.jsonl"));
 
         String clean = project.resolve("clean").toString();
         steel(
@@ -76,7 +76,7 @@ class OwnTextSystemTest {
             Files.copy(EXAMPLES.resolve(file), project.resolve(file));
         }
         tokenizer(project.resolve("tokenizer"));
-        texts(project.resolve("texts.jsonl"));
+        writeCorpus(project.resolve("texts.jsonl"));
         steel(
                 "pack",
                 "--in",
@@ -112,7 +112,7 @@ class OwnTextSystemTest {
         }
     }
 
-    private static void texts(Path file) throws IOException {
+    private static void writeCorpus(Path file) throws IOException {
         Files.createDirectories(file.getParent());
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < 200; i++) {

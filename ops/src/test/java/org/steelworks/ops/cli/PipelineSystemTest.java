@@ -80,7 +80,7 @@ class PipelineSystemTest {
 
         port = FreePort.find();
         Path stages = dir.resolve("stages");
-        TrainedRun second = new TrainedRun(stages.resolve("2-dpo"));
+        TrainedRun dpoStage = new TrainedRun(stages.resolve("2-dpo"));
         Process cluster = startCluster();
         try {
             String[] job = new String[1];
@@ -94,7 +94,7 @@ class PipelineSystemTest {
             Awaitility.await("the second stage trains")
                     .atMost(Duration.ofMinutes(2))
                     .pollInterval(Duration.ofMillis(50))
-                    .until(() -> second.steps() > 3);
+                    .until(() -> dpoStage.steps() > 3);
             SteelProcess.kill(cluster);
             cluster = startCluster();
             Awaitility.await("the cluster is back")
@@ -116,7 +116,7 @@ class PipelineSystemTest {
         } finally {
             cluster.destroyForcibly().waitFor();
         }
-        second.assertSameAs(new TrainedRun(dir.resolve("alone/2-dpo")), STEPS);
+        dpoStage.assertSameAs(new TrainedRun(dir.resolve("alone/2-dpo")), STEPS);
         assertThat(stages.resolve("3-eval/results")).isDirectory();
         assertThat(stages.resolve("events.jsonl")).content().contains("stage 3 of 3 (eval)", "all 3 stages are done");
     }
@@ -149,10 +149,10 @@ class PipelineSystemTest {
     }
 
     private CliRun steel(Object... arguments) {
-        List<Object> all = new ArrayList<>(List.of(arguments));
-        all.addAll(List.of("--cluster", "http://127.0.0.1:" + port));
-        all.addAll(List.of("--token-file", dir.resolve("cluster/node/token")));
-        return CliRun.of(all.toArray());
+        List<Object> command = new ArrayList<>(List.of(arguments));
+        command.addAll(List.of("--cluster", "http://127.0.0.1:" + port));
+        command.addAll(List.of("--token-file", dir.resolve("cluster/node/token")));
+        return CliRun.of(command.toArray());
     }
 
     private String state(String job) throws IOException {

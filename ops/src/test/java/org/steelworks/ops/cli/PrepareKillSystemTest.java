@@ -61,7 +61,7 @@ class PrepareKillSystemTest {
                 .start();
     }
 
-    private void finish(String out, int threads) throws Exception {
+    private void runToCompletion(String out, int threads) throws Exception {
         Process process = start(out, threads);
         try {
             assertThat(process.waitFor())
@@ -85,8 +85,8 @@ class PrepareKillSystemTest {
     }
 
     @Test
-    void endsWithTheFilesOfAnUndisturbedRun() throws Exception {
-        finish("whole", 1);
+    void shouldProduceTheSameFilesAsAnUninterruptedRun() throws Exception {
+        runToCompletion("whole", 1);
 
         Random random = new Random(SEED);
         int killed = 0;
@@ -104,11 +104,11 @@ class PrepareKillSystemTest {
         awaitUnits(publishing, units, random);
         publishing.destroyForcibly().waitFor();
 
-        finish("broken", 2);
+        runToCompletion("broken", 2);
         assertThat(folder("broken").digests())
                 .as("seed %d", SEED)
                 .isEqualTo(folder("whole").digests());
-        finish("with-8", 8);
+        runToCompletion("with-8", 8);
         assertThat(folder("with-8").digests()).isEqualTo(folder("whole").digests());
         assertThat(Files.readString(folder.resolve("whole.log"), StandardCharsets.UTF_8))
                 .contains("kept");

@@ -51,7 +51,7 @@ final class RandomRunHistory {
     private final Path inputs;
     private final String kind;
     private final boolean lora;
-    private final boolean bf16Sums;
+    private final boolean bf16Reduction;
     private final List<String> log = new ArrayList<>();
     private final List<Path> ancestors = new ArrayList<>();
     private Path run;
@@ -60,13 +60,13 @@ final class RandomRunHistory {
     private int nodeStarts;
 
     /** The thread count of each step, from step 1. */
-    private final List<Integer> threads = new ArrayList<>();
+    private final List<Integer> threadsByStep = new ArrayList<>();
 
     /** The earliest step from which a fork without overrides reproduces the run. */
-    private int lastChange;
+    private int lastChangeStep;
 
     /** Builds the command that resumes an interrupted run in a given folder. Null if the run is finished. */
-    private Function<Path, List<Object>> resume;
+    private Function<Path, List<Object>> resumeCommand;
 
     RandomRunHistory(long seed, Path folder) {
         this.random = new SplittableRandom(seed);
@@ -76,12 +76,12 @@ final class RandomRunHistory {
         this.lora = random.nextBoolean();
         // Alternates between seeds of the same run kind. It uses no random draw, so it does not affect the seed's event
         // sequence.
-        this.bf16Sums = (seed + seed / KINDS.size()) % 2 != 0;
+        this.bf16Reduction = (seed + seed / KINDS.size()) % 2 != 0;
         this.run = nextFolder();
     }
 
     /** Runs the sequence and checks the result. */
-    void play() throws IOException {
+    void runAndVerify() throws IOException {
         steps = random.nextInt(3, 6);
         Path recipe = writeRecipe();
         if (random.nextInt(3) == 0) {
@@ -92,8 +92,8 @@ final class RandomRunHistory {
         for (int i = 0; i < EVENTS; i++) {
             apply(Event.values()[random.nextInt(Event.values().length)]);
         }
-        finish();
-        check();
+        resumeIfInterrupted();
+        assertReproducible();
     }
 
     private Path writeRecipe() throws IOException {
@@ -105,15 +105,15 @@ final class RandomRunHistory {
             TinyLora.writeAdapter(inputs.resolve(init), model, 1);
         }
         boolean pretrains = kind.equals("pretrain");
-        List<String> sets = new ArrayList<>();
-        for (String set : List.of("a", "b")) {
+        List<String> datasets = new ArrayList<>();
+        for (String dataset : List.of("a", "b")) {
             Path rows = Files.write(
-                    inputs.resolve(set + ".jsonl"),
-                    IntStream.range(0, 12).mapToObj(i -> row(set + i)).toList());
+                    inputs.resolve(dataset + ".jsonl"),
+                    IntStream.range(0, 12).mapToObj(i -> row(dataset + i)).toList());
             if (pretrains) {
-                Steel.ok("pack", "--in", rows, "--tokenizer", model, "--block", 17, "--out", folder.resolve(set));
+                Steel.ok("pack", "--in", rows, "--tokenizer", model, "--block", 17, "--out", folder.resolve(dataset));
             }
-            sets.add("{path: " + (pretrains ? set : folder.relativize(rows)) + ", weight: 1}");
+            datasets.add("{path: " + (pretrains ? dataset : folder.relativize(rows)) + ", weight: 1}");
         }
         String text =
                 """
@@ -138,11 +138,11 @@ final class RandomRunHistory {
                                 pretrains && !lora && random.nextBoolean() ? "null" : "inputs/" + init,
                                 pretrains ? ", config: inputs/model/config.json" : "",
                                 pretrains || random.nextBoolean() ? ", tokenizer: inputs/model" : "",
-                                sets,
+                                datasets,
                                 pretrains ? ", sequence_length: 16" : "",
                                 lora ? 2 : 0,
                                 steps,
-                                bf16Sums ? "reduce_dtype: bf16" : "",
+                                bf16Reduction ? "reduce_dtype: bf16" : "",
                                 pick(1, 2),
                                 pick(1, 1, 2),
                                 pick(0, 0, 4),
@@ -162,14 +162,14 @@ final class RandomRunHistory {
     }
 
     private String row(String word) {
-        String form =
+        String template =
                 switch (kind) {
                     case "pretrain" -> "{'text': 'X comes before X, and X is next.'}";
                     case "sft" -> "{'instruction': 'X?', 'output': 'X!'}";
                     case "dpo" -> "{'prompt': 'X?', 'chosen': 'X', 'rejected': 'no'}";
                     default -> "{'prompt': 'X?', 'answer': '1'}";
                 };
-        return form.replace("X", word).replace("'", "\"");
+        return template.replace("X", word).replace("'", "\"");
     }
 
     /**
@@ -178,10 +178,10 @@ final class RandomRunHistory {
      */
     private void stopEarly(Path recipe) throws IOException {
         steps += 4;
-        String length = "train.steps=" + steps;
+        String stepsOverride = "train.steps=" + steps;
         try (LocalNode node = LocalNode.start(new LocalNode.Options(run.resolve("node"), 1, 1, 0, true, Map.of()))) {
             String text = RunRecipes.reader()
-                    .read(recipe, new Overrides(List.of(length), Map.of()))
+                    .read(recipe, new Overrides(List.of(stepsOverride), Map.of()))
                     .resolvedYaml();
             JobView end = new TrainJob(node, text, steps, "recipe", run, 1).run(new StopAfterAStep(node));
             log.add("train for " + steps + " steps, and stop: " + end.state() + " at step " + end.step());
@@ -190,9 +190,15 @@ final class RandomRunHistory {
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
-        boolean original = random.nextBoolean();
-        resume = dir -> List.of(
-                "train", original ? recipe : dir.resolve(RunFolder.RECIPE), "--set", length, "--dir", dir, "--resume");
+        boolean useOriginalRecipe = random.nextBoolean();
+        resumeCommand = dir -> List.of(
+                "train",
+                useOriginalRecipe ? recipe : dir.resolve(RunFolder.RECIPE),
+                "--set",
+                stepsOverride,
+                "--dir",
+                dir,
+                "--resume");
         nodeStarts++;
     }
 
@@ -225,10 +231,10 @@ final class RandomRunHistory {
         }
     }
 
-    private void finish() {
-        if (resume != null) {
-            train(1, resume.apply(run).toArray());
-            resume = null;
+    private void resumeIfInterrupted() {
+        if (resumeCommand != null) {
+            train(1, resumeCommand.apply(run).toArray());
+            resumeCommand = null;
         }
     }
 
@@ -239,7 +245,7 @@ final class RandomRunHistory {
             case DELETE_ANCESTORS -> delete(ancestors);
             default -> {
                 if (nodeStarts++ < MAX_NODE_STARTS) {
-                    finish();
+                    resumeIfInterrupted();
                     trainFurther(event);
                 }
             }
@@ -247,7 +253,7 @@ final class RandomRunHistory {
     }
 
     private void trainFurther(Event event) {
-        int currentThreads = threads.get(steps - 1);
+        int currentThreads = threadsByStep.get(steps - 1);
         if (event == Event.FORK) {
             fork(pick(
                     "--set=checkpoint.keep=1",
@@ -256,7 +262,7 @@ final class RandomRunHistory {
         } else if (event == Event.MIX && !kind.equals("pretrain")) {
             fork("--set=data.train.1.weight=" + (2 + nodeStarts));
         } else if (event == Event.CHAPTER) {
-            lastChange = steps + 1;
+            lastChangeStep = steps + 1;
             steps += 3;
             train(
                     3 - currentThreads,
@@ -277,19 +283,19 @@ final class RandomRunHistory {
     }
 
     private void fork(String change) {
-        lastChange = random.nextInt(steps);
-        int inherited = threads.get(Math.max(0, lastChange - 1));
-        threads.subList(lastChange, steps).clear();
+        lastChangeStep = random.nextInt(steps);
+        int inheritedThreads = threadsByStep.get(Math.max(0, lastChangeStep - 1));
+        threadsByStep.subList(lastChangeStep, steps).clear();
         Path parent = run;
         ancestors.add(parent);
         run = nextFolder();
-        train(inherited, "fork", parent, "--at", lastChange, "--dir", run, change);
+        train(inheritedThreads, "fork", parent, "--at", lastChangeStep, "--dir", run, change);
     }
 
-    private void relocate(boolean copies) throws IOException {
+    private void relocate(boolean keepOriginal) throws IOException {
         Path target = nextFolder();
-        log.add((copies ? "copy " : "move ") + run + " to " + target);
-        if (copies) {
+        log.add((keepOriginal ? "copy " : "move ") + run + " to " + target);
+        if (keepOriginal) {
             try (Stream<Path> files = Files.walk(run)) {
                 for (Path file : files.toList()) {
                     Files.copy(file, target.resolve(run.relativize(file)));
@@ -309,7 +315,7 @@ final class RandomRunHistory {
         }
     }
 
-    private void check() throws IOException {
+    private void assertReproducible() throws IOException {
         List<Integer> verified = Pattern.compile("steps (\\d+) to (\\d+) repeat the ledger")
                 .matcher(command("ledger", "verify", run))
                 .results()
@@ -319,17 +325,17 @@ final class RandomRunHistory {
                 .toList();
         assertThat(verified).isEqualTo(IntStream.rangeClosed(1, steps).boxed().toList());
 
-        Path twin = nextFolder();
-        command("fork", run, "--at", random.nextInt(lastChange, steps), "--dir", twin, "--workers", 1);
-        assertThat(Steel.hash(twin)).isEqualTo(Steel.hash(run));
+        Path identicalFork = nextFolder();
+        command("fork", run, "--at", random.nextInt(lastChangeStep, steps), "--dir", identicalFork, "--workers", 1);
+        assertThat(Steel.hash(identicalFork)).isEqualTo(Steel.hash(run));
         Path weights = export(run.toString());
-        assertThat(export(twin.toString())).hasSameBinaryContentAs(weights);
-        int earlier = random.nextInt(steps);
-        Path before = export(run + "@" + earlier);
+        assertThat(export(identicalFork.toString())).hasSameBinaryContentAs(weights);
+        int earlierStep = random.nextInt(steps);
+        Path earlierWeights = export(run + "@" + earlierStep);
         delete(List.of(run, inputs));
         delete(ancestors);
-        assertThat(export(twin + "@" + earlier)).hasSameBinaryContentAs(before);
-        assertThat(Files.mismatch(before, weights))
+        assertThat(export(identicalFork + "@" + earlierStep)).hasSameBinaryContentAs(earlierWeights);
+        assertThat(Files.mismatch(earlierWeights, weights))
                 .as("training changes the weights")
                 .isNotNegative();
     }
@@ -344,7 +350,7 @@ final class RandomRunHistory {
     private void train(int threadCount, Object... arguments) {
         command(Stream.concat(Stream.of(arguments), Stream.of("--workers", pick(1, 1, 2)))
                 .toArray());
-        threads.addAll(Collections.nCopies(steps - threads.size(), threadCount));
+        threadsByStep.addAll(Collections.nCopies(steps - threadsByStep.size(), threadCount));
     }
 
     private String command(Object... arguments) {

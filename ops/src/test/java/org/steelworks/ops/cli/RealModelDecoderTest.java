@@ -30,7 +30,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
  */
 @Tag("real")
 class RealModelDecoderTest {
-    private static final int STRIDE = 768;
+    private static final int LOGIT_STRIDE = 768;
     /** The tolerance, as a multiple of the recorded fp32 error. The two implementations sum in different orders. */
     private static final int ERROR_FACTOR = 4;
 
@@ -55,15 +55,15 @@ class RealModelDecoderTest {
                 .fetch(HubName.parse("HuggingFaceTB/SmolLM2-135M-Instruct").orElseThrow(), HubPart.MODEL);
         try (LanguageModel model = LanguageModel.load(folder, null, ModelDevice.cpu(2))) {
             assertThat(model.deviceProperties()).containsEntry("decoder", "vector");
-            assertThat(cases).hasSize(20).allSatisfy(testCase -> check(model, testCase, tolerance));
+            assertThat(cases).hasSize(20).allSatisfy(testCase -> assertMatchesTransformers(model, testCase, tolerance));
         }
     }
 
-    private static void check(LanguageModel model, JsonNode expected, double tolerance) {
+    private static void assertMatchesTransformers(LanguageModel model, JsonNode expected, double tolerance) {
         int[] prompt = ints(expected.path("prompt"));
         float[] logits = model.nextTokenLogits(prompt, () -> false);
         for (int i = 0; i < expected.path("logits").size(); i++) {
-            assertThat((double) logits[i * STRIDE])
+            assertThat((double) logits[i * LOGIT_STRIDE])
                     .isCloseTo(expected.path("logits").get(i).asDouble(), within(tolerance));
         }
         int[] greedy = ints(expected.path("greedy"));

@@ -30,7 +30,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
 class RealModelRemoteSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();
-    private static final List<String> FLAGS = List.of("-XX:+UseSerialGC");
+    private static final List<String> JVM_FLAGS = List.of("-XX:+UseSerialGC");
     /** A generous timeout that only guards against a hung command. */
     private static final Duration DEADLINE = Duration.ofMinutes(15);
     /** As in {@link RealModelSystemTest}. */
@@ -53,13 +53,13 @@ class RealModelRemoteSystemTest {
             lab.add();
             lab.add();
             cacheOnBothMachines(model);
-            Map<String, String> submitter = startCluster(model);
+            Map<String, String> clientEnvironment = startCluster(model);
             for (String file : List.of("sft.yaml", "train.jsonl", "validation.jsonl")) {
                 Files.copy(CASES.resolve(file), lab.folder(LAPTOP).resolve(file));
             }
 
-            String job = finish(on(LAPTOP, submitter, "submit", "sft.yaml"));
-            finish(on(LAPTOP, submitter, "download", job, "--out", "model", "--wait"));
+            String job = runToCompletion(steelCommandOn(LAPTOP, clientEnvironment, "submit", "sft.yaml"));
+            runToCompletion(steelCommandOn(LAPTOP, clientEnvironment, "download", job, "--out", "model", "--wait"));
 
             List<String> steps =
                     Files.readAllLines(lab.folder(NODE).resolve("node/state/jobs/" + job + "/metrics.jsonl"));
@@ -71,30 +71,31 @@ class RealModelRemoteSystemTest {
             Path question = Files.writeString(
                     folder.resolve("question"),
                     expected.at("/sft/answer/question").asText() + "\n");
-            assertThat(finish(on(LAPTOP, Map.of(), "chat", "model", "--greedy").redirectInput(question.toFile())))
+            assertThat(runToCompletion(steelCommandOn(LAPTOP, Map.of(), "chat", "model", "--greedy")
+                            .redirectInput(question.toFile())))
                     .isEqualTo(expected.at("/sft/answer/text").asText());
         }
     }
 
     private void cacheOnBothMachines(String model) throws Exception {
-        finish(SteelProcess.builder(
-                FLAGS, List.of("generate", "--model", model, "--prompt", "Hi", "--max-new-tokens=1")));
+        runToCompletion(SteelProcess.builder(
+                JVM_FLAGS, List.of("generate", "--model", model, "--prompt", "Hi", "--max-new-tokens=1")));
         Path cached = HubSettings.ofProcess().cache().resolve("models--" + model.replace("/", "--"));
         for (int machine : List.of(NODE, LAPTOP)) {
             Path cache = Files.createDirectories(lab.folder(machine).resolve("hub"));
-            finish(new ProcessBuilder("cp", "-a", cached.toString(), cache.toString()));
+            runToCompletion(new ProcessBuilder("cp", "-a", cached.toString(), cache.toString()));
         }
     }
 
     /** Starts the cluster and returns the environment variables that a client needs to submit jobs. */
     private Map<String, String> startCluster(String model) throws Exception {
-        Path disk = lab.folder(NODE);
-        finish(on(NODE, Map.of(), "cert", "init", "--host", lab.address(NODE)));
+        Path machineDir = lab.folder(NODE);
+        runToCompletion(steelCommandOn(NODE, Map.of(), "cert", "init", "--host", lab.address(NODE)));
         // Allow the model explicitly, because an offline node cannot confirm that it is public.
-        Files.writeString(disk.resolve("local.conf"), "steel.access.hub-models = [\"" + model + "\"]\n");
+        Files.writeString(machineDir.resolve("local.conf"), "steel.access.hub-models = [\"" + model + "\"]\n");
         Path log = folder.resolve("node.log");
         String arguments = "node --join steel-certs/node-1.join --dir node --config local.conf --workers 1 --https";
-        Process node = on(NODE, Map.of(), (Object[]) arguments.split(" "))
+        Process node = steelCommandOn(NODE, Map.of(), (Object[]) arguments.split(" "))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
@@ -102,24 +103,26 @@ class RealModelRemoteSystemTest {
                 .atMost(DEADLINE)
                 .until(() -> !node.isAlive() || Files.readString(log).contains("Token"));
         assertThat(node.isAlive()).as(Files.readString(log)).isTrue();
-        Files.copy(disk.resolve("node/ca.pem"), lab.folder(LAPTOP).resolve("ca.pem"));
-        String token = finish(on(NODE, Map.of(), "token", "create", "--role", "submitter", "--name", "ada"));
+        Files.copy(machineDir.resolve("node/ca.pem"), lab.folder(LAPTOP).resolve("ca.pem"));
+        String token = runToCompletion(
+                steelCommandOn(NODE, Map.of(), "token", "create", "--role", "submitter", "--name", "ada"));
         return Map.of(
                 "STEEL_CLUSTER", "https://" + lab.address(NODE) + ":7600", "STEEL_CA", "ca.pem", "STEEL_TOKEN", token);
     }
 
-    private ProcessBuilder on(int machine, Map<String, String> environment, Object... arguments) {
-        ProcessBuilder command = SteelProcess.builder(FLAGS, List.of(arguments));
-        Path disk = lab.folder(machine);
+    private ProcessBuilder steelCommandOn(int machine, Map<String, String> environment, Object... arguments) {
+        ProcessBuilder command = SteelProcess.builder(JVM_FLAGS, List.of(arguments));
+        Path machineDir = lab.folder(machine);
         command.environment().putAll(environment);
-        command.environment().put("XDG_CONFIG_HOME", disk.resolve("config").toString());
-        command.environment().put("HF_HUB_CACHE", disk.resolve("hub").toString());
+        command.environment()
+                .put("XDG_CONFIG_HOME", machineDir.resolve("config").toString());
+        command.environment().put("HF_HUB_CACHE", machineDir.resolve("hub").toString());
         command.environment().put("HF_HUB_OFFLINE", "1");
         return lab.wrapCommand(machine, command);
     }
 
     /** Runs a command, which must succeed, and returns its standard output. */
-    private String finish(ProcessBuilder command) throws IOException, InterruptedException {
+    private String runToCompletion(ProcessBuilder command) throws IOException, InterruptedException {
         Path out = folder.resolve("stdout");
         Path err = folder.resolve("stderr");
         Process process =

@@ -38,7 +38,7 @@ class RealModelSystemTest {
      */
     private static final double LOSS_TOLERANCE = 2e-3;
     /** The tolerance for gradient norms of 10 to 50, in percent. The causes are the same as for the loss. */
-    private static final double NORM_TOLERANCE = 0.5;
+    private static final double GRAD_NORM_TOLERANCE_PERCENT = 0.5;
 
     private static JsonNode expected;
     private static String model;
@@ -53,22 +53,22 @@ class RealModelSystemTest {
     }
 
     @Test
-    void generatesTheTokensOfTransformersAndStops() throws Exception {
+    void greedyGenerationMatchesTransformersAndStopsAtEos() throws Exception {
         assertAnswer(model, expected.path("answer"));
     }
 
     @Test
     void sftMatchesTransformersSurvivesAKilledWorkerAndExportsALlama() throws Exception {
         TrainedRun reference = train("sft");
-        assertSteps(reference, expected.at("/sft/steps"));
-        assertThat(generations(reference))
+        assertStepMetrics(reference, expected.at("/sft/steps"));
+        assertThat(generationCount(reference))
                 .as("generations of the run without faults")
                 .isEqualTo(1);
 
         TrainedRun killed = trainAndKillAWorker();
-        assertThat(generations(killed)).isGreaterThan(1);
+        assertThat(generationCount(killed)).isGreaterThan(1);
         killed.assertSameAs(reference, SFT_STEPS);
-        assertSteps(killed, expected.at("/sft/steps"));
+        assertStepMetrics(killed, expected.at("/sft/steps"));
 
         Path export = folder.resolve("export");
         steel("export", killed.dir(), "--out", export);
@@ -89,29 +89,31 @@ class RealModelSystemTest {
 
     @Test
     void dpoMatchesTransformers() throws Exception {
-        assertSteps(train("dpo"), expected.at("/dpo/steps"));
+        assertStepMetrics(train("dpo"), expected.at("/dpo/steps"));
     }
 
     /** Only the greedy answer of the first validation can be compared with transformers, not the sampled answers. */
     @Test
-    void grpoRewardsTheAnswerOfTransformersAndLearns() throws Exception {
+    void grpoValidationMatchesTransformersAndThePolicyIsUpdated() throws Exception {
         TrainedRun run = train("grpo");
 
         List<JsonNode> steps = lines(run.dir().resolve("metrics.jsonl"));
         assertThat(steps).hasSize(2);
         JsonNode first = steps.get(0);
-        assertThat(number(first, "validation_reward_before"))
+        assertThat(numericField(first, "validation_reward_before"))
                 .as("reward.sh gives the length of the answer")
                 .isEqualTo(expected.at("/grpo/validation_answer").asText().length());
-        assertThat(number(first, "reward_std")).isPositive();
-        assertThat(number(first, "grad_norm")).isPositive();
-        assertThat(number(first, "kl")).as("the policy equals the reference at the first step").isZero();
-        assertThat(number(steps.get(1), "kl")).isPositive();
-        assertThat(generations(run)).isEqualTo(1);
+        assertThat(numericField(first, "reward_std")).isPositive();
+        assertThat(numericField(first, "grad_norm")).isPositive();
+        assertThat(numericField(first, "kl"))
+                .as("the policy equals the reference at the first step")
+                .isZero();
+        assertThat(numericField(steps.get(1), "kl")).isPositive();
+        assertThat(generationCount(run)).isEqualTo(1);
     }
 
     @Test
-    void evalGivesTheLikelihoodsOfTransformers() throws Exception {
+    void evalLogLikelihoodsMatchTransformers() throws Exception {
         Path data = folder.resolve("data");
         Files.copy(
                 CASES.resolve("astronomy_test.csv"),
@@ -142,18 +144,18 @@ class RealModelSystemTest {
                 "--out",
                 out);
 
-        assertThat(number(samples(out, "ppl").get(0), "loss"))
-                .isCloseTo(number(expected.path("eval"), "loss"), within(LOSS_TOLERANCE));
+        assertThat(numericField(samples(out, "ppl").get(0), "loss"))
+                .isCloseTo(numericField(expected.path("eval"), "loss"), within(LOSS_TOLERANCE));
         List<JsonNode> questions = samples(out, "mmlu");
-        JsonNode letters = expected.at("/eval/letters");
-        assertThat(questions).hasSize(letters.size());
-        for (int question = 0; question < letters.size(); question++) {
-            for (int letter = 0; letter < 4; letter++) {
+        JsonNode choiceLogprobs = expected.at("/eval/letters");
+        assertThat(questions).hasSize(choiceLogprobs.size());
+        for (int question = 0; question < choiceLogprobs.size(); question++) {
+            for (int choice = 0; choice < 4; choice++) {
                 assertThat(questions
                                 .get(question)
-                                .at("/filtered_resps/" + letter + "/0")
+                                .at("/filtered_resps/" + choice + "/0")
                                 .asDouble())
-                        .isCloseTo(letters.get(question).get(letter).asDouble(), within(LOSS_TOLERANCE));
+                        .isCloseTo(choiceLogprobs.get(question).get(choice).asDouble(), within(LOSS_TOLERANCE));
             }
         }
     }
@@ -172,15 +174,15 @@ class RealModelSystemTest {
     }
 
     /** Compares every field that transformers computed. */
-    private static void assertSteps(TrainedRun run, JsonNode steps) throws IOException {
+    private static void assertStepMetrics(TrainedRun run, JsonNode steps) throws IOException {
         List<JsonNode> metrics = lines(run.dir().resolve("metrics.jsonl"));
         assertThat(metrics).hasSize(steps.size());
         for (int step = 0; step < steps.size(); step++) {
             for (Map.Entry<String, JsonNode> field : steps.get(step).properties()) {
-                var assertion = assertThat(number(metrics.get(step), field.getKey()))
+                var assertion = assertThat(numericField(metrics.get(step), field.getKey()))
                         .as("%s of step %s", field.getKey(), step + 1);
                 if (field.getKey().equals("grad_norm")) {
-                    assertion.isCloseTo(field.getValue().asDouble(), withinPercentage(NORM_TOLERANCE));
+                    assertion.isCloseTo(field.getValue().asDouble(), withinPercentage(GRAD_NORM_TOLERANCE_PERCENT));
                 } else {
                     assertion.isCloseTo(field.getValue().asDouble(), within(LOSS_TOLERANCE));
                 }
@@ -202,7 +204,7 @@ class RealModelSystemTest {
             List<ProcessHandle> workers = node.children().toList();
             assertThat(workers).as(Files.readString(folder.resolve("stderr"))).hasSize(2);
             workers.get(0).destroyForcibly();
-            finish(node);
+            awaitSuccess(node);
         } finally {
             node.destroyForcibly();
         }
@@ -211,7 +213,7 @@ class RealModelSystemTest {
 
     /** Runs a command, which must succeed, and returns its standard output. */
     private String steel(Object... arguments) throws Exception {
-        return finish(start(arguments));
+        return awaitSuccess(start(arguments));
     }
 
     private Process start(Object... arguments) throws IOException {
@@ -223,7 +225,7 @@ class RealModelSystemTest {
                 .start();
     }
 
-    private String finish(Process process) throws Exception {
+    private String awaitSuccess(Process process) throws Exception {
         try {
             boolean ended = process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS);
             assertThat(ended && process.exitValue() == 0)
@@ -235,7 +237,7 @@ class RealModelSystemTest {
         }
     }
 
-    private static long generations(TrainedRun run) throws IOException {
+    private static long generationCount(TrainedRun run) throws IOException {
         return lines(run.dir().resolve("events.jsonl")).stream()
                 .filter(event -> event.path("type").asText().equals("generation"))
                 .count();
@@ -249,7 +251,7 @@ class RealModelSystemTest {
         }
     }
 
-    private static double number(JsonNode line, String field) {
+    private static double numericField(JsonNode line, String field) {
         assertThat(line.path(field).isNumber()).as("%s in %s", field, line).isTrue();
         return line.path(field).asDouble();
     }

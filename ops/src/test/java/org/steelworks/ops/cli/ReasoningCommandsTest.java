@@ -23,7 +23,7 @@ class ReasoningCommandsTest {
 
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
-    void shouldMatchAnswersWithoutTheReasoningOfEitherSide(boolean templateOpensTag, boolean specialTags)
+    void shouldStripReasoningFromPredictionAndTargetBeforeMatching(boolean templateOpensTag, boolean specialTags)
             throws IOException {
         Path model = TinyReasoner.write(folder.resolve("model"), templateOpensTag, specialTags);
         Path data = Files.writeString(
@@ -80,7 +80,7 @@ class ReasoningCommandsTest {
     }
 
     @Test
-    void shouldKeepBothTagsAroundReasoningThatWasCutOff() throws IOException {
+    void shouldWrapTruncatedReasoningInThinkTags() throws IOException {
         Path model = TinyReasoner.write(folder.resolve("model"), true, false);
         Path saved = folder.resolve("chat.jsonl");
 

@@ -39,7 +39,7 @@ class RecipeCommandsTest {
     private Path recipe;
 
     @BeforeEach
-    void write() throws IOException {
+    void writeRecipe() throws IOException {
         Files.copy(TinyModel.golden("raw_raw/config.json"), folder.resolve("tiny.json"));
         Files.writeString(Files.createDirectories(folder.resolve("shards")).resolve("a.bin"), "");
         recipe = Files.writeString(folder.resolve("recipe.yaml"), RECIPE);
@@ -58,12 +58,12 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void validatesAndNamesEverythingWrong() throws IOException {
+    void validateReportsEveryError() throws IOException {
         assertThat(CliRun.of("config", "validate", recipe).out()).contains("recipe.yaml: ok");
-        Path wrong = Files.writeString(
+        Path invalidRecipe = Files.writeString(
                 folder.resolve("wrong.yaml"),
                 RECIPE.replace("  steps: 20", "  stepps: 20").replace("micro_batch: 4", "micro_batch: four"));
-        CliRun run = CliRun.of("config", "validate", wrong, recipe);
+        CliRun run = CliRun.of("config", "validate", invalidRecipe, recipe);
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err())
                 .contains("wrong.yaml:8")
@@ -76,7 +76,7 @@ class RecipeCommandsTest {
         assertThat(missing.exitCode()).isEqualTo(4);
         assertThat(missing.err()).contains("none.yaml: there is no such file");
         assertThat(missing.out()).contains("recipe.yaml: ok");
-        assertThat(CliRun.of("config", "validate", none, wrong, recipe).exitCode())
+        assertThat(CliRun.of("config", "validate", none, invalidRecipe, recipe).exitCode())
                 .isEqualTo(2);
         assertThat(CliRun.of("config", "print", folder.resolve("none.yaml")).exitCode())
                 .isEqualTo(4);
@@ -87,7 +87,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void warnsAboutRepeatedDataAndAMaskedEndToken() throws IOException {
+    void warnsAboutRepeatedDataAndAMaskedEosToken() throws IOException {
         Path tiny = TinyRun.write(folder.resolve("run"), 200);
 
         // 200 steps of 2 sequences over 64 blocks
@@ -123,21 +123,24 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void namesFilesThatAreMissingWithKeyAndLine() throws IOException {
-        Path later = Files.writeString(
+    void reportsMissingFilesWithKeyAndLine() throws IOException {
+        Path recipeWithMissingFiles = Files.writeString(
                 folder.resolve("later.yaml"),
                 RECIPE.replace("[{path: shards}]", "[{path: shards}, {path: 以后}]")
                         .replace("  config: tiny.json", "  config: tiny.json\n  init: none"));
 
-        CliRun valid = CliRun.of("config", "validate", later);
-        assertThat(valid.exitCode()).as("missing files are only a warning, because another stage may create them").isZero();
+        CliRun valid = CliRun.of("config", "validate", recipeWithMissingFiles);
+        assertThat(valid.exitCode())
+                .as("missing files are only a warning, because another stage may create them")
+                .isZero();
         assertThat(valid.out()).contains("later.yaml: ok");
         assertThat(valid.err())
-                .contains("warning: " + later + ":4: model.init: there is no " + folder.resolve("none"))
-                .contains(later + ":6: data.train[1].path: there is no " + folder.resolve("以后"))
+                .contains(
+                        "warning: " + recipeWithMissingFiles + ":4: model.init: there is no " + folder.resolve("none"))
+                .contains(recipeWithMissingFiles + ":6: data.train[1].path: there is no " + folder.resolve("以后"))
                 .doesNotContain("data.train[0]");
 
-        CliRun plan = CliRun.of("plan", later, "--json", "--set", "train.device=cuda");
+        CliRun plan = CliRun.of("plan", recipeWithMissingFiles, "--json", "--set", "train.device=cuda");
         assertThat(plan.exitCode()).isEqualTo(2);
         assertThat(plan.err()).contains("data.train[1].path");
         assertThat(JSON.readTree(plan.out()).path("parameters").asLong())
@@ -188,7 +191,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void planAcceptsSteelLlmsRecipeAndComparesItWithAGpu() throws IOException {
+    void planChecksTheSteelLlmRecipeAgainstGpuMemory() throws IOException {
         Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
         String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
 
@@ -202,7 +205,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void planKeepsPartialSumsOnTheHostOfAFullGpuAndRecommendsASpare() throws IOException {
+    void planOffloadsPartialSumsFromAFullGpuAndRecommendsASpareWorker() throws IOException {
         Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
         String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
         List<Object> arguments = new ArrayList<>(List.of(
@@ -324,14 +327,15 @@ class RecipeCommandsTest {
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode plan = JSON.readTree(run.out());
         JsonNode network = plan.path("network");
-        long gradient = 4 * plan.path("parameters").asLong();
-        assertThat(network.path("all_bytes").asLong()).isEqualTo(2 * gradient);
-        long busiest = network.path("gradient_bytes").asLong()
+        long gradientBytes = 4 * plan.path("parameters").asLong();
+        assertThat(network.path("all_bytes").asLong()).isEqualTo(2 * gradientBytes);
+        long busiestMachineBytes = network.path("gradient_bytes").asLong()
                 + network.path("result_bytes").asLong();
-        assertThat(busiest).isBetween(gradient, 2 * gradient);
+        assertThat(busiestMachineBytes).isBetween(gradientBytes, 2 * gradientBytes);
         double rate = Math.min(
                 125e6 * 1448 / 1514, network.path("data_plane_bytes_per_second").asDouble());
-        assertThat(network.path("step_seconds").asDouble()).isCloseTo(busiest / rate, withinPercentage(0.001));
+        assertThat(network.path("step_seconds").asDouble())
+                .isCloseTo(busiestMachineBytes / rate, withinPercentage(0.001));
         assertThat(plan.path("scaling").findValuesAsText("workers")).containsExactly("2", "4", "8");
         assertThat(CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--link", "1kbit")
                         .out())
@@ -344,7 +348,7 @@ class RecipeCommandsTest {
     }
 
     @Test
-    void doctorFindsWhatItNeeds() throws IOException {
+    void doctorChecksThePrerequisites() throws IOException {
         CliRun run = CliRun.of("doctor", "--json");
         JsonNode findings = JSON.readTree(run.out());
         assertThat(findings.findValuesAsText("item")).contains("java", "memory", "/dev/shm", "libtorch");

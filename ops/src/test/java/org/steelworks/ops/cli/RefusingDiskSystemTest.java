@@ -33,11 +33,11 @@ class RefusingDiskSystemTest {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
         Path run = dir.resolve("run");
         Path checkpoints = run.resolve("checkpoints");
-        Path aside = run.resolve("aside");
+        Path movedCheckpoints = run.resolve("aside");
         try (LocalNode node = LocalNode.start(new LocalNode.Options(dir.resolve("node"), 1, 1, 0, Map.of()))) {
             JobId job = submit(node, recipe, run);
             await(node, job, view -> view.step() >= 5);
-            Files.move(checkpoints, aside);
+            Files.move(checkpoints, movedCheckpoints);
             Files.writeString(checkpoints, "in the way");
 
             JobView waiting = await(
@@ -47,7 +47,7 @@ class RefusingDiskSystemTest {
                             && view.reason().startsWith("the checkpoint of step " + STEPS + " could not be written"));
             assertThat(waiting.state()).isEqualTo(JobState.RUNNING);
             Files.delete(checkpoints);
-            Files.move(aside, checkpoints);
+            Files.move(movedCheckpoints, checkpoints);
 
             assertThat(await(node, job, view -> view.state().ended()).state()).isEqualTo(JobState.SUCCEEDED);
         }

@@ -31,18 +31,18 @@ class ReleasedCallsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-calls");
     private static final Path RUN = ROOT.resolve("run");
     private static final Path RECIPE = ROOT.resolve("work/sft.yaml");
-    private static final Path ROWS = RUN.resolve("examples/train-2/rows_0000000000.bin");
+    private static final Path TOKENIZED_ROWS_FILE = RUN.resolve("examples/train-2/rows_0000000000.bin");
 
     /** Another CPU rounds fp32 sums differently, by about 1e-7 each. */
     private static final double CROSS_CPU_TOLERANCE = 1e-3;
 
     private ReleasedFolders folders;
-    private byte[] rows;
+    private byte[] originalRowBytes;
 
     @BeforeEach
     void extractFolders() throws IOException {
         folders = ReleasedFolders.extract("calls.zip", ROOT);
-        rows = Files.readAllBytes(ROWS);
+        originalRowBytes = Files.readAllBytes(TOKENIZED_ROWS_FILE);
     }
 
     @AfterEach
@@ -51,36 +51,37 @@ class ReleasedCallsSystemTest {
     }
 
     @Test
-    void shouldResumeFromTheRecipeFileWithoutWeights() throws Exception {
-        succeed("train", RECIPE, "--dir", RUN, "--workers", 1, "--port", 0, "--resume", "--new-chapter");
+    void shouldResumeFromARecipeWithoutMixtureWeights() throws Exception {
+        runSuccessfully("train", RECIPE, "--dir", RUN, "--workers", 1, "--port", 0, "--resume", "--new-chapter");
 
-        String[] released = ReleasedFolders.columns("calls-ends.txt", "run");
+        String[] expectedColumns = ReleasedFolders.columns("calls-ends.txt", "run");
         List<String> metrics = Files.readAllLines(RUN.resolve("metrics.jsonl"));
-        assertThat(ROWS).hasBinaryContent(rows);
-        assertThat(succeed("data", "show", RUN, "--step", 43) + succeed("data", "show", RUN, "--step", 44))
+        assertThat(TOKENIZED_ROWS_FILE).hasBinaryContent(originalRowBytes);
+        assertThat(runSuccessfully("data", "show", RUN, "--step", 43)
+                        + runSuccessfully("data", "show", RUN, "--step", 44))
                 .containsSubsequence("many 4", "few 0", "many 0", "few 1");
         assertThat(new ObjectMapper()
                         .readTree(metrics.get(metrics.size() - 1))
                         .path("loss")
                         .asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
+                .isCloseTo(Double.parseDouble(expectedColumns[3]), within(CROSS_CPU_TOLERANCE));
         // Results are bit-identical only on the same CPU model. A different model starts a new chapter.
         if (StepLedgerReader.chapter(new DirectoryStore(RUN), "").number() == 1) {
             assertThat(ReleasedFolders.actualDigests(RUN))
-                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
+                    .isEqualTo(new ReleasedFolders.RunDigests(expectedColumns[1], expectedColumns[2]));
         }
     }
 
     @Test
-    void shouldResolveTheRecipeAsThatCommitDidForARepeatedKey() throws IOException {
+    void shouldReproduceTheLegacyResolvedRecipeForIdempotentResubmission() throws IOException {
         assertThat(Files.readString(RUN.resolve("recipe.resolved.yaml")))
                 .endsWith(MixtureWeightDefault.withLegacyDefaults(
-                                OnePromptTest.read(RECIPE, List.of("cluster.workers.max=1")))
+                                PromptConsistencyTest.read(RECIPE, List.of("cluster.workers.max=1")))
                         .resolvedYaml());
     }
 
     @Test
-    void shouldGiveAForkWithoutWeightsTheSizesOfTheFiles() throws IOException {
+    void shouldDefaultAForksMixtureWeightsToDatasetSizes() throws IOException {
         String files = "data.train=[{path: @/many.jsonl}, {path: @/few.jsonl}]".replace("@", ROOT + "/work");
         try (RecordedRun parent = RecordedRun.open(RUN)) {
             assertThat(new ForkRequest(5, List.of(files), List.of(), 0)
@@ -93,18 +94,18 @@ class ReleasedCallsSystemTest {
     }
 
     @Test
-    void shouldNotReplaceLostRowsByOthers() throws IOException {
+    void shouldRefuseToRebuildTokenizedRowsFromChangedData() throws IOException {
         Files.delete(RUN.resolve("examples/rows.json"));
         Files.writeString(ROOT.resolve("work/few.jsonl"), "{\"question\": \"a\", \"answer\": \"b\"}");
-        RunSpec.Training spec = RecipeOptions.forResume(OnePromptTest.read(RECIPE, List.of()), RUN)
+        RunSpec.Training spec = RecipeOptions.forResume(PromptConsistencyTest.read(RECIPE, List.of()), RUN)
                 .training();
 
         assertThatThrownBy(() -> TuningRun.prepare(spec, RUN)).hasMessageContaining("gives other rows");
-        assertThat(ROWS).hasBinaryContent(rows);
+        assertThat(TOKENIZED_ROWS_FILE).hasBinaryContent(originalRowBytes);
         assertThat(TuningRun.isPrepared(RUN)).isFalse();
     }
 
-    private static String succeed(Object... arguments) {
+    private static String runSuccessfully(Object... arguments) {
         CliRun result = CliRun.of(arguments);
         assertThat(result.exitCode()).as(result.err()).isZero();
         return result.out();

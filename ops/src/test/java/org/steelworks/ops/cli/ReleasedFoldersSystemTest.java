@@ -59,12 +59,12 @@ class ReleasedFoldersSystemTest {
             assertThat(job(node, 2).path("reason").asText()).isEmpty();
             assertThat(job(node, 3).path("reason").asText()).isEmpty();
         }
-        boolean sameChapter = assertEnd("cluster/node/jobs/pretrain-0002", 12);
+        boolean sameChapter = assertFinalState("cluster/node/jobs/pretrain-0002", 12);
         if (sameChapter) {
             assertThat(chapter("cluster/node/jobs/pretrain-0003").number()).isEqualTo(1);
-            assertSameEnd("cluster/node/jobs/pretrain-0003");
+            assertDigestsMatchRelease("cluster/node/jobs/pretrain-0003");
         }
-        assertSameEnd("cluster/node/jobs/pretrain-0001");
+        assertDigestsMatchRelease("cluster/node/jobs/pretrain-0001");
     }
 
     @Test
@@ -80,16 +80,16 @@ class ReleasedFoldersSystemTest {
                 "--new-chapter");
 
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertEnd("run", 20);
+        assertFinalState("run", 20);
     }
 
     /**
      * Checks a finished run. Returns true if it stayed in its first chapter, and so matches the release bit for bit.
      */
-    private static boolean assertEnd(String run, long resumeStep) throws Exception {
+    private static boolean assertFinalState(String run, long resumeStep) throws Exception {
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
-            assertSameEnd(run);
+            assertDigestsMatchRelease(run);
             return true;
         }
         assertThat(chapter.step()).isEqualTo(resumeStep);
@@ -100,7 +100,7 @@ class ReleasedFoldersSystemTest {
         return false;
     }
 
-    private static void assertSameEnd(String run) throws Exception {
+    private static void assertDigestsMatchRelease(String run) throws Exception {
         assertThat(ReleasedFolders.actualDigests(path(run))).isEqualTo(ReleasedFolders.expectedDigests(run));
     }
 

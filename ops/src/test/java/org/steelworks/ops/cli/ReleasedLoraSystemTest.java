@@ -37,7 +37,7 @@ import org.steelworks.ops.admin.join.JoinBundle;
 @Timeout(400)
 class ReleasedLoraSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-lora");
-    private static final Path JOIN = ROOT.resolve("certs/node-1.join");
+    private static final Path JOIN_BUNDLE = ROOT.resolve("certs/node-1.join");
     private static final Path INVITATION = ROOT.resolve("work/workers.invite");
     private static final String RECORDED_PORT = "19701";
     private static final String JOB = "sft-0001";
@@ -73,7 +73,7 @@ class ReleasedLoraSystemTest {
     @Test
     void shouldKeepTheUploadsTheInvitationAndTheJobOfACluster() throws Exception {
         String port = Integer.toString(FreePort.find());
-        for (Path file : List.of(JOIN, INVITATION)) {
+        for (Path file : List.of(JOIN_BUNDLE, INVITATION)) {
             Files.writeString(file, Files.readString(file).replace(RECORDED_PORT, port));
         }
         httpPort = FreePort.find();
@@ -83,7 +83,7 @@ class ReleasedLoraSystemTest {
         Path run = ROOT.resolve("cluster/state/jobs/" + JOB);
         Chapter before = chapter(run);
         Process node = SteelProcess.start(
-                log, flags, List.of("node", "--join", JOIN, "--dir", ROOT.resolve("cluster"), "--workers", 1));
+                log, flags, List.of("node", "--join", JOIN_BUNDLE, "--dir", ROOT.resolve("cluster"), "--workers", 1));
         try {
             await().atMost(DEADLINE)
                     .until(() -> !node.isAlive() || Files.readString(log).contains("Token"));
@@ -99,15 +99,15 @@ class ReleasedLoraSystemTest {
 
             Disk.delete(ROOT.resolve("work/plain"));
             steel("resume", JOB, "--new-chapter");
-            JsonNode end = await().atMost(DEADLINE)
+            JsonNode finishedJob = await().atMost(DEADLINE)
                     .pollInterval(Duration.ofMillis(500))
                     .until(() -> JSON.readTree(steel("job", JOB, "--json")), job -> List.of("succeeded", "failed")
                             .contains(job.path("state").asText()));
-            assertThat(end.path("reason").asText()).isEmpty();
+            assertThat(finishedJob.path("reason").asText()).isEmpty();
         } finally {
             SteelProcess.kill(node);
         }
-        assertEnd(run, "lora", before);
+        assertFinalState(run, "lora", before);
     }
 
     private static JoinBundle enrol(String name) throws IOException {
@@ -120,19 +120,19 @@ class ReleasedLoraSystemTest {
     private static void resume(String name, Object... command) throws Exception {
         Path run = ROOT.resolve(name);
         Chapter before = chapter(run);
-        succeed(command, "--dir", run, "--workers", 1, "--resume", "--new-chapter");
-        assertEnd(run, name, before);
+        runSuccessfully(command, "--dir", run, "--workers", 1, "--resume", "--new-chapter");
+        assertFinalState(run, name, before);
     }
 
-    private static void assertEnd(Path run, String name, Chapter before) throws Exception {
-        String[] released = ReleasedFolders.columns("lora-ends.txt", name);
+    private static void assertFinalState(Path run, String name, Chapter before) throws Exception {
+        String[] expectedColumns = ReleasedFolders.columns("lora-ends.txt", name);
         List<String> metrics = Files.readAllLines(run.resolve("metrics.jsonl"));
         assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), within(CROSS_CPU_TOLERANCE));
+                .isCloseTo(Double.parseDouble(expectedColumns[3]), within(CROSS_CPU_TOLERANCE));
         Chapter after = chapter(run);
         if (after.number() == before.number()) {
             assertThat(ReleasedFolders.actualDigests(run))
-                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
+                    .isEqualTo(new ReleasedFolders.RunDigests(expectedColumns[1], expectedColumns[2]));
         } else {
             assertThat(after.differs()).contains("cpu.").doesNotContain("kernels was", "arithmetic was");
         }
@@ -143,11 +143,11 @@ class ReleasedLoraSystemTest {
     }
 
     private String steel(Object... command) {
-        return succeed(
+        return runSuccessfully(
                 command, "--cluster", "http://127.0.0.1:" + httpPort, "--token-file", ROOT.resolve("work/ada.token"));
     }
 
-    private static String succeed(Object[] command, Object... options) {
+    private static String runSuccessfully(Object[] command, Object... options) {
         CliRun result =
                 CliRun.of(Stream.concat(Stream.of(command), Stream.of(options)).toArray());
         assertThat(result.exitCode()).as(result.err()).isZero();

@@ -60,11 +60,12 @@ class ReleasedTuningSystemTest {
         try (LocalNode node = LocalNode.start(new LocalNode.Options(ROOT.resolve("cluster/node"), 1, 1, 0, Map.of()))) {
             for (String job : JOBS) {
                 String kind = job.substring(0, job.indexOf('-'));
-                CliRun again = steel(node, "submit", ROOT.resolve("work/" + kind + ".yaml"), "--key", "first-" + kind);
-                assertThat(again.out().strip()).as(again.err()).isEqualTo(job);
+                CliRun resubmitted =
+                        steel(node, "submit", ROOT.resolve("work/" + kind + ".yaml"), "--key", "first-" + kind);
+                assertThat(resubmitted.out().strip()).as(resubmitted.err()).isEqualTo(job);
                 assertThat(job(node, job).path("state").asText()).isEqualTo("stopped");
             }
-            CliRun other = steel(
+            CliRun conflicting = steel(
                     node,
                     "submit",
                     ROOT.resolve("work/sft.yaml"),
@@ -72,19 +73,19 @@ class ReleasedTuningSystemTest {
                     "first-sft",
                     "--set",
                     "data.template=model");
-            assertThat(other.err()).contains("was used for another request");
+            assertThat(conflicting.err()).contains("was used for another request");
 
             // On the same CPU, --new-chapter has no effect on SFT, but would switch DPO and GRPO to a newer arithmetic
             // version.
             boolean newChapter = true;
             for (String job : JOBS) {
                 String run = "cluster/node/jobs/" + job;
-                String digest = digest(run);
-                long stopped = job(node, job).path("step").asLong();
+                String recipeDigest = recipeDigest(run);
+                long stoppedStep = job(node, job).path("step").asLong();
 
                 resume(node, job, newChapter);
 
-                assertEnd(run, stopped, digest);
+                assertFinalState(run, stoppedStep, recipeDigest);
                 assertThat(chapter(run).number() == 1 || newChapter).isTrue();
                 newChapter = chapter(run).number() > 1;
             }
@@ -114,18 +115,18 @@ class ReleasedTuningSystemTest {
                         .without("arithmetic")
                         .toString());
 
-        succeed("train", recipe, "--dir", run, "--workers", 1, "--resume");
-        succeed("continue", run, "--steps", "+2", "--workers", 1);
+        runSuccessfully("train", recipe, "--dir", run, "--workers", 1, "--resume");
+        runSuccessfully("continue", run, "--steps", "+2", "--workers", 1);
         assertThat(chapter("older").number()).isEqualTo(1);
-        succeed("continue", run, "--steps", "+2", "--workers", 1, "--new-chapter");
+        runSuccessfully("continue", run, "--steps", "+2", "--workers", 1, "--new-chapter");
 
         assertThat(chapter("older").step()).isEqualTo(4);
         assertThat(chapter("older").differs()).isEqualTo("arithmetic was 1, now 2");
-        CliRun verified = succeed("ledger", "verify", run);
+        CliRun verified = runSuccessfully("ledger", "verify", run);
         assertThat(verified.out() + verified.err()).doesNotContain("skipped", "fingerprint item");
     }
 
-    private static CliRun succeed(Object... arguments) {
+    private static CliRun runSuccessfully(Object... arguments) {
         CliRun run = CliRun.of(arguments);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run;
@@ -134,11 +135,11 @@ class ReleasedTuningSystemTest {
     private static void resume(LocalNode node, String job, boolean newChapter) {
         CliRun resumed = newChapter ? steel(node, "resume", job, "--new-chapter") : steel(node, "resume", job);
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        JsonNode end = Awaitility.await(job + " ends")
+        JsonNode finishedJob = Awaitility.await(job + " ends")
                 .atMost(Duration.ofSeconds(200))
                 .until(() -> job(node, job), view -> List.of("succeeded", "failed")
                         .contains(view.path("state").asText()));
-        assertThat(end.path("reason").asText()).isEmpty();
+        assertThat(finishedJob.path("reason").asText()).isEmpty();
     }
 
     private static Chapter chapter(String run) throws IOException {
@@ -147,12 +148,12 @@ class ReleasedTuningSystemTest {
 
     /**
      * Faster counterparts are {@link #shouldKeepIdempotencyKeysAndResumeJobs} and
-     * {@link OnePromptTest#shouldResumeWithTheTemplateOfTheRun}.
+     * {@link PromptConsistencyTest#shouldResumeWithTheTemplateOfTheRun}.
      */
     @Test
     @Tag("long")
     void shouldResumeAKilledRunFromItsRecipeFile() throws Exception {
-        String digest = digest("run");
+        String recipeDigest = recipeDigest("run");
 
         CliRun resumed = CliRun.of(
                 "train",
@@ -165,7 +166,7 @@ class ReleasedTuningSystemTest {
                 "--new-chapter");
 
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertEnd("run", 10, digest);
+        assertFinalState("run", 10, recipeDigest);
     }
 
     /**
@@ -173,14 +174,14 @@ class ReleasedTuningSystemTest {
      * qwen template.
      */
     @Test
-    void shouldPromptARunAsItWasTrained() throws IOException {
+    void shouldUseTheTrainingChatTemplateForInference() throws IOException {
         Path export = ROOT.resolve("export");
         CliRun exported = CliRun.of("export", ROOT.resolve("run"), "--out", export);
         assertThat(exported.exitCode()).as(exported.err()).isZero();
 
         for (Path model : List.of(ROOT.resolve("run"), export)) {
-            assertThat(OnePromptTest.inferencePrompt(model))
-                    .isEqualTo(OnePromptTest.chatMl("You are a helpful assistant."));
+            assertThat(PromptConsistencyTest.inferencePrompt(model))
+                    .isEqualTo(PromptConsistencyTest.chatMl("You are a helpful assistant."));
         }
         JsonNode generation =
                 JSON.readTree(export.resolve("generation_config.json").toFile());
@@ -188,23 +189,23 @@ class ReleasedTuningSystemTest {
         assertThat(generation.path("temperature").asDouble()).isEqualTo(0.6);
     }
 
-    private static void assertEnd(String run, long resumeStep, String digest) throws Exception {
-        String[] released = ReleasedFolders.columns("tuning-ends.txt", run);
-        assertThat(digest(run)).isEqualTo(digest);
+    private static void assertFinalState(String run, long resumeStep, String recipeDigest) throws Exception {
+        String[] expectedColumns = ReleasedFolders.columns("tuning-ends.txt", run);
+        assertThat(recipeDigest(run)).isEqualTo(recipeDigest);
         List<String> metrics = Files.readAllLines(ROOT.resolve(run).resolve("metrics.jsonl"));
         assertThat(JSON.readTree(metrics.get(metrics.size() - 1)).path("loss").asDouble())
-                .isCloseTo(Double.parseDouble(released[3]), CROSS_CPU_TOLERANCE);
+                .isCloseTo(Double.parseDouble(expectedColumns[3]), CROSS_CPU_TOLERANCE);
         Chapter chapter = chapter(run);
         if (chapter.number() == 1) {
             assertThat(ReleasedFolders.actualDigests(ROOT.resolve(run)))
-                    .isEqualTo(new ReleasedFolders.RunDigests(released[1], released[2]));
+                    .isEqualTo(new ReleasedFolders.RunDigests(expectedColumns[1], expectedColumns[2]));
         } else {
             assertThat(chapter.step()).isEqualTo(resumeStep);
             assertThat(chapter.differs()).doesNotContain("kernels was");
         }
     }
 
-    private static String digest(String run) throws IOException {
+    private static String recipeDigest(String run) throws IOException {
         return Files.readAllLines(ROOT.resolve(run).resolve("recipe.resolved.yaml"))
                 .get(0);
     }

@@ -32,7 +32,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 class RestartSystemTest {
     private static final int RESTARTS = Integer.getInteger("steel.restarts", 3);
     /** The number of steps to train after the last restart. */
-    private static final int LAST_STEPS = 30;
+    private static final int STEPS_AFTER_LAST_RESTART = 30;
     /** The maximum time for which the cluster runs before SIGTERM. */
     private static final int MAX_UPTIME_MS = 8_000;
 
@@ -75,8 +75,8 @@ class RestartSystemTest {
             long before = trained.steps();
             Awaitility.await("the run goes on")
                     .atMost(Duration.ofMinutes(2))
-                    .until(() ->
-                            trained.steps() >= before + LAST_STEPS && state(id).equals("running"));
+                    .until(() -> trained.steps() >= before + STEPS_AFTER_LAST_RESTART
+                            && state(id).equals("running"));
             assertThat(steel("stop", id).exitCode()).isZero();
             Awaitility.await("the end of the run")
                     .atMost(Duration.ofMinutes(2))
@@ -90,12 +90,12 @@ class RestartSystemTest {
         assertNoRollback(steps);
     }
 
-    private static final List<String> FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
+    private static final List<String> JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m");
 
     private Process startCluster() throws IOException {
         return SteelProcess.start(
                 dir.resolve("up.log"),
-                FLAGS,
+                JVM_FLAGS,
                 List.of("up", "--dir", dir.resolve("cluster"), "--workers", 1, "--port", port, "--no-save"));
     }
 
@@ -135,15 +135,15 @@ class RestartSystemTest {
     /** Checks that the newest checkpoint covers every step in the ledger. */
     private void assertAllStepsSaved() throws IOException {
         Path ledger = run().resolve("ledger.jsonl");
-        long decided = Files.exists(ledger) ? Files.readAllLines(ledger).size() : 0;
-        long saved = decided == 0
+        long ledgerSteps = Files.exists(ledger) ? Files.readAllLines(ledger).size() : 0;
+        long checkpointStep = ledgerSteps == 0
                 ? 0
                 : new CheckpointCatalog(new DirectoryStore(run().resolve("checkpoints")))
                         .list().stream()
                                 .mapToLong(CheckpointCatalog.Listing::step)
                                 .max()
                                 .orElse(0);
-        assertThat(saved).as(clusterLog()).isEqualTo(decided);
+        assertThat(checkpointStep).as(clusterLog()).isEqualTo(ledgerSteps);
     }
 
     /** Checks that no generation started at an earlier step than its predecessor had reached. */

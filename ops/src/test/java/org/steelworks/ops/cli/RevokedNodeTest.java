@@ -50,7 +50,7 @@ class RevokedNodeTest {
         shutdowns.forEach(CompletableFuture::join);
     }
 
-    private String cert(Object... arguments) {
+    private String runCertCommand(Object... arguments) {
         List<Object> all = new ArrayList<>(List.of("cert"));
         all.addAll(List.of(arguments));
         all.addAll(List.of("--dir", dir.resolve("certs")));
@@ -59,9 +59,9 @@ class RevokedNodeTest {
         return run.out().strip();
     }
 
-    private NodeSettings settings(JoinBundle bundle, String changes) throws IOException {
+    private NodeSettings settings(JoinBundle bundle, String overrides) throws IOException {
         Path folder = dir.resolve(bundle.node());
-        Config config = ConfigFactory.parseString(changes)
+        Config config = ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseMap(
                         Map.of("steel.node.dir", folder.resolve("state").toString())))
                 .withFallback(
@@ -82,7 +82,7 @@ class RevokedNodeTest {
         return new Enrolment(invitation, new EnrolmentOptions(name, null, 0, 0, dir.resolve(name), "")).enrolIfNeeded();
     }
 
-    private static void contact(Node from, Node to) {
+    private static void ping(Node from, Node to) {
         from.system()
                 .classicSystem()
                 .actorSelection(to.system().address() + "/system/cluster")
@@ -92,44 +92,44 @@ class RevokedNodeTest {
     }
 
     @Test
-    void shouldRefuseFalseClaimsAndRevokedCertificates() throws Exception {
+    void shouldRejectUncertifiedRolesOrNamesAndRevokedCertificates() throws Exception {
         JoinBundle controlBundle =
-                JoinBundle.read(Path.of(cert("init", "--host", "127.0.0.1", "--port", FreePort.find())));
+                JoinBundle.read(Path.of(runCertCommand("init", "--host", "127.0.0.1", "--port", FreePort.find())));
         NodeSettings settings = settings(controlBundle, "");
         Node control = start(settings).join();
         PeerCertificates peers = PeerCertificates.of(control.system());
         try (RegistryService registry = RegistryService.start(
                 controlBundle, dir.resolve("node-1"), settings.jobs().database())) {
             registry.serve("", control::system);
-            Invitation invitation =
-                    Invitation.read(Path.of(cert("invite", "--uses", 2))).orElseThrow();
-            Path file = Path.of(cert("node", "filed", "--host", "127.0.0.1", "--port", 0));
-            JoinBundle filed = JoinBundle.read(file);
+            Invitation invitation = Invitation.read(Path.of(runCertCommand("invite", "--uses", 2)))
+                    .orElseThrow();
+            Path file = Path.of(runCertCommand("node", "filed", "--host", "127.0.0.1", "--port", 0));
+            JoinBundle workerBundle = JoinBundle.read(file);
 
             var unused = start(settings(
                     enrol(invitation, "promoted"), "steel.node { roles = [control], port = " + FreePort.find() + " }"));
             unused = start(settings(enrol(invitation, "renamed"), "steel.node.name = other"));
-            Node worker = start(settings(filed, "")).join();
+            Node worker = start(settings(workerBundle, "")).join();
 
             await().atMost(DEADLINE).untilAsserted(() -> {
                 assertThat(JoinRefusals.reason("promoted")).contains("claims the role control");
                 assertThat(JoinRefusals.reason("renamed")).contains("claims the name other");
                 assertThat(peers.members()).containsOnlyKeys("node-1", "filed");
-                contact(worker, control);
+                ping(worker, control);
             });
 
-            cert("revoke", "filed");
+            runCertCommand("revoke", "filed");
 
             assertThat(file).doesNotExist();
             assertThat(peers.members()).containsOnlyKeys("node-1");
             assertThat(Files.readString(dir.resolve("node-1/revoked.txt"))).startsWith("filed ");
-            assertThatThrownBy(() -> contact(worker, control)).hasCauseInstanceOf(ActorNotFound.class);
-            Node restarted = start(settings(filed, "")).join();
-            assertThatThrownBy(() -> contact(restarted, control)).hasCauseInstanceOf(ActorNotFound.class);
+            assertThatThrownBy(() -> ping(worker, control)).hasCauseInstanceOf(ActorNotFound.class);
+            Node restarted = start(settings(workerBundle, "")).join();
+            assertThatThrownBy(() -> ping(restarted, control)).hasCauseInstanceOf(ActorNotFound.class);
             assertThat(peers.members()).containsOnlyKeys("node-1");
 
-            unused = start(
-                    settings(JoinBundle.read(Path.of(cert("node", "filed", "--host", "127.0.0.1", "--port", 0))), ""));
+            unused = start(settings(
+                    JoinBundle.read(Path.of(runCertCommand("node", "filed", "--host", "127.0.0.1", "--port", 0))), ""));
             await().atMost(DEADLINE)
                     .untilAsserted(() -> assertThat(peers.members()).containsOnlyKeys("node-1", "filed"));
         }

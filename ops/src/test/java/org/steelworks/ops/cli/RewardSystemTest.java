@@ -21,7 +21,7 @@ class RewardSystemTest {
     private static final int COMPLETIONS = 3;
 
     /** A reward script that returns the length of the input line plus a bonus read from a file. */
-    private static final String PROGRAM =
+    private static final String REWARD_SCRIPT =
             """
             while read -r line; do
               echo $((${#line} + $(cat %s)))
@@ -74,7 +74,7 @@ class RewardSystemTest {
     @Test
     void completionsAndRewardsAreReproducibleForAnyWorkerCount() throws IOException {
         Path bonus = Files.writeString(folder.resolve("bonus"), "0");
-        Files.writeString(folder.resolve("reward.sh"), PROGRAM.formatted(bonus));
+        Files.writeString(folder.resolve("reward.sh"), REWARD_SCRIPT.formatted(bonus));
         Path recipe = recipe("{command: [sh, reward.sh]}");
         Path oneWorkerRun = train(recipe, 1);
         Path twoWorkerRun = train(recipe, 2);
@@ -89,9 +89,9 @@ class RewardSystemTest {
 
         assertThat(CliRun.of("ledger", "verify", oneWorkerRun).exitCode()).isZero();
         Files.writeString(bonus, "1");
-        CliRun other = CliRun.of("ledger", "verify", oneWorkerRun);
-        assertThat(other.exitCode()).isEqualTo(1);
-        assertThat(other.err())
+        CliRun verifyWithChangedReward = CliRun.of("ledger", "verify", oneWorkerRun);
+        assertThat(verifyWithChangedReward.exitCode()).isEqualTo(1);
+        assertThat(verifyWithChangedReward.err())
                 .contains("step 1 does not repeat the ledger")
                 .contains("grpo.reward is not a pure function");
     }

@@ -25,7 +25,7 @@ class RunHistorySystemTest {
     void verificationExportAndAnUnchangedForkAgree(long seed, @TempDir Path folder) {
         RandomRunHistory history = new RandomRunHistory(seed, folder);
         try {
-            history.play();
+            history.runAndVerify();
         } catch (AssertionError | IOException | RuntimeException e) {
             throw new AssertionError(
                     "repeat with -Dsteel.histories.first=" + seed + " -Dsteel.histories=1: " + e.getMessage() + "\n"

@@ -11,22 +11,22 @@ import java.util.Map;
 /**
  * Runs CLI commands in subprocesses, because environment variables select the S3 server.
  *
- * @param server the environment variables for the S3 server
+ * @param serverEnvironment the environment variables for the S3 server
  * @param dir the directory for command output and caches
  */
-record S3Commands(Map<String, String> server, Path dir) {
-    String ok(Object... arguments) throws IOException, InterruptedException {
+record S3Commands(Map<String, String> serverEnvironment, Path dir) {
+    String runExpectingSuccess(Object... arguments) throws IOException, InterruptedException {
         return run(true, arguments);
     }
 
-    String refused(Object... arguments) throws IOException, InterruptedException {
+    String runExpectingFailure(Object... arguments) throws IOException, InterruptedException {
         return run(false, arguments);
     }
 
-    private String run(boolean succeeds, Object... arguments) throws IOException, InterruptedException {
+    private String run(boolean expectSuccess, Object... arguments) throws IOException, InterruptedException {
         Path log = dir.resolve("command.log");
         ProcessBuilder command = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
-        command.environment().putAll(server);
+        command.environment().putAll(serverEnvironment);
         command.environment()
                 .putAll(Map.of(
                         "AWS_MAX_ATTEMPTS",
@@ -36,7 +36,7 @@ record S3Commands(Map<String, String> server, Path dir) {
         Process process =
                 command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            assertThat(process.waitFor() == 0).as("%s", Files.readString(log)).isEqualTo(succeeds);
+            assertThat(process.waitFor() == 0).as("%s", Files.readString(log)).isEqualTo(expectSuccess);
         } finally {
             SteelProcess.kill(process);
         }

@@ -66,8 +66,8 @@ class Screenshots {
             try {
                 await(
                         "the cluster",
-                        () -> Files.exists(token()) && remote("status").exitCode() == 0);
-                succeeds(remote(
+                        () -> Files.exists(token()) && runOnCluster("status").exitCode() == 0);
+                assertSuccess(runOnCluster(
                         "submit",
                         recipe,
                         "--name=tiny-model",
@@ -76,12 +76,12 @@ class Screenshots {
                 awaitStep(KILL_STEP);
                 long generation = job().path("generation").asLong();
                 // Ignore the drill's exit code: it also reflects the recovery time, which depends on machine load.
-                CliRun drill = remote("drill", "kill", VICTIM, "--yes", VICTIM);
+                CliRun drill = runOnCluster("drill", "kill", VICTIM, "--yes", VICTIM);
                 assertThat(drill.out()).as(drill.err()).contains("observed");
                 await("a new generation", () -> job().path("generation").asLong() > generation);
                 awaitStep(job().path("step").asLong() + KILL_STEP);
                 assertThat(job().path("lost_steps").asLong()).isZero();
-                takeScreenshots(browser.visit("en-US", WIDTH, 1600).page());
+                takeScreenshots(browser.newSession("en-US", WIDTH, 1600).page());
             } finally {
                 SteelProcess.kill(node);
             }
@@ -92,9 +92,9 @@ class Screenshots {
         Path clean = folder.resolve("clean");
         Path tokenizer = folder.resolve("tokenizer");
         Path text = DOCS.resolve("internals/decisions");
-        succeeds(CliRun.of("prepare", "--in", text, "--recipe", "steel-text-corrected", "--out", clean));
-        succeeds(CliRun.of("tokenizer", "train", "--in", clean, "--vocab-size", 512, "--out", tokenizer));
-        succeeds(CliRun.of(
+        assertSuccess(CliRun.of("prepare", "--in", text, "--recipe", "steel-text-corrected", "--out", clean));
+        assertSuccess(CliRun.of("tokenizer", "train", "--in", clean, "--vocab-size", 512, "--out", tokenizer));
+        assertSuccess(CliRun.of(
                 "pack", "--in", clean, "--tokenizer", tokenizer, "--block", 65, "--out", folder.resolve("shards")));
         Files.copy(DOCS.resolve("examples/tutorial.json"), folder.resolve("tutorial.json"));
         return Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
@@ -127,19 +127,19 @@ class Screenshots {
     }
 
     private JsonNode job() throws IOException {
-        return new ObjectMapper().readTree(succeeds(remote("job", JOB, "--json")));
+        return new ObjectMapper().readTree(assertSuccess(runOnCluster("job", JOB, "--json")));
     }
 
     private Path token() {
         return folder.resolve("cluster/node/token");
     }
 
-    private CliRun remote(Object... arguments) {
+    private CliRun runOnCluster(Object... arguments) {
         return CliRun.of(Stream.concat(Stream.of(arguments), Stream.of("--cluster", url, "--token-file", token()))
                 .toArray());
     }
 
-    private static String succeeds(CliRun run) {
+    private static String assertSuccess(CliRun run) {
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run.out();
     }

@@ -42,25 +42,25 @@ class SelfContainedRunSystemTest {
     }
 
     @Test
-    void everyChapterOfAMovedForkIsProvenWithoutItsAncestors() throws IOException {
-        Path earlier = TinyModel.writeRun(folder.resolve("earlier"), 1);
-        TinyModel.write(earlier.resolve("tokenizer"));
+    void everyChapterOfAMovedForkVerifiesAfterItsAncestorsAreDeleted() throws IOException {
+        Path baseRun = TinyModel.writeRun(folder.resolve("earlier"), 1);
+        TinyModel.write(baseRun.resolve("tokenizer"));
         Path run = folder.resolve("run");
         Steel.ok("train", recipe("earlier"), "--dir", run);
-        Disk.delete(earlier);
+        Disk.delete(baseRun);
         Files.delete(folder.resolve("rows.jsonl"));
 
         Steel.ok("continue", run, "--steps", "+3", "--threads", 2, "--new-chapter");
         assertThat(Disk.list(run.resolve("checkpoints")))
                 .extracting(path -> path.getFileName().toString())
                 .containsExactly("step-00000002", "step-00000005");
-        String third = Steel.hash(run + "@3");
+        String step3Hash = Steel.hash(run + "@3");
         Steel.ok("fork", run, "--at", 4, "--dir", folder.resolve("fork"), "--set", "train.optimizer.lr=2e-3");
         Disk.delete(run);
         Path moved = Files.move(folder.resolve("fork"), folder.resolve("moved"));
 
         assertThat(Steel.ok("ledger", "verify", moved)).contains("steps 1 to 2 repeat", "steps 3 to 5 repeat");
-        assertThat(Steel.hash(moved + "@3")).isEqualTo(third);
+        assertThat(Steel.hash(moved + "@3")).isEqualTo(step3Hash);
         assertThat(notesOfAnUnchangedFork(moved, 4)).doesNotContain("warning");
         assertThat(notesOfAnUnchangedFork(moved, 2))
                 .contains(
@@ -75,8 +75,8 @@ class SelfContainedRunSystemTest {
             Recipe recipe = new ForkRequest(step, List.of(), List.of(), 0).recipe(run);
             RunOrigin.prepare(recipe, folder.resolve("at-" + step), false, new Replay.Listener() {
                 @Override
-                public void note(String sentence) {
-                    notes.append(sentence).append('\n');
+                public void note(String message) {
+                    notes.append(message).append('\n');
                 }
 
                 @Override
@@ -88,26 +88,26 @@ class SelfContainedRunSystemTest {
 
     @Tag("long")
     @Test
-    void aHubBaseIsFetchedAgainByItsCommitAndKeepsItsNameInAFork() throws Exception {
+    void aForkRefetchesItsBaseModelAtThePinnedCommitAndKeepsItsHubName() throws Exception {
         try (LocalHub hub = new LocalHub()) {
-            hub.push("main", LocalHub.FIRST, LocalHub.tinyModel(folder.resolve("model")));
+            hub.push("main", LocalHub.FIRST_COMMIT, LocalHub.tinyModel(folder.resolve("model")));
             Path run = folder.resolve("run");
             Path fork = folder.resolve("fork");
-            withEmptyCache(hub, "train", recipe(LocalHub.NAME), "--dir", run);
-            hub.push("main", LocalHub.SECOND, Map.of());
+            runWithEmptyCache(hub, "train", recipe(LocalHub.REPO_ID), "--dir", run);
+            hub.push("main", LocalHub.SECOND_COMMIT, Map.of());
 
-            withEmptyCache(hub, "fork", run, "--at", 1, "--dir", fork);
-            withEmptyCache(hub, "ledger", "verify", fork);
-            withEmptyCache(hub, "export", fork, "--adapter", "--out", folder.resolve("adapter"));
+            runWithEmptyCache(hub, "fork", run, "--at", 1, "--dir", fork);
+            runWithEmptyCache(hub, "ledger", "verify", fork);
+            runWithEmptyCache(hub, "export", fork, "--adapter", "--out", folder.resolve("adapter"));
 
             assertThat(folder.resolve("adapter/adapter_config.json"))
                     .content()
-                    .contains('"' + LocalHub.NAME + '"', LocalHub.FIRST);
+                    .contains('"' + LocalHub.REPO_ID + '"', LocalHub.FIRST_COMMIT);
         }
     }
 
     /** The hub is chosen by environment variables, so the command needs its own process. */
-    private void withEmptyCache(LocalHub hub, Object... arguments) throws Exception {
+    private void runWithEmptyCache(LocalHub hub, Object... arguments) throws Exception {
         Path cache = Files.createTempDirectory(folder, "cache");
         Path log = folder.resolve("command.log");
         ProcessBuilder command = SteelProcess.builder(List.of("-XX:+UseSerialGC", "-Xmx512m"), List.of(arguments));

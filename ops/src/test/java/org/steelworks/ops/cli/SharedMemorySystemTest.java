@@ -46,20 +46,20 @@ class SharedMemorySystemTest {
     void shouldReportFullSharedMemoryAndTrainOnceItGrows() throws Exception {
         try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             int machine = lab.lab().add();
-            await("it serves").atMost(LabRun.DEADLINE).until(lab.lab()::isServing);
+            await("it serves").atMost(LabRun.TIMEOUT).until(lab.lab()::isServing);
             // Enough for only one of the two streams between the data feed and the worker.
             resize(lab.lab().node(machine), 64);
             TrainedRun run = lab.submit(TinyRun.write(lab.lab().folder(1).resolve("job"), TinyRun.ENDLESS));
 
             await("the job says why")
-                    .atMost(LabRun.DEADLINE)
+                    .atMost(LabRun.TIMEOUT)
                     .pollInterval(Duration.ofSeconds(1))
                     .untilAsserted(() -> assertThat(lab.steel("status").out())
                             .contains("/dev/shm of machine-1 is full", "--shm-size"));
             assertThat(run.steps()).isZero();
 
             resize(lab.lab().node(machine), 256);
-            await("it trains").atMost(LabRun.DEADLINE).until(() -> run.steps() > 0);
+            await("it trains").atMost(LabRun.TIMEOUT).until(() -> run.steps() > 0);
         }
     }
 

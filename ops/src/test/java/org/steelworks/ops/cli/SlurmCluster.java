@@ -40,7 +40,7 @@ final class SlurmCluster {
             PartitionName=urgent Nodes=ALL PriorityTier=2
             """;
 
-    private static final String DAEMONS =
+    private static final String START_DAEMONS_SCRIPT =
             """
             set -e
             PATH=$PATH:/usr/sbin
@@ -59,17 +59,17 @@ final class SlurmCluster {
      * The nsenter option that enters only the machine's network namespace. slurmd needs the cgroup mounts, which
      * {@link Lab#wrapCommand} hides.
      */
-    private final String network;
+    private final String netNamespaceOption;
 
     SlurmCluster(Lab lab, int machine) throws Exception {
         this.lab = lab;
         this.machine = machine;
-        this.network =
+        this.netNamespaceOption =
                 "--net=/run/netns/" + output(lab.wrapCommand(machine, new ProcessBuilder("ip", "netns", "identify")));
         Files.writeString(folder().resolve("slurm.conf"), CONFIGURATION);
-        run("sh", "-c", DAEMONS);
+        run("sh", "-c", START_DAEMONS_SCRIPT);
         await("Slurm's node is idle")
-                .atMost(LabRun.DEADLINE)
+                .atMost(LabRun.TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .ignoreExceptions()
                 .untilAsserted(() -> assertThat(run("sinfo", "-h", "-o", "%t")).isEqualTo("idle"));
@@ -82,7 +82,7 @@ final class SlurmCluster {
 
     /** Runs a command that must succeed, and returns its output. */
     String run(Object... arguments) throws IOException, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder("nsenter", network).directory(folder().toFile());
+        ProcessBuilder builder = new ProcessBuilder("nsenter", netNamespaceOption).directory(folder().toFile());
         Stream.of(arguments).map(String::valueOf).forEach(builder.command()::add);
         builder.environment().put("SLURM_CONF", folder().resolve("slurm.conf").toString());
         return output(builder);

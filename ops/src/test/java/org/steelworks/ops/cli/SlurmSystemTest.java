@@ -37,14 +37,14 @@ class SlurmSystemTest {
             Path control = lab.folder(lab.add());
             slurm = new SlurmCluster(lab, lab.add());
             startControlNode();
-            Path recipe = DrillRun.write(control.resolve("drill"), LabRun.WIDTH);
+            Path recipe = DrillRun.write(control.resolve("drill"), LabRun.HIDDEN_SIZE);
             Files.writeString(
                     recipe, Files.readString(recipe).replaceFirst("every_steps: \\d+", "every_steps: 1000000"));
             TrainedRun trained = new TrainedRun(control.resolve("run"));
             WatchedRun run = new WatchedRun(List.of(trained));
 
-            String first = allocate();
-            String second = allocate();
+            String first = submitWorkerJob();
+            String second = submitWorkerJob();
             steel("submit", recipe, "--dir", trained.dir());
             run.awaitSteadyTraining(2);
             slurm.run("scancel", first);
@@ -56,18 +56,18 @@ class SlurmSystemTest {
             slurm.run("scontrol", "update", "JobId=" + second, "TimeLimit=5");
             awaitDrained(second);
 
-            String third = allocate();
+            String third = submitWorkerJob();
             awaitResumed(run, trained);
             slurm.run("sbatch", "--partition=urgent", "--cpus-per-task=8", "--wrap", "true");
             awaitDrained(third);
 
-            String fourth = allocate();
+            String fourth = submitWorkerJob();
             awaitResumed(run, trained);
             slurm.run("scancel", fourth);
             awaitDrained(fourth);
 
             steel("stop", "pretrain-0001");
-            run.until("it ends", trained::stopped);
+            run.pollUntil("it ends", trained::stopped);
             assertThat(trained.dir().resolve("events.jsonl")).content().doesNotContain("\"type\":\"rollback\"");
             // the last drain wrote the last checkpoint
             int steps = (int) trained.steps();
@@ -77,7 +77,7 @@ class SlurmSystemTest {
 
     private static void awaitResumed(WatchedRun run, TrainedRun trained) throws Exception {
         long before = trained.steps();
-        run.until("it trains again", () -> run.step() > before);
+        run.pollUntil("it trains again", () -> run.step() > before);
         run.awaitSteadyTraining(1);
     }
 
@@ -87,8 +87,8 @@ class SlurmSystemTest {
      */
     private void startControlNode() throws Exception {
         Path certificates = lab.folder(1).resolve("steel-certs");
-        succeeds(CliRun.of("cert", "init", "--host", lab.address(1), "--dir", certificates));
-        succeeds(CliRun.of(
+        assertSuccess(CliRun.of("cert", "init", "--host", lab.address(1), "--dir", certificates));
+        assertSuccess(CliRun.of(
                 "cert",
                 "invite",
                 "--uses",
@@ -98,7 +98,7 @@ class SlurmSystemTest {
                 "--out",
                 slurm.folder().resolve("invite")));
         Path log = dir.resolve("control.log");
-        onControl("node", "--join", "steel-certs/node-1.join", "--workers", 0)
+        commandOnControlNode("node", "--join", "steel-certs/node-1.join", "--workers", 0)
                 .redirectOutput(log.toFile())
                 .start();
         String command = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command().stream()
@@ -106,21 +106,21 @@ class SlurmSystemTest {
                 .collect(Collectors.joining(" "));
         Path steel = Files.writeString(slurm.folder().resolve("steel"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
         assertThat(steel.toFile().setExecutable(true)).isTrue();
-        await("it serves").atMost(LabRun.DEADLINE).until(() -> Files.readString(log)
+        await("it serves").atMost(LabRun.TIMEOUT).until(() -> Files.readString(log)
                 .contains("Token"));
     }
 
-    private static void succeeds(CliRun command) {
+    private static void assertSuccess(CliRun command) {
         assertThat(command.exitCode()).as(command.err()).isZero();
     }
 
-    private String allocate() throws Exception {
+    private String submitWorkerJob() throws Exception {
         return slurm.run("env", "STEEL=./steel", "sbatch", "--parsable", "--time=60", SCRIPT, "invite", "--workers", 1);
     }
 
     private void awaitDrained(String job) throws Exception {
         await("job " + job + " ends")
-                .atMost(LabRun.DEADLINE)
+                .atMost(LabRun.TIMEOUT)
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> slurm.run("squeue", "-h", "-j", job).isEmpty());
         assertThat(slurm.folder().resolve("slurm-" + job + ".out"))
@@ -130,12 +130,14 @@ class SlurmSystemTest {
 
     private void steel(Object... arguments) throws Exception {
         Path output = dir.resolve("output");
-        int exitCode =
-                onControl(arguments).redirectOutput(output.toFile()).start().waitFor();
+        int exitCode = commandOnControlNode(arguments)
+                .redirectOutput(output.toFile())
+                .start()
+                .waitFor();
         assertThat(exitCode).as(Files.readString(output)).isZero();
     }
 
-    private ProcessBuilder onControl(Object... arguments) {
+    private ProcessBuilder commandOnControlNode(Object... arguments) {
         ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
         steel.environment()
                 .put("XDG_CONFIG_HOME", lab.folder(1).resolve("config").toString());

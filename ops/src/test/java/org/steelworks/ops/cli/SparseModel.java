@@ -30,7 +30,8 @@ public final class SparseModel {
         Files.writeString(folder.resolve("config.json"), config);
         SafetensorsHeader header =
                 SafetensorsHeader.inOrder(ParameterTable.of(ModelImport.readSpec(folder)).parameters().stream()
-                        .map(each -> new SafetensorsHeader.TensorSpec(each.name(), ElementType.BF16, each.shape()))
+                        .map(parameter ->
+                                new SafetensorsHeader.TensorSpec(parameter.name(), ElementType.BF16, parameter.shape()))
                         .toList());
         Path weights = Files.write(folder.resolve("model.safetensors"), header.toBytes());
         try (RandomAccessFile file = new RandomAccessFile(weights.toFile(), "rw")) {

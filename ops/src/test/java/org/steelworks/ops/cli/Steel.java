@@ -29,7 +29,7 @@ final class Steel {
     }
 
     /** Runs a command, asserts that it fails without a stack trace, and returns its standard error. */
-    static String refused(Object... arguments) {
+    static String expectFailure(Object... arguments) {
         CliRun run = CliRun.of(arguments);
         assertThat(run.exitCode()).as(run.err()).isNotZero();
         assertThat(run.err()).doesNotContain("Exception", "unexpected error");
@@ -57,13 +57,13 @@ final class Steel {
     }
 
     /** The digest of every file in a folder. */
-    static Map<Path, String> contents(Path folder) throws IOException {
-        Map<Path, String> contents = new TreeMap<>();
+    static Map<Path, String> fileDigests(Path folder) throws IOException {
+        Map<Path, String> fileDigests = new TreeMap<>();
         try (Stream<Path> files = Files.walk(folder)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                contents.put(file, FileDigest.sha256(file));
+                fileDigests.put(file, FileDigest.sha256(file));
             }
         }
-        return contents;
+        return fileDigests;
     }
 }

@@ -77,7 +77,7 @@ class SteelMainTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"logits", "generate", "eval", "export", "tokenize", "convert", "pack", "checkpoint", "plan"})
-    void commandsWithoutTheirOptionsSayWhichAreMissing(String command) {
+    void shouldReportMissingRequiredOptions(String command) {
         CliRun run = CliRun.of(command);
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).startsWith("steel: ").contains("--help").doesNotContain("\tat ");
@@ -95,7 +95,7 @@ class SteelMainTest {
     }
 
     @Test
-    void completionScriptsAreMade() {
+    void shouldGenerateAShellCompletionScript() {
         CliRun run = CliRun.of("generate-completion");
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).contains("complete -F").contains("tokenize");

@@ -32,20 +32,20 @@ public final class TinyLora {
 
     /** Writes a run's folder with one checkpoint of rank 4 and alpha 8 on all linear layers. */
     public static Path writeRun(Path run, Path base, long seed) throws IOException {
-        ModelSpec plain = ModelImport.readSpec(base);
-        ModelSpec model = plain.withLora(LoraSpec.allLinear(plain, 4, 8));
+        ModelSpec baseSpec = ModelImport.readSpec(base);
+        ModelSpec model = baseSpec.withLora(LoraSpec.allLinear(baseSpec, 4, 8));
         DirectoryStore store = new DirectoryStore(run.resolve("checkpoints"));
         Random random = new Random(seed);
         BucketGroup group = new BucketGroupWriter(store)
-                .write(1, "node/w0", BucketPlan.of(ParameterTable.of(model)).buckets(), (bucket, use) -> {
+                .write(1, "node/w0", BucketPlan.of(ParameterTable.of(model)).buckets(), (bucket, consumer) -> {
                     ByteBuffer values = AlignedBuffers.allocate(DType.F32, bucket.length());
                     while (values.hasRemaining()) {
                         values.putFloat((float) (0.1 * random.nextGaussian()));
                     }
                     values.flip();
-                    use.accept(values.duplicate(), values.duplicate(), values.duplicate());
+                    consumer.accept(values.duplicate(), values.duplicate(), values.duplicate());
                 });
-        CheckpointMetadata facts = new CheckpointMetadata(
+        CheckpointMetadata metadata = new CheckpointMetadata(
                 "recipe-a",
                 new Fingerprint(Map.of("threads", "1")),
                 1,
@@ -54,8 +54,8 @@ public final class TinyLora {
                 8,
                 model,
                 null,
-                AdaptedModel.identify(base, plain));
-        new CheckpointPublisher(store, 1).publish(facts, List.of(group));
+                AdaptedModel.identify(base, baseSpec));
+        new CheckpointPublisher(store, 1).publish(metadata, List.of(group));
         RunTokenizer.copy(base, run);
         Files.writeString(run.resolve(StepLedgerFile.FILE), "");
         return run;

@@ -72,9 +72,9 @@ public final class TinyModel {
                                 step,
                                 "node/w0",
                                 buckets,
-                                (bucket, use) -> use.accept(
+                                (bucket, consumer) -> consumer.accept(
                                         weights.bytes(bucket), weights.bytes(bucket), doubled(weights.bytes(bucket))));
-                CheckpointMetadata facts = new CheckpointMetadata(
+                CheckpointMetadata metadata = new CheckpointMetadata(
                         "recipe-a",
                         new Fingerprint(Map.of("threads", "1")),
                         step,
@@ -83,7 +83,7 @@ public final class TinyModel {
                         step * 8,
                         model.spec(),
                         null);
-                new CheckpointPublisher(store, 5).publish(facts, List.of(group));
+                new CheckpointPublisher(store, 5).publish(metadata, List.of(group));
             }
         }
     }

@@ -14,23 +14,26 @@ import org.steelworks.ops.serve.ScriptedModel;
  */
 public final class TinyReasoner {
     /** The reasoning tokens. There are more of them than exact-match evaluation allows for the answer "ok". */
-    private static final List<String> STEPS =
+    private static final List<String> REASONING_TOKENS =
             IntStream.rangeClosed(1, 40).mapToObj(i -> "(" + i + ")").toList();
 
-    public static final String REASONING = String.join("", STEPS);
+    public static final String REASONING = String.join("", REASONING_TOKENS);
 
     private TinyReasoner() {}
 
     /**
-     * @param opens whether the generation prompt ends with an opening think tag
-     * @param special whether the think tags are special tokens
+     * @param promptOpensThinkBlock whether the generation prompt ends with an opening think tag
+     * @param tagsAreSpecialTokens whether the think tags are special tokens
      */
-    public static Path write(Path folder, boolean opens, boolean special) throws IOException {
+    public static Path write(Path folder, boolean promptOpensThinkBlock, boolean tagsAreSpecialTokens)
+            throws IOException {
         String template =
                 "{% for m in messages %}{{ m.role }}:{{ m.content.split('</think>')[-1] }}<|im_end|>{% endfor %}"
-                        + "{% if add_generation_prompt %}assistant:" + (opens ? "<think>" : "") + "{% endif %}";
+                        + "{% if add_generation_prompt %}assistant:" + (promptOpensThinkBlock ? "<think>" : "")
+                        + "{% endif %}";
         List<String> pieces = new ArrayList<>(List.of("<think>", "</think>", "\n\n", "ok"));
-        pieces.addAll(1, STEPS);
-        return ScriptedModel.write(folder, template, special ? Set.of("<think>", "</think>") : Set.of(), pieces);
+        pieces.addAll(1, REASONING_TOKENS);
+        return ScriptedModel.write(
+                folder, template, tagsAreSpecialTokens ? Set.of("<think>", "</think>") : Set.of(), pieces);
     }
 }

@@ -13,8 +13,8 @@ final class TinyRun {
     /** The step count for a run that its test stops. It is too large to finish early, even on a fast machine. */
     static final int ENDLESS = 1_000_000;
 
-    private static final int VOCABULARY = 64;
-    private static final int SEQUENCE = 16;
+    private static final int VOCAB_SIZE = 64;
+    private static final int SEQUENCE_LENGTH = 16;
     private static final int BLOCKS = 64;
 
     private TinyRun() {}
@@ -23,7 +23,7 @@ final class TinyRun {
     static Path write(Path dir, int steps) throws IOException {
         writeSet(dir.resolve("shards"), BLOCKS, 7);
         Files.writeString(dir.resolve("config.json"), CONFIG);
-        return Files.writeString(dir.resolve("tiny.yaml"), RECIPE.formatted(SEQUENCE, steps));
+        return Files.writeString(dir.resolve("tiny.yaml"), RECIPE.formatted(SEQUENCE_LENGTH, steps));
     }
 
     /** Like {@link #write}, with a second, smaller shard set {@code more} of twice the weight. */
@@ -39,21 +39,21 @@ final class TinyRun {
     }
 
     /**
-     * Writes an additional shard set to the folder {@code name}. Different values of {@code factor} give different
+     * Writes an additional shard set to the folder {@code name}. Different values of {@code tokenStride} give different
      * tokens.
      */
-    static Path writeMore(Path dir, String name, int factor) throws IOException {
-        writeSet(dir.resolve(name), BLOCKS / 2, factor);
+    static Path writeExtraShards(Path dir, String name, int tokenStride) throws IOException {
+        writeSet(dir.resolve(name), BLOCKS / 2, tokenStride);
         return dir.resolve(name);
     }
 
-    private static void writeSet(Path shards, int blocks, int factor) throws IOException {
-        int tokens = blocks * (SEQUENCE + 1);
+    private static void writeSet(Path shards, int blocks, int tokenStride) throws IOException {
+        int tokens = blocks * (SEQUENCE_LENGTH + 1);
         ByteBuffer bytes =
                 ByteBuffer.allocate(ShardHeader.BYTES + tokens * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put(new ShardHeader(TokenType.INT32, tokens).encode());
         for (int i = 0; i < tokens; i++) {
-            bytes.putInt(i * factor % (VOCABULARY - 4));
+            bytes.putInt(i * tokenStride % (VOCAB_SIZE - 4));
         }
         Files.createDirectories(shards);
         Files.write(shards.resolve("tiny_process0_0000000000.bin"), bytes.array());

@@ -31,10 +31,10 @@ import org.steelworks.ops.cli.console.CommandFailure;
 @Timeout(300)
 class TrainSystemTest {
     private static final int STEPS = 60;
-    private static final int VOCABULARY = 61;
-    private static final int BLOCK = 13;
+    private static final int VOCAB_SIZE = 61;
+    private static final int BLOCK_TOKENS = 13;
     private static final int BLOCKS = 160;
-    private static final int BLOCKS_REPEATED = 30;
+    private static final int SMALL_SET_BLOCKS = 30;
 
     private static Path folder;
 
@@ -42,12 +42,12 @@ class TrainSystemTest {
     static void trainReferenceRun(@TempDir Path dir) throws Exception {
         folder = dir;
         writeRecipe();
-        finish("calm", 1);
+        trainToCompletion("calm", 1);
     }
 
     @Test
-    void shouldSaveItsLastStepWhenATerminalInterruptsNodeAndWorkers() throws Exception {
-        Process node = train("interrupted", 2);
+    void shouldCheckpointOnSigintAndResumeBitExactly() throws Exception {
+        Process node = startTraining("interrupted", 2);
         try {
             awaitStep(STEPS / 12, "interrupted");
             List<String> kill = new ArrayList<>(List.of("kill", "-INT", Long.toString(node.pid())));
@@ -59,15 +59,15 @@ class TrainSystemTest {
         }
 
         assertThat(node.exitValue()).isEqualTo(CommandFailure.INTERRUPTED);
-        long saved = trainedRun("interrupted").steps();
-        assertThat(saved).isLessThan(STEPS);
-        assertThat(folder.resolve("interrupted/checkpoints/step-%08d".formatted(saved)))
+        long savedStep = trainedRun("interrupted").steps();
+        assertThat(savedStep).isLessThan(STEPS);
+        assertThat(folder.resolve("interrupted/checkpoints/step-%08d".formatted(savedStep)))
                 .exists();
-        finish("interrupted", 2, "--resume", "--set", "checkpoint.every_minutes=0.001");
+        trainToCompletion("interrupted", 2, "--resume", "--set", "checkpoint.every_minutes=0.001");
         assertMatchesReference("interrupted");
         assertThat(checkpointSteps("interrupted"))
                 .as("timed checkpoints")
-                .anyMatch(step -> step > saved && step % 20 != 0);
+                .anyMatch(step -> step > savedStep && step % 20 != 0);
         assertThat(folder.resolve("interrupted/checkpoints/step-00000040"))
                 .as("one of the two retained checkpoints")
                 .exists();
@@ -89,12 +89,14 @@ class TrainSystemTest {
                 "train.optimizer.lr=2.0e-3",
                 "--set",
                 "data.train=[{path: shards}, {path: more, weight: 2}]");
-        assertThat(refused.exitCode()).as("resuming with different hyperparameters is rejected").isEqualTo(CommandFailure.USAGE);
+        assertThat(refused.exitCode())
+                .as("resuming with different hyperparameters is rejected")
+                .isEqualTo(CommandFailure.USAGE);
         assertThat(refused.err())
                 .contains("data.train is [weight 1.0, weight 2.0], the run has [weight 1.5, weight 1.0]")
                 .contains("train.optimizer.lr is 0.002, the run has 0.001")
                 .contains("cluster.threads_per_worker is 2, the run has 1");
-        finish("moved", 3, "--resume");
+        trainToCompletion("moved", 3, "--resume");
 
         assertMatchesReference("moved");
         assertThat(folder.resolve("before")).doesNotExist();
@@ -116,7 +118,7 @@ class TrainSystemTest {
     }
 
     private static void killAt(long step, String run, int workers) throws Exception {
-        Process node = train(run, workers);
+        Process node = startTraining(run, workers);
         try {
             awaitStep(step, run);
             SteelProcess.kill(node);
@@ -142,12 +144,12 @@ class TrainSystemTest {
     }
 
     /** Trains in a process that can be killed. */
-    private static Process train(String run, int workers) throws IOException {
+    private static Process startTraining(String run, int workers) throws IOException {
         return SteelProcess.start(
                 folder.resolve(run + ".log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), arguments(run, workers));
     }
 
-    private static void finish(String run, int workers, String... extraArguments) {
+    private static void trainToCompletion(String run, int workers, String... extraArguments) {
         CliRun trained = run(run, workers, extraArguments);
         assertThat(trained.exitCode()).as(trained.err()).isZero();
     }
@@ -165,7 +167,7 @@ class TrainSystemTest {
 
     private static void writeRecipe() throws IOException {
         ModelSpec model = ModelSpec.builder()
-                .vocabSize(VOCABULARY)
+                .vocabSize(VOCAB_SIZE)
                 .hiddenSize(16)
                 .layers(2)
                 .maxPositions(64)
@@ -175,7 +177,7 @@ class TrainSystemTest {
         Files.writeString(
                 folder.resolve("config.json"), ModelConfigReader.write(model).toString());
         writeShard("shards", BLOCKS, 7919);
-        writeShard("more", BLOCKS_REPEATED, 104_729);
+        writeShard("more", SMALL_SET_BLOCKS, 104_729);
         Files.writeString(
                 folder.resolve("recipe.yaml"),
                 """
@@ -196,20 +198,20 @@ class TrainSystemTest {
                   ignore_index: 60
                 checkpoint: {every_steps: 20, keep: 2}
                 """
-                        .formatted(BLOCK - 1, STEPS),
+                        .formatted(BLOCK_TOKENS - 1, STEPS),
                 StandardCharsets.UTF_8);
     }
 
     /** Writes a shard in Steel-LLM's format: magic, version 1, type code 4 (int32), token count, tokens. */
     private static void writeShard(String set, int blocks, long factor) throws IOException {
-        int tokens = BLOCK * blocks;
+        int tokens = BLOCK_TOKENS * blocks;
         ByteBuffer bytes = ByteBuffer.allocate(24 + 4 * tokens).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put("LITPKDS".getBytes(StandardCharsets.US_ASCII))
                 .putLong(1)
                 .put((byte) 4)
                 .putLong(tokens);
         for (int i = 0; i < tokens; i++) {
-            bytes.putInt((int) Math.floorMod(i * factor ^ (i / 7), VOCABULARY - 1));
+            bytes.putInt((int) Math.floorMod(i * factor ^ (i / 7), VOCAB_SIZE - 1));
         }
         Files.createDirectories(folder.resolve(set));
         Files.write(folder.resolve(set).resolve("s_process0_0000000000.bin"), bytes.array());

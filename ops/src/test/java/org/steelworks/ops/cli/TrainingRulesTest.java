@@ -22,7 +22,7 @@ import org.steelworks.ops.run.files.RunRecipes;
 class TrainingRulesTest {
     private static final Path RUN = Path.of("/r/run");
 
-    private static TrainSpec train(String schedule, long steps) {
+    private static TrainSpec trainSpec(String schedule, long steps) {
         Path example = TinyModel.home().resolve("docs/examples/own-text.yaml");
         return RunRecipes.reader()
                 .read(
@@ -48,19 +48,19 @@ class TrainingRulesTest {
     })
     void shouldRejectStepsWithZeroLearningRate(
             String schedule, long completedSteps, long steps, String expectedMessage) {
-        assertThat(ZeroLearningRateRule.reason(train(schedule, steps), completedSteps, RUN))
+        assertThat(ZeroLearningRateRule.reason(trainSpec(schedule, steps), completedSteps, RUN))
                 .contains(expectedMessage);
     }
 
     @ParameterizedTest
     @CsvSource({"constant, 300, 400", "cosine, 280, 300", "linear, 10, 300"})
     void shouldAllowStepsWithAPositiveLearningRate(String schedule, long completedSteps, long steps) {
-        assertThat(ZeroLearningRateRule.reason(train(schedule, steps), completedSteps, RUN))
+        assertThat(ZeroLearningRateRule.reason(trainSpec(schedule, steps), completedSteps, RUN))
                 .isNull();
     }
 
     @Test
-    void shouldSayWhichStepsAreComputedAgain() {
+    void shouldReportRecomputedSteps() {
         assertThat(new RepeatedSteps(50, 73).message())
                 .hasValueSatisfying(
                         message -> assertThat(message).contains("step 50").contains("steps 51 to 73 are"));
@@ -73,7 +73,7 @@ class TrainingRulesTest {
     }
 
     @Test
-    void shouldNameTheSetOfAMixtureThatIsRepeatedMost() {
+    void shouldWarnAboutTheDatasetWithTheMostEpochs() {
         List<SourceEpochs.Source> sets =
                 List.of(new SourceEpochs.Source("/large", 1, 1000), new SourceEpochs.Source("/small", 3, 100));
 

@@ -40,7 +40,7 @@ class TuningSystemTest {
     Path folder;
 
     @BeforeEach
-    void write() throws IOException {
+    void writeModelAndData() throws IOException {
         TinyModel.write(folder.resolve("model"));
         StringBuilder examples = new StringBuilder();
         StringBuilder pairs = new StringBuilder();
@@ -83,7 +83,7 @@ class TuningSystemTest {
                 List.of("train", recipe, "--dir", folder.resolve(run), "--workers", workers, "--resume"));
     }
 
-    private void finish(Path recipe, String run, int workers) {
+    private void trainToCompletion(Path recipe, String run, int workers) {
         CliRun trained = CliRun.of(arguments(recipe, run, workers).toArray());
         assertThat(trained.exitCode()).as(trained.err()).isZero();
     }
@@ -114,7 +114,7 @@ class TuningSystemTest {
      * Runs with one to three workers, and kills a worker or the whole node at random times, {@link #KILLS} times in
      * total.
      */
-    private void killOften(Path recipe, TrainedRun run, int steps) throws Exception {
+    private void killRepeatedly(Path recipe, TrainedRun run, int steps) throws Exception {
         SplittableRandom random = new SplittableRandom(Long.getLong("steel.seed", 22));
         int kills = 0;
         while (kills < KILLS) {
@@ -150,31 +150,31 @@ class TuningSystemTest {
             throws Exception {
         int steps = KILLS > 0 ? longSteps : shortSteps;
         Path recipe = recipe(kind, steps, extraYaml.replace("; ", "\n"));
-        finish(recipe, "calm", 1);
+        trainToCompletion(recipe, "calm", 1);
         TrainedRun reference = new TrainedRun(folder.resolve("calm"));
 
         TrainedRun killed = new TrainedRun(folder.resolve("killed"));
         // SFT and DPO runs are killed only if steel.tuning.kills is set.
-        boolean kills = KILLS > 0 || kind.equals("grpo");
+        boolean injectKills = KILLS > 0 || kind.equals("grpo");
         if (KILLS > 0) {
-            killOften(recipe, killed, steps);
-        } else if (kills) {
+            killRepeatedly(recipe, killed, steps);
+        } else if (injectKills) {
             killOnce(recipe, killed, steps);
         }
-        finish(recipe, "killed", kills ? 3 : 2);
+        trainToCompletion(recipe, "killed", injectKills ? 3 : 2);
 
         killed.assertSameAs(reference, steps);
-        JsonNode first = JSON.readTree(
+        JsonNode firstStepMetrics = JSON.readTree(
                 Files.readAllLines(folder.resolve("calm/metrics.jsonl")).get(0));
         if (kind.equals("dpo")) {
-            assertThat(first.path("loss").asDouble()).isCloseTo(Math.log(2), Offset.offset(1e-15));
-            assertThat(first.path("reward_chosen").asDouble()).isZero();
+            assertThat(firstStepMetrics.path("loss").asDouble()).isCloseTo(Math.log(2), Offset.offset(1e-15));
+            assertThat(firstStepMetrics.path("reward_chosen").asDouble()).isZero();
         }
         if (kind.equals("grpo")) {
-            assertThat(first.path("kl").asDouble()).isZero();
-            assertThat(first.path("clip_share").asDouble()).isZero();
+            assertThat(firstStepMetrics.path("kl").asDouble()).isZero();
+            assertThat(firstStepMetrics.path("clip_share").asDouble()).isZero();
         }
-        if (!kills) {
+        if (!injectKills) {
             return;
         }
         CliRun verified = CliRun.of("ledger", "verify", folder.resolve("killed"));

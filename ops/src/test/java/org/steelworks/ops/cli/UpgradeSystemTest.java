@@ -32,7 +32,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
 @Faults({33, 34})
 @Timeout(1800)
 class UpgradeSystemTest {
-    private static final String FROM = System.getProperty("steel.upgrade.from", "");
+    private static final String OLD_REVISION = System.getProperty("steel.upgrade.from", "");
     private static final String INVENTORY =
             """
             directory: %s
@@ -52,11 +52,11 @@ class UpgradeSystemTest {
     void shouldStayBitExactAcrossARollingUpgrade() throws Exception {
         List<String> currentCommand =
                 SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of()).command();
-        List<String> oldCommand = FROM.isEmpty() ? currentCommand : buildRevision(FROM);
-        release(dir.resolve("steelworks-new"), currentCommand);
+        List<String> oldCommand = OLD_REVISION.isEmpty() ? currentCommand : buildRevision(OLD_REVISION);
+        writeRelease(dir.resolve("steelworks-new"), currentCommand);
         List<String> otherCluster = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
         otherCluster.add("-Dsteel.cluster.name=other");
-        release(
+        writeRelease(
                 dir.resolve("steelworks-lost"),
                 SteelProcess.builder(otherCluster, List.of()).command());
         shell("for name in new lost; do tar czf steelworks-$name.tar.gz steelworks-$name; done");
@@ -70,39 +70,39 @@ class UpgradeSystemTest {
             Path inventory =
                     Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.localFolder(), ssh.options()));
             hosts("start", inventory);
-            Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.WIDTH);
+            Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.HIDDEN_SIZE);
             TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run"));
             WatchedRun run = new WatchedRun(List.of(trained));
             Path log = lab.folder(1).resolve("node.log");
-            run.until(
+            run.pollUntil(
                     "it serves",
                     () -> Files.exists(log) && Files.readString(log).contains("Token"));
             String requireTwoWorkers = "cluster.workers.min=2";
-            run.until(
+            run.pollUntil(
                     "it takes the job",
                     () -> steel(
                             lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", requireTwoWorkers));
             run.awaitSteadyTraining(2);
 
-            CliRun lost = CliRun.of(
+            CliRun failedUpgrade = CliRun.of(
                     "hosts", "upgrade", inventory, "--archive", dir.resolve("steelworks-lost.tar.gz"), "--wait", 30);
-            assertThat(lost.exitCode()).as(lost.out()).isEqualTo(1);
-            assertThat(lost.out())
+            assertThat(failedUpgrade.exitCode()).as(failedUpgrade.out()).isEqualTo(1);
+            assertThat(failedUpgrade.out())
                     .contains("machine-2: steelworks-lost did not come up (the node has not joined a cluster yet)")
                     .doesNotContain("machine-1");
-            run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
+            run.pollUntil("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
             run.awaitSteadyTraining(2);
 
-            run.mark();
+            run.markFault();
             assertThat(hosts("upgrade", inventory, "--archive", dir.resolve("steelworks-new.tar.gz")))
                     .contains("machine-1: runs steelworks-new; the node is a member")
                     .contains("machine-2: runs steelworks-new; the node "
                             + (sameProtocol ? "is a member" : "waits until"));
-            run.until("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
+            run.pollUntil("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
             run.awaitSteadyTraining(2);
 
             assertThat(steel(lab, "stop", "pretrain-0001")).isTrue();
-            run.until("it ends", trained::stopped);
+            run.pollUntil("it ends", trained::stopped);
             int steps = (int) trained.steps();
             trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
         }
@@ -120,7 +120,7 @@ class UpgradeSystemTest {
     }
 
     /** Creates a release folder whose {@code steel} script runs the given command. */
-    private static void release(Path folder, List<String> command) throws IOException {
+    private static void writeRelease(Path folder, List<String> command) throws IOException {
         String quotedCommand = command.stream()
                 .map(word -> "'" + word.replace("'", "'\\''") + "'")
                 .collect(Collectors.joining(" "));
@@ -134,7 +134,7 @@ class UpgradeSystemTest {
             throws IOException {
         int machine = lab.add();
         Path folder = lab.folder(machine);
-        release(folder.resolve("steelworks-old"), command);
+        writeRelease(folder.resolve("steelworks-old"), command);
         Files.createSymbolicLink(folder.resolve("current"), Path.of("steelworks-old"));
         List<String> seeds = List.of(lab.address(1) + ":7701");
         Path settings = JoinBundle.issue(

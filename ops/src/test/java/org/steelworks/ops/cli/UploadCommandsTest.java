@@ -61,32 +61,33 @@ class UploadCommandsTest {
     @BeforeEach
     void write(TestInfo test) throws IOException {
         token = token(test.getDisplayName());
-        recipe = project("laptop");
+        recipe = writeProject("laptop");
     }
 
     private Path token(String name) throws IOException {
-        String secret = ok(admin("token", "create", "--role", "submitter", "--name", name, "--upload-quota", "32MiB"));
+        String secret =
+                ok(steelAsAdmin("token", "create", "--role", "submitter", "--name", name, "--upload-quota", "32MiB"));
         return Files.writeString(Files.createTempFile(folder, "token", ""), secret);
     }
 
-    private Path project(String name) throws IOException {
+    private Path writeProject(String name) throws IOException {
         Path dir = folder.resolve(name);
         Files.writeString(Files.createDirectories(dir.resolve("shards")).resolve("一 \"1\".bin"), "tokens");
         Files.copy(TinyModel.golden("raw_raw/config.json"), dir.resolve("tiny.json"));
         return Files.writeString(dir.resolve("job.yaml"), RunningServer.RECIPE);
     }
 
-    private static CliRun at(String url, Path token, Object... arguments) {
+    private static CliRun steelAt(String url, Path token, Object... arguments) {
         return CliRun.of(Stream.concat(Stream.of(arguments), Stream.of("--cluster", url, "--token-file", token))
                 .toArray());
     }
 
-    private static CliRun admin(Object... arguments) {
-        return at(server.url(), server.tokens.tokenFile(), arguments);
+    private static CliRun steelAsAdmin(Object... arguments) {
+        return steelAt(server.url(), server.tokens.tokenFile(), arguments);
     }
 
     private CliRun steel(Object... arguments) {
-        return at(server.url(), token, arguments);
+        return steelAt(server.url(), token, arguments);
     }
 
     private static String ok(CliRun run) {
@@ -114,9 +115,9 @@ class UploadCommandsTest {
     }
 
     @Test
-    void givesTheSameJobForTheSameFilesInAnotherFolder() throws IOException {
+    void shouldDeduplicateUploadsAndJobsByContent() throws IOException {
         CliRun first = steel("submit", recipe, "--key", "same");
-        CliRun again = steel("submit", project("desktop"), "--key", "same");
+        CliRun again = steel("submit", writeProject("desktop"), "--key", "same");
 
         assertThat(ok(again)).isEqualTo(ok(first));
         assertThat(first.err()).contains("Uploading " + recipe.resolveSibling("shards") + " (6 B)");
@@ -129,7 +130,7 @@ class UploadCommandsTest {
     }
 
     @Test
-    void uploadsForStagesAndOverrides() throws IOException {
+    void shouldUploadFilesOfPipelineStagesAndOverrides() throws IOException {
         Path other = Files.writeString(
                 Files.createDirectories(folder.resolve("held-out")).resolve("a.bin"), "held out");
         Path pipeline = Files.writeString(folder.resolve("all.yaml"), "kind: pipeline\nstages: [laptop/job.yaml]\n");
@@ -141,8 +142,8 @@ class UploadCommandsTest {
     }
 
     @Test
-    void letsAnAdministratorReadInPlace() {
-        CliRun submitted = admin("submit", recipe, "--set", "data.validation=[{path: /only/on/the/cluster}]");
+    void shouldLetAnAdminUsePathsWithoutUploading() {
+        CliRun submitted = steelAsAdmin("submit", recipe, "--set", "data.validation=[{path: /only/on/the/cluster}]");
 
         assertThat(shardsOf(ok(submitted))).isEqualTo(recipe.resolveSibling("shards"));
         assertThat(recipeOf(ok(submitted))).contains("\"/only/on/the/cluster\"");
@@ -157,25 +158,26 @@ class UploadCommandsTest {
         String config = recipeOf(job).replaceFirst("(?s).*config: \"([^\"]*)\".*", "$1");
         Path eve = token("eve");
 
-        CliRun named = at(server.url(), eve, "submit", recipe, "--no-upload", "--set", "model.config=" + config);
+        CliRun foreignPathSubmit =
+                steelAt(server.url(), eve, "submit", recipe, "--no-upload", "--set", "model.config=" + config);
         CliRun removed =
-                at(server.url(), eve, "uploads", "rm", shards.getParent().getFileName());
-        CliRun ownUpload = at(server.url(), eve, "submit", recipe);
+                steelAt(server.url(), eve, "uploads", "rm", shards.getParent().getFileName());
+        CliRun ownUpload = steelAt(server.url(), eve, "submit", recipe);
 
-        assertThat(named.err()).contains("may not read " + config);
+        assertThat(foreignPathSubmit.err()).contains("may not read " + config);
         assertThat(removed.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(ownUpload.err()).contains("Uploading").doesNotContain("Already");
         assertThat(shardsOf(ok(ownUpload))).isNotEqualTo(shards);
     }
 
     @Test
-    void refusesBeyondTheQuotaAndLeavesNothing() throws IOException {
+    void shouldRejectUploadsOverQuotaWithoutLeavingFiles() throws IOException {
         Files.write(recipe.resolveSibling("shards/large.bin"), new byte[(32 << 20) - 6]);
-        CliRun together = steel("submit", recipe);
+        CliRun totalOverQuota = steel("submit", recipe);
         Files.write(recipe.resolveSibling("shards/more.bin"), new byte[1]);
-        CliRun alone = steel("submit", recipe);
+        CliRun singleUploadOverQuota = steel("submit", recipe);
 
-        for (CliRun refused : List.of(together, alone)) {
+        for (CliRun refused : List.of(totalOverQuota, singleUploadOverQuota)) {
             assertThat(refused.exitCode()).isEqualTo(CommandFailure.USAGE);
             assertThat(refused.err())
                     .contains("shards", "quota of 32.0 MiB", "steel.uploads.quota")
@@ -185,7 +187,7 @@ class UploadCommandsTest {
     }
 
     @Test
-    void followsLinksAndRefusesBrokenOnesAndRuns() throws IOException {
+    void shouldFollowSymlinksButRejectBrokenLinksAndRunFolders() throws IOException {
         Path shards = recipe.resolveSibling("shards");
         Path target = folder.resolve("elsewhere");
         Files.createSymbolicLink(shards.resolve("linked.bin"), target);
@@ -210,7 +212,7 @@ class UploadCommandsTest {
     void keepsUploadsWhileTheirJobCanResume() throws IOException {
         String job = ok(steel("submit", recipe));
         Path shards = shardsOf(job);
-        ok(admin("stop", job));
+        ok(steelAsAdmin("stop", job));
 
         sweepAfter(Duration.ofDays(30));
         assertThat(shards).isNotEmptyDirectory();
@@ -218,7 +220,7 @@ class UploadCommandsTest {
                 .contains("job " + job + " needs upload");
         assertThat(ok(steel("uploads", "ls"))).contains("for " + job, "of 32.0 MiB used");
 
-        ok(admin("delete", job));
+        ok(steelAsAdmin("delete", job));
         sweepAfter(Duration.ofDays(36));
         assertThat(shards).isNotEmptyDirectory();
         sweepAfter(Duration.ofDays(38));
@@ -241,7 +243,7 @@ class UploadCommandsTest {
         CliRun submitted;
         try (ServerSocket relay = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
             background(() -> relay(relay, 10 << 20, sent));
-            submitted = at("http://127.0.0.1:" + relay.getLocalPort(), token, "submit", recipe);
+            submitted = steelAt("http://127.0.0.1:" + relay.getLocalPort(), token, "submit", recipe);
         }
 
         assertThat(submitted.err()).contains("interrupted; trying to resume");

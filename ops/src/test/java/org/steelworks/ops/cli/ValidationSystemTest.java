@@ -69,8 +69,8 @@ class ValidationSystemTest {
                                 "  precision: fp32\n  validate_every: 5\n  validate_batches: " + batches));
     }
 
-    private static void train(Path recipe, Path run, int workers, String set) {
-        CliRun train = CliRun.of("train", recipe, "--dir", run, "--workers", workers, "--set", set);
+    private static void train(Path recipe, Path run, int workers, String override) {
+        CliRun train = CliRun.of("train", recipe, "--dir", run, "--workers", workers, "--set", override);
         assertThat(train.exitCode()).as(train.err()).isZero();
     }
 

@@ -17,17 +17,17 @@ final class WatchedRun {
     /** The number of steps in one generation after which state transfers are over and timeouts are short again. */
     private static final int STEADY_STEPS = 12;
 
-    private final List<TrainedRun> copies;
+    private final List<TrainedRun> runCopies;
     private final StepClock clock;
     private final long startNs = System.nanoTime();
     private final List<String> notes = new ArrayList<>();
-    private double faultAt;
-    private long generation;
-    private int eventsBefore;
+    private double faultAtSeconds;
+    private long generationAtFault;
+    private int eventsOffsetAtFault;
 
-    WatchedRun(List<TrainedRun> copies) {
-        this.copies = copies;
-        this.clock = new StepClock(copies.stream().map(TrainedRun::dir).toArray(Path[]::new));
+    WatchedRun(List<TrainedRun> runCopies) {
+        this.runCopies = runCopies;
+        this.clock = new StepClock(runCopies.stream().map(TrainedRun::dir).toArray(Path[]::new));
     }
 
     double now() {
@@ -39,17 +39,17 @@ final class WatchedRun {
     }
 
     /** Marks the time of a fault. Later timings and events are relative to this mark. */
-    void mark() throws IOException {
-        eventsBefore = allEvents().length();
+    void markFault() throws IOException {
+        eventsOffsetAtFault = allEvents().length();
         clock.poll(now());
-        faultAt = now();
-        generation = clock.generation();
+        faultAtSeconds = now();
+        generationAtFault = clock.generation();
     }
 
     /** Returns the events since the mark. */
     String events() throws IOException {
         String all = allEvents();
-        return all.substring(Math.min(all.length(), eventsBefore));
+        return all.substring(Math.min(all.length(), eventsOffsetAtFault));
     }
 
     /** Whether the given node currently streams the run's training data. */
@@ -60,7 +60,7 @@ final class WatchedRun {
 
     private String allEvents() throws IOException {
         String longest = "";
-        for (TrainedRun copy : copies) {
+        for (TrainedRun copy : runCopies) {
             Path file = copy.dir().resolve("events.jsonl");
             String text = Files.exists(file) ? Files.readString(file) : "";
             longest = text.length() > longest.length() ? text : longest;
@@ -68,9 +68,9 @@ final class WatchedRun {
         return longest;
     }
 
-    void until(String description, Callable<Boolean> condition) {
+    void pollUntil(String description, Callable<Boolean> condition) {
         await(description)
-                .atMost(LabRun.DEADLINE)
+                .atMost(LabRun.TIMEOUT)
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
@@ -80,31 +80,31 @@ final class WatchedRun {
     }
 
     /** Waits for a condition, and records the time since the mark. */
-    void time(String description, Callable<Boolean> condition) {
-        until(description, condition);
-        note("%s after %.2f s", description, now() - faultAt);
+    void awaitAndTime(String description, Callable<Boolean> condition) {
+        pollUntil(description, condition);
+        note("%s after %.2f s", description, now() - faultAtSeconds);
     }
 
     /** Waits for the first new step of a generation that started after the mark. */
     void awaitRecovery() {
-        time("next step", () -> clock.generation() > generation);
+        awaitAndTime("next step", () -> clock.generation() > generationAtFault);
     }
 
     void awaitEvent(String text) {
-        until("an event with " + text, () -> events().contains(text));
+        pollUntil("an event with " + text, () -> events().contains(text));
     }
 
     /** Waits until the given number of seconds have passed since the mark. */
     void awaitSecondsAfterMark(double seconds) {
-        until("the fault's end", () -> now() >= faultAt + seconds);
+        pollUntil("the fault's end", () -> now() >= faultAtSeconds + seconds);
     }
 
     /** Waits for {@link #STEADY_STEPS} more steps in one generation with the given worker count. */
     void awaitSteadyTraining(int workers) {
-        long from = step();
-        until(workers + " workers train", () -> {
+        long startStep = step();
+        pollUntil(workers + " workers train", () -> {
             List<StepClock.ObservedStep> steps = clock.steps();
-            if (step() < from + STEADY_STEPS) {
+            if (step() < startStep + STEADY_STEPS) {
                 return false;
             }
             StepClock.ObservedStep first = steps.get(steps.size() - STEADY_STEPS);
@@ -117,14 +117,14 @@ final class WatchedRun {
      * training while no steps are being recorded.
      */
     double noteLongestStep() {
-        List<StepClock.ObservedStep> since = clock.steps().stream()
-                .filter(step -> step.atSeconds() > faultAt)
+        List<StepClock.ObservedStep> stepsSinceFault = clock.steps().stream()
+                .filter(step -> step.atSeconds() > faultAtSeconds)
                 .toList();
-        double longest = since.stream()
+        double longest = stepsSinceFault.stream()
                 .mapToDouble(StepClock.ObservedStep::seconds)
                 .max()
                 .orElse(Double.NaN);
-        note("%d steps in %.1f s, the longest %.2f s", since.size(), now() - faultAt, longest);
+        note("%d steps in %.1f s, the longest %.2f s", stepsSinceFault.size(), now() - faultAtSeconds, longest);
         return longest;
     }
 
@@ -133,17 +133,17 @@ final class WatchedRun {
         notes.add(String.format(Locale.ROOT, format, values));
     }
 
-    /** Returns the notes since the last report, plus the longest gap between recorded steps after {@code from}. */
-    String report(double from) {
+    /** Returns the notes since the last report, plus the longest gap between recorded steps after {@code fromSeconds}. */
+    String report(double fromSeconds) {
         double longest = 0;
-        double before = from;
+        double previousStepSeconds = fromSeconds;
         for (StepClock.ObservedStep step : clock.steps()) {
-            if (step.atSeconds() > from) {
-                longest = Math.max(longest, step.atSeconds() - before);
-                before = step.atSeconds();
+            if (step.atSeconds() > fromSeconds) {
+                longest = Math.max(longest, step.atSeconds() - previousStepSeconds);
+                previousStepSeconds = step.atSeconds();
             }
         }
-        note("longest pause %.2f s in %.0f s", longest, now() - from);
+        note("longest pause %.2f s in %.0f s", longest, now() - fromSeconds);
         String all = String.join("; ", notes);
         notes.clear();
         return all;

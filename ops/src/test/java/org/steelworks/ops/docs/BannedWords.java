@@ -21,22 +21,22 @@ final class BannedWords {
             ban("(first|second) compiler", "C1, C2"),
             ban("is no (file|folder|number|text)(?=[.,:;]|$)", "is not a ..."));
 
-    private record Ban(Pattern words, String instead) {}
+    private record Ban(Pattern words, String replacement) {}
 
     private BannedWords() {}
 
-    private static Ban ban(String words, String instead) {
-        return new Ban(Pattern.compile("\\b(" + words + ")\\b", Pattern.CASE_INSENSITIVE), instead);
+    private static Ban ban(String words, String replacement) {
+        return new Ban(Pattern.compile("\\b(" + words + ")\\b", Pattern.CASE_INSENSITIVE), replacement);
     }
 
     /** Returns a message for each banned word in the text, with its replacement. */
-    static List<String> in(String text) {
+    static List<String> findViolations(String text) {
         String oneLine = text.replaceAll("\\s+", " ");
         return BANS.stream()
                 .flatMap(ban -> ban.words()
                         .matcher(oneLine)
                         .results()
-                        .map(found -> "\"" + found.group() + "\": write " + ban.instead()))
+                        .map(match -> "\"" + match.group() + "\": write " + ban.replacement()))
                 .toList();
     }
 }

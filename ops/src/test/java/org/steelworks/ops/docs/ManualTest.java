@@ -44,29 +44,29 @@ class ManualTest {
                 """);
 
         assertThat(brokenLinks(Page.read(page)))
-                .map(complaint -> complaint.substring(complaint.lastIndexOf("a.md:")))
+                .map(problem -> problem.substring(problem.lastIndexOf("a.md:")))
                 .containsExactly("a.md:3: c.md", "a.md:3: b.md#comment", "a.md:3: #bottom");
     }
 
     /** Skips generated pages, because their text comes from the source code. */
     @Test
-    void shouldUseStandardWords() throws IOException {
-        List<String> uses = new ArrayList<>();
+    void shouldContainNoBannedWords() throws IOException {
+        List<String> violations = new ArrayList<>();
         for (Page page : Page.all()) {
-            if (!page.generated()) {
+            if (!page.isGenerated()) {
                 String prose = page.lines().stream().map(Page.Line::prose).collect(Collectors.joining("\n"));
-                BannedWords.in(prose).forEach(use -> uses.add(page.name() + ": " + use));
+                BannedWords.findViolations(prose).forEach(violation -> violations.add(page.name() + ": " + violation));
             }
         }
 
-        assertThat(uses).isEmpty();
+        assertThat(violations).isEmpty();
     }
 
     @Test
     void shouldFindBannedWordsAcrossLinesButNotInsideOtherWords() {
-        assertThat(BannedWords.in("The run goes\non. Mend it."))
+        assertThat(BannedWords.findViolations("The run goes\non. Mend it."))
                 .containsExactly("\"goes on\": write resume, continue", "\"Mend\": write fix");
-        assertThat(BannedWords.in("We recommend a preprocessor behind a proxy."))
+        assertThat(BannedWords.findViolations("We recommend a preprocessor behind a proxy."))
                 .isEmpty();
     }
 
@@ -77,7 +77,8 @@ class ManualTest {
             page.lines().stream()
                     .filter(line -> line.text().length() > ReferencePage.WIDTH)
                     .filter(line -> !line.text().startsWith("|"))
-                    .forEach(line -> tooLong.add(page.at(line) + line.text().length() + " characters"));
+                    .forEach(line ->
+                            tooLong.add(page.locationPrefix(line) + line.text().length() + " characters"));
         }
 
         assertThat(tooLong).isEmpty();
@@ -90,8 +91,9 @@ class ManualTest {
         "docs/guides/tutorial.md, tutorial.yaml"
     })
     void shouldQuoteExampleRecipesExactly(String page, String recipe) throws IOException {
-        assertThat(Files.readString(Page.HOME.resolve(page)))
-                .contains(Files.readString(Page.HOME.resolve("docs/examples").resolve(recipe)));
+        assertThat(Files.readString(Page.REPO_ROOT.resolve(page)))
+                .contains(
+                        Files.readString(Page.REPO_ROOT.resolve("docs/examples").resolve(recipe)));
     }
 
     private static List<String> brokenLinks(Page page) throws IOException {
@@ -99,8 +101,8 @@ class ManualTest {
         for (Page.Line line : page.lines()) {
             for (MatchResult link : LINK.matcher(line.prose()).results().toList()) {
                 String target = link.group(1);
-                if (!target.matches("[a-z]+:.*") && !resolves(Page.HOME.resolve(page.name()), target)) {
-                    broken.add(page.at(line) + target);
+                if (!target.matches("[a-z]+:.*") && !resolves(Page.REPO_ROOT.resolve(page.name()), target)) {
+                    broken.add(page.locationPrefix(line) + target);
                 }
             }
         }

@@ -50,7 +50,7 @@ class MessageWordsTest {
                 .toList());
 
         assertThat(literals).extracting(Message::text).contains("Getting started");
-        assertNoUses(literals);
+        assertNoBannedWords(literals);
     }
 
     @Test
@@ -63,12 +63,12 @@ class MessageWordsTest {
         }
 
         assertThat(comments).isNotEmpty();
-        assertNoUses(comments);
+        assertNoBannedWords(comments);
     }
 
     @Test
     void shouldUseStandardWordsInPageTextsSettingsAndTheLauncher() throws IOException {
-        List<Message> lines = new ArrayList<>(lines(Page.HOME.resolve("steel"), LAUNCHER_LINE));
+        List<Message> lines = new ArrayList<>(lines(Page.REPO_ROOT.resolve("steel"), LAUNCHER_LINE));
         for (Path file : mainFiles()) {
             if (TEXT_FILES.contains(file.getFileName().toString())) {
                 lines.addAll(lines(file, COMMENT_OR_LINE));
@@ -79,7 +79,7 @@ class MessageWordsTest {
                         .map(line -> line.file().getFileName().toString())
                         .distinct())
                 .containsAll(TEXT_FILES);
-        assertNoUses(lines);
+        assertNoBannedWords(lines);
     }
 
     @Test
@@ -95,28 +95,29 @@ class MessageWordsTest {
                 """);
         Path conf = Files.writeString(folder.resolve("a.conf"), "a = 1\n  # It goes\n  # on.\nb = a cage\n");
 
-        assertThat(uses(literals(List.of(java))))
-                .map(use -> use.substring(use.indexOf("A.java")))
+        assertThat(violations(literals(List.of(java))))
+                .map(violation -> violation.substring(violation.indexOf("A.java")))
                 .containsExactly("A.java:2: \"goes on\": write resume, continue", "A.java:4: \"Mend\": write fix");
-        assertThat(uses(lines(conf, COMMENT_OR_LINE)))
-                .map(use -> use.substring(use.indexOf("a.conf")))
+        assertThat(violations(lines(conf, COMMENT_OR_LINE)))
+                .map(violation -> violation.substring(violation.indexOf("a.conf")))
                 .containsExactly("a.conf:2: \"goes on\": write resume, continue", "a.conf:4: \"cage\": write sandbox");
     }
 
-    private static void assertNoUses(List<Message> messages) {
-        assertThat(String.join("\n", uses(messages))).isEmpty();
+    private static void assertNoBannedWords(List<Message> messages) {
+        assertThat(String.join("\n", violations(messages))).isEmpty();
     }
 
-    private static List<String> uses(List<Message> messages) {
+    private static List<String> violations(List<Message> messages) {
         return messages.stream()
-                .flatMap(message -> BannedWords.in(message.text()).stream()
-                        .map(use -> Page.HOME.relativize(message.file()) + ":" + message.line() + ": " + use))
+                .flatMap(message -> BannedWords.findViolations(message.text()).stream()
+                        .map(violation ->
+                                Page.REPO_ROOT.relativize(message.file()) + ":" + message.line() + ": " + violation))
                 .toList();
     }
 
     private static List<Path> mainFiles() throws IOException {
         List<Path> files = new ArrayList<>();
-        addMainFiles(Page.HOME, files);
+        addMainFiles(Page.REPO_ROOT, files);
         return files;
     }
 
@@ -135,15 +136,15 @@ class MessageWordsTest {
         }
     }
 
-    /** Returns one message per match of {@code unit} in the file. Strips the key from {@code key = value} lines. */
-    private static List<Message> lines(Path file, Pattern unit) throws IOException {
+    /** Returns one message per match of {@code pattern} in the file. Strips the key from {@code key = value} lines. */
+    private static List<Message> lines(Path file, Pattern pattern) throws IOException {
         String text = Files.readString(file);
-        return unit.matcher(text)
+        return pattern.matcher(text)
                 .results()
-                .map(found -> new Message(
+                .map(match -> new Message(
                         file,
-                        text.substring(0, found.start()).lines().count() + 1,
-                        found.group().replaceFirst("^[\\w.-]+ *=", "").replace('#', ' ')))
+                        text.substring(0, match.start()).lines().count() + 1,
+                        match.group().replaceFirst("^[\\w.-]+ *=", "").replace('#', ' ')))
                 .toList();
     }
 

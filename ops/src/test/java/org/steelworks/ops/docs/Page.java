@@ -17,7 +17,7 @@ import org.steelworks.core.testkit.ReferencePage;
  * @param name its path from the repository's root
  */
 record Page(String name, List<Line> lines) {
-    static final Path HOME = Path.of("..").toAbsolutePath().normalize();
+    static final Path REPO_ROOT = Path.of("..").toAbsolutePath().normalize();
 
     /**
      * One line of the file.
@@ -39,13 +39,13 @@ record Page(String name, List<Line> lines) {
             lines.add(new Line(lines.size() + 1, text, fenced || fence));
             fenced ^= fence;
         }
-        return new Page(HOME.relativize(file).toString(), lines);
+        return new Page(REPO_ROOT.relativize(file).toString(), lines);
     }
 
     /** All pages, except in build output and in folders that a user's commands created in the repository. */
     static List<Page> all() throws IOException {
         List<Page> pages = new ArrayList<>();
-        try (Stream<Path> top = Files.list(HOME)) {
+        try (Stream<Path> top = Files.list(REPO_ROOT)) {
             for (Path root : top.filter(Page::isSource).sorted().toList()) {
                 try (Stream<Path> files = Files.walk(root)) {
                     for (Path file : files.filter(Page::isPage).sorted().toList()) {
@@ -65,12 +65,12 @@ record Page(String name, List<Line> lines) {
     }
 
     private static boolean isPage(Path file) {
-        String name = HOME.relativize(file).toString();
+        String name = REPO_ROOT.relativize(file).toString();
         return name.endsWith(".md") && !name.contains("/target/");
     }
 
-    boolean generated() {
-        return !lines.isEmpty() && lines.get(0).text().equals(ReferencePage.MARK);
+    boolean isGenerated() {
+        return !lines.isEmpty() && lines.get(0).text().equals(ReferencePage.GENERATED_MARKER);
     }
 
     /** The anchors that GitHub gives the headings. */
@@ -92,7 +92,7 @@ record Page(String name, List<Line> lines) {
         return anchors;
     }
 
-    String at(Line line) {
+    String locationPrefix(Line line) {
         return name + ":" + line.number() + ": ";
     }
 }

@@ -1,7 +1,7 @@
 package org.steelworks.ops.docs;
 
 import static org.steelworks.core.testkit.ReferencePage.code;
-import static org.steelworks.core.testkit.ReferencePage.escaped;
+import static org.steelworks.core.testkit.ReferencePage.escape;
 
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigObject;
@@ -18,7 +18,7 @@ import org.steelworks.core.testkit.ReferencePage;
 
 class SettingsReferenceTest {
     /** An internal section, omitted from the reference because users do not set it. */
-    private static final String INTERNAL = "counted-mailbox";
+    private static final String INTERNAL_SECTION = "counted-mailbox";
 
     private final ReferencePage page = new ReferencePage("Settings");
 
@@ -40,29 +40,29 @@ class SettingsReferenceTest {
             ConfigObject steel = ConfigFactory.parseFile(
                             new File("../" + module + "/src/main/resources/reference.conf"))
                     .getObject("steel")
-                    .withoutKey(INTERNAL);
+                    .withoutKey(INTERNAL_SECTION);
             for (Map.Entry<String, ConfigValue> section : inFileOrder(steel)) {
                 page.heading(2, "steel." + section.getKey());
                 page.table("Setting", "Default", "Meaning");
-                describe("steel." + section.getKey(), section.getValue());
+                addRows("steel." + section.getKey(), section.getValue());
             }
         }
-        page.assertStoredAs("settings.md");
+        page.assertMatchesFile("settings.md");
     }
 
     /** In reference.conf, a key without a comment shares the comment of the key before it. */
-    private void describe(String path, ConfigValue value) {
+    private void addRows(String path, ConfigValue value) {
         String comment = value.origin().comments().stream().map(String::strip).collect(Collectors.joining(" "));
         if (value instanceof ConfigObject group) {
             if (!comment.isEmpty()) {
-                page.row(code(path + ".*"), "", escaped(comment));
+                page.row(code(path + ".*"), "", escape(comment));
             }
-            inFileOrder(group).forEach(entry -> describe(path + "." + entry.getKey(), entry.getValue()));
+            inFileOrder(group).forEach(entry -> addRows(path + "." + entry.getKey(), entry.getValue()));
         } else {
             page.row(
                     code(path),
                     code(value.render(ConfigRenderOptions.concise())),
-                    comment.isEmpty() ? "See above." : escaped(comment));
+                    comment.isEmpty() ? "See above." : escape(comment));
         }
     }
 

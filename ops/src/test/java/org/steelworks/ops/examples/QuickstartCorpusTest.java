@@ -41,7 +41,7 @@ class QuickstartCorpusTest {
     }
 
     @Test
-    void shouldBeAFunctionOfTheSeed(@TempDir Path same, @TempDir Path other) throws IOException {
+    void shouldBeDeterministicForASeed(@TempDir Path same, @TempDir Path other) throws IOException {
         QuickstartCorpus.write(same, 1);
         QuickstartCorpus.write(other, 2);
 
@@ -67,7 +67,7 @@ class QuickstartCorpusTest {
     }
 
     @Test
-    void shouldBalanceTheLettersOfEverySubject() throws IOException {
+    void shouldBalanceAnswerLettersInEverySubject() throws IOException {
         try (Stream<Path> files = Files.list(corpus.exam().resolve("test"))) {
             for (Path file : (Iterable<Path>) files.sorted()::iterator) {
                 List<String> lines = Files.readAllLines(file);
@@ -83,31 +83,32 @@ class QuickstartCorpusTest {
 
     @Test
     void shouldHaveExactlyOneFactuallyCorrectOption() throws IOException {
-        Map<String, String> kinds = new HashMap<>();
+        Map<String, String> categoryByWord = new HashMap<>();
         JsonNode world = new ObjectMapper().readTree(getClass().getResource("/quickstart/world.json"));
         for (JsonNode category : world.get("categories")) {
             for (JsonNode member : category.get("members")) {
-                kinds.put(member.asText().split(" ")[0], category.get("zh").asText());
+                categoryByWord.put(
+                        member.asText().split(" ")[0], category.get("zh").asText());
             }
         }
         for (String subject : List.of("food_science", "high_school_biology", "arts", "elementary_commonsense")) {
-            for (String[] item : items(subject)) {
-                String askedCategory = kinds.values().stream()
+            for (String[] item : benchmarkRows(subject)) {
+                String askedCategory = categoryByWord.values().stream()
                         .filter(item[1]::contains)
                         .findFirst()
                         .orElseThrow();
-                List<String> right = Stream.of(2, 3, 4, 5)
+                List<String> correct = Stream.of(2, 3, 4, 5)
                         .map(i -> item[i])
-                        .filter(option -> kinds.get(option).equals(askedCategory))
+                        .filter(option -> categoryByWord.get(option).equals(askedCategory))
                         .toList();
-                assertThat(right).as("%s", String.join(",", item)).containsExactly(item[2 + item[6].charAt(0) - 'A']);
+                assertThat(correct).as("%s", String.join(",", item)).containsExactly(item[2 + item[6].charAt(0) - 'A']);
             }
         }
-        for (String[] item : items("high_school_geography")) {
-            String right = item[2 + item[6].charAt(0) - 'A'];
+        for (String[] item : benchmarkRows("high_school_geography")) {
+            String correct = item[2 + item[6].charAt(0) - 'A'];
             List<String> facts = new ArrayList<>();
             world.get("countries").forEach(c -> facts.add(c.asText()));
-            assertThat(facts).anyMatch(f -> item[1].contains(f.split(" ")[0]) && f.contains(" " + right + " "));
+            assertThat(facts).anyMatch(f -> item[1].contains(f.split(" ")[0]) && f.contains(" " + correct + " "));
         }
     }
 
@@ -116,7 +117,8 @@ class QuickstartCorpusTest {
         Set<String> benchmarkItems = new HashSet<>();
         for (String subject : List.of(
                 "food_science", "high_school_biology", "arts", "elementary_commonsense", "high_school_geography")) {
-            items(subject).forEach(i -> benchmarkItems.add(identity(List.of(i).subList(2, 6), i[6])));
+            benchmarkRows(subject)
+                    .forEach(i -> benchmarkItems.add(questionKey(List.of(i).subList(2, 6), i[6])));
         }
         int exercises = 0;
         for (Path file : corpus.files()) {
@@ -127,7 +129,7 @@ class QuickstartCorpusTest {
                         exercises++;
                         List<String> options =
                                 List.of(matcher.group(1), matcher.group(2), matcher.group(3), matcher.group(4));
-                        assertThat(benchmarkItems).doesNotContain(identity(options, matcher.group(5)));
+                        assertThat(benchmarkItems).doesNotContain(questionKey(options, matcher.group(5)));
                     }
                 }
             }
@@ -136,11 +138,11 @@ class QuickstartCorpusTest {
         assertThat(exercises).isGreaterThan(7500);
     }
 
-    private static String identity(List<String> options, String letter) {
+    private static String questionKey(List<String> options, String letter) {
         return options.get(letter.charAt(0) - 'A') + new TreeSet<>(options);
     }
 
-    private List<String[]> items(String subject) throws IOException {
+    private List<String[]> benchmarkRows(String subject) throws IOException {
         List<String> lines = Files.readAllLines(folder.resolve("exam/test/" + subject + ".csv"));
         return lines.subList(1, lines.size()).stream().map(l -> l.split(",")).toList();
     }

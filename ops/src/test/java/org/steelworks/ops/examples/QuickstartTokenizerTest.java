@@ -33,16 +33,16 @@ class QuickstartTokenizerTest {
     }
 
     @Test
-    void shouldHaveOneTokenForANameInAQuestionAndInItsAnswer() throws IOException {
-        try (Tokenizer words = tokenizer("words")) {
+    void shouldEncodeANounAsTheSameSingleTokenInQuestionsAndAnswers() throws IOException {
+        try (Tokenizer wordTokenizer = tokenizer("words")) {
             for (String name : new String[] {"苹果", "歌手", "喜鹊"}) {
-                int[] standaloneIds = words.encode(name);
+                int[] standaloneIds = wordTokenizer.encode(name);
 
                 assertThat(standaloneIds).hasSize(1);
-                assertThat(words.encode("请问" + name + "属于哪一类？")).contains(standaloneIds[0]);
-                assertThat(words.encode("\n" + name + "属于水果，")).contains(standaloneIds[0]);
+                assertThat(wordTokenizer.encode("请问" + name + "属于哪一类？")).contains(standaloneIds[0]);
+                assertThat(wordTokenizer.encode("\n" + name + "属于水果，")).contains(standaloneIds[0]);
             }
-            assertThat(words.encode("D. 苹果\n答案是：A")).endsWith(words.encode("A"));
+            assertThat(wordTokenizer.encode("D. 苹果\n答案是：A")).endsWith(wordTokenizer.encode("A"));
         }
     }
 
@@ -52,11 +52,11 @@ class QuickstartTokenizerTest {
             int[] prompt = tokenizer.encode("D. 苹果\n答案是:");
             for (String letter : new String[] {"A", "B", "C", "D"}) {
                 int[] standaloneIds = tokenizer.encode(letter);
-                int[] answered = tokenizer.encode("D. 苹果\n答案是:" + letter + "\n解析");
+                int[] promptWithAnswer = tokenizer.encode("D. 苹果\n答案是:" + letter + "\n解析");
 
                 assertThat(standaloneIds).hasSize(1);
-                assertThat(Arrays.copyOf(answered, prompt.length)).isEqualTo(prompt);
-                assertThat(answered[prompt.length]).isEqualTo(standaloneIds[0]);
+                assertThat(Arrays.copyOf(promptWithAnswer, prompt.length)).isEqualTo(prompt);
+                assertThat(promptWithAnswer[prompt.length]).isEqualTo(standaloneIds[0]);
             }
         }
     }

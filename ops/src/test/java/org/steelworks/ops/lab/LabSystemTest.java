@@ -24,18 +24,18 @@ class LabSystemTest {
     private Lab lab;
 
     @BeforeEach
-    void build() throws IOException {
+    void setUp() throws IOException {
         lab = new Lab(dir.resolve("machines"));
         lab.add();
         lab.add();
     }
 
     @AfterEach
-    void end() throws IOException {
+    void tearDown() throws IOException {
         lab.close();
     }
 
-    private String on(int machine, String script) throws IOException, InterruptedException {
+    private String runOn(int machine, String script) throws IOException, InterruptedException {
         Process process = lab.wrapCommand(machine, new ProcessBuilder("bash", "-c", script))
                 .redirectErrorStream(true)
                 .start();
@@ -45,37 +45,37 @@ class LabSystemTest {
     }
 
     /** Returns whether machine 1 can reach machine 2. A refused connection proves that it can. */
-    private boolean reaches() throws IOException, InterruptedException {
-        return on(1, "timeout 2 bash -c ': > /dev/tcp/" + lab.address(2) + "/" + CLOSED_PORT + "'")
+    private boolean isReachable() throws IOException, InterruptedException {
+        return runOn(1, "timeout 2 bash -c ': > /dev/tcp/" + lab.address(2) + "/" + CLOSED_PORT + "'")
                 .contains("Connection refused");
     }
 
     @Test
     void shouldIsolateEachMachinesFolders() throws Exception {
-        on(1, "echo mine > note && echo mine > /dev/shm/note");
+        runOn(1, "echo mine > note && echo mine > /dev/shm/note");
 
         assertThat(Files.readString(lab.folder(1).resolve("note"))).isEqualTo("mine\n");
-        assertThat(on(2, "ls " + lab.folder(1) + " /dev/shm"))
+        assertThat(runOn(2, "ls " + lab.folder(1) + " /dev/shm"))
                 .contains("No such file")
                 .doesNotContain("note\n");
         assertThat(Path.of("/dev/shm/note")).doesNotExist();
     }
 
     @Test
-    void shouldCutSlowAndHealAMachine() throws Exception {
-        assertThat(reaches()).isTrue();
+    void shouldDisconnectThrottleAndRestoreALink() throws Exception {
+        assertThat(isReachable()).isTrue();
 
         lab.disconnect(2);
-        assertThat(reaches()).isFalse();
+        assertThat(isReachable()).isFalse();
         lab.heal(2);
-        assertThat(reaches()).isTrue();
+        assertThat(isReachable()).isTrue();
 
         lab.throttle(2, LinkRate.of("10Mbit"));
-        assertThat(on(2, "tc qdisc show dev wire")).contains("rate 10Mbit");
-        assertThat(reaches()).isTrue();
+        assertThat(runOn(2, "tc qdisc show dev wire")).contains("rate 10Mbit");
+        assertThat(isReachable()).isTrue();
         lab.block(2, 7710, 7711);
-        assertThat(on(2, "ip rule show")).contains("dport 7710-7711");
+        assertThat(runOn(2, "ip rule show")).contains("dport 7710-7711");
         lab.heal(2);
-        assertThat(on(2, "tc qdisc show dev wire && ip rule show")).doesNotContain("10Mbit", "7710");
+        assertThat(runOn(2, "tc qdisc show dev wire && ip rule show")).doesNotContain("10Mbit", "7710");
     }
 }

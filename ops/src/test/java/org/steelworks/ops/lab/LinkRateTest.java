@@ -18,12 +18,12 @@ class LinkRateTest {
         "1000mbits, 1000000000, 1Gbit",
         "9kbit, 9000, 9kbit"
     })
-    void shouldReadRatesAsPeopleWriteThem(String text, long bitsPerSecond, String shown) {
+    void shouldParseCommonRateNotations(String text, long bitsPerSecond, String canonicalText) {
         LinkRate rate = LinkRate.of(text);
 
         assertThat(rate.bitsPerSecond()).isEqualTo(bitsPerSecond);
-        assertThat(rate).hasToString(shown);
-        assertThat(LinkRate.of(shown)).isEqualTo(rate);
+        assertThat(rate).hasToString(canonicalText);
+        assertThat(LinkRate.of(canonicalText)).isEqualTo(rate);
     }
 
     @Test

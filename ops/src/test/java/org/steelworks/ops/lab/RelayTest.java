@@ -26,7 +26,7 @@ class RelayTest {
     @TempDir
     Path dir;
 
-    private static ServerSocketChannel port() throws IOException {
+    private static ServerSocketChannel bindLoopback() throws IOException {
         return ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     }
 
@@ -41,15 +41,15 @@ class RelayTest {
 
     @Test
     void shouldForwardBytesInBothDirections() throws Exception {
-        UnixDomainSocketAddress file = UnixDomainSocketAddress.of(dir.resolve("web.sock"));
-        ServerSocketChannel listener = port();
+        UnixDomainSocketAddress unixAddress = UnixDomainSocketAddress.of(dir.resolve("web.sock"));
+        ServerSocketChannel listener = bindLoopback();
         ServerSocketChannel unixListener =
-                ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(file);
+                ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(unixAddress);
         byte[] sent = new byte[BYTES];
         new Random(7).nextBytes(sent);
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 Relay inside = Relay.start(unixListener, () -> SocketChannel.open(server.getLocalSocketAddress()));
-                Relay outside = Relay.start(listener, () -> SocketChannel.open(file));
+                Relay outside = Relay.start(listener, () -> SocketChannel.open(unixAddress));
                 Socket client = new Socket()) {
             var unused = CompletableFuture.runAsync(() -> echo(server));
             client.connect(listener.getLocalAddress());
@@ -72,7 +72,7 @@ class RelayTest {
 
     @Test
     void shouldCloseTheConnectionIfTheTargetIsDown() throws Exception {
-        ServerSocketChannel listener = port();
+        ServerSocketChannel listener = bindLoopback();
         try (Relay relay = Relay.start(
                         listener, () -> SocketChannel.open(UnixDomainSocketAddress.of(dir.resolve("nobody.sock"))));
                 Socket client = new Socket()) {

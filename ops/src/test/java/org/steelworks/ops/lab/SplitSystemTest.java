@@ -31,11 +31,11 @@ import org.steelworks.ops.admin.join.JoinBundle;
 @Faults({38, 39})
 class SplitSystemTest {
     private static final int FLAPS = Integer.getInteger("steel.flaps", 1);
-    private static final boolean LONG = FLAPS > 1;
+    private static final boolean EXTENDED_RUN = FLAPS > 1;
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int MACHINES = 3;
     private static final int PORT = 7701;
-    private static final String ALL = "sees [m1, m2, m3]";
+    private static final String FULL_MEMBERSHIP_LINE = "sees [m1, m2, m3]";
 
     @TempDir
     Path dir;
@@ -76,7 +76,7 @@ class SplitSystemTest {
     }
 
     @AfterEach
-    void end() throws Exception {
+    void tearDown() throws Exception {
         try {
             if (database != null) {
                 database.close();
@@ -103,7 +103,7 @@ class SplitSystemTest {
             await(when + ", m" + node + " sees all").atMost(DEADLINE).until(() -> {
                 List<String> membershipLines = membershipLines(node);
                 return !membershipLines.isEmpty()
-                        && membershipLines.get(membershipLines.size() - 1).equals(ALL);
+                        && membershipLines.get(membershipLines.size() - 1).equals(FULL_MEMBERSHIP_LINE);
             });
         }
     }
@@ -117,7 +117,7 @@ class SplitSystemTest {
     }
 
     @Test
-    void shouldBeOneClusterAgainAfterEachFailure() throws Exception {
+    void shouldRejoinAfterEachNetworkFailure() throws Exception {
         awaitOneCluster("at first");
 
         for (int flap = 0; flap < FLAPS; flap++) {
@@ -129,7 +129,7 @@ class SplitSystemTest {
         }
         awaitOneCluster("after a link was on and off");
 
-        if (LONG) {
+        if (EXTENDED_RUN) {
             long[] before = new long[MACHINES + 1];
             for (int machine = 1; machine <= MACHINES; machine++) {
                 before[machine] = dropouts(machine);

@@ -21,18 +21,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
-import org.steelworks.ops.browser.Visit;
 
 /** Tests the chat page in a real browser against a stub server that streams scripted responses. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChatPageTest {
-    private static final Path PICTURES = Path.of("target", "pictures");
+    private static final Path SCREENSHOTS = Path.of("target", "pictures");
 
     private TestBrowser browser;
-    private FixedAnswers server;
-    private Visit visit;
+    private StubChatServer server;
+    private BrowserSession visit;
     private Page page;
 
     @BeforeAll
@@ -47,7 +47,7 @@ class ChatPageTest {
 
     @BeforeEach
     void startServer() throws IOException {
-        server = new FixedAnswers();
+        server = new StubChatServer();
     }
 
     @AfterEach
@@ -58,7 +58,7 @@ class ChatPageTest {
     }
 
     private void open(String language, int width) {
-        visit = browser.audit(language, width, 844);
+        visit = browser.newAccessibilitySession(language, width, 844);
         page = visit.page();
         page.navigate(server.url());
         assertThat(page.locator("#model")).isEnabled();
@@ -92,11 +92,11 @@ class ChatPageTest {
     }
 
     private void screenshot(String name) {
-        page.screenshot(new Page.ScreenshotOptions().setPath(PICTURES.resolve(name + ".png")));
+        page.screenshot(new Page.ScreenshotOptions().setPath(SCREENSHOTS.resolve(name + ".png")));
     }
 
     @Test
-    void shouldShowAnAnswerPieceByPieceAndStopIt() throws Exception {
+    void shouldStreamAResponseAndStopOnEscape() throws Exception {
         open("en-GB", 1280);
         server.hold();
         server.answer("Iron ", "and ", "carbon ", "make ", "steel.", " More.", " And more.");
@@ -123,7 +123,7 @@ class ChatPageTest {
     void shouldShowSeparateReasoningUntilTheAnswerIsComplete() {
         open("en-GB", 1280);
         server.hold();
-        server.answer(new FixedAnswers.Answer.Pieces("It is <b>night</b>.", List.of("Yes.")));
+        server.answer(new StubChatServer.Answer.Chunks("It is <b>night</b>.", List.of("Yes.")));
         Locator reasoning = page.locator(".reasoning div");
 
         ask("Is it dark?");
@@ -235,7 +235,7 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldSendNothingWhenAnInputMethodEndsAWordWithEnter() {
+    void shouldNotSubmitOnEnterDuringImeComposition() {
         open("zh-CN", 1280);
         page.fill("#input", "gang");
 
@@ -249,11 +249,11 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldLeaveOutTheOldestTurnsWhenAConversationOutgrowsTheModel() {
+    void shouldDropTheOldestTurnsWhenTheContextOverflows() {
         open("en-GB", 1280);
         server.answer("one");
         server.answer("two");
-        server.answer(new FixedAnswers.Answer.Refusal(400, "context_length_exceeded", "600 tokens, 512 fit"));
+        server.answer(new StubChatServer.Answer.HttpError(400, "context_length_exceeded", "600 tokens, 512 fit"));
         server.answer("three");
         page.click("#open-settings");
         page.fill("#set-system", "Be brief");
@@ -270,9 +270,9 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldContinueATextWithAModelThatHasNoChat() throws IOException {
+    void shouldUseTextCompletionForABaseModel() throws IOException {
         open("en-GB", 1280);
-        page.selectOption("#model", FixedAnswers.TEXT);
+        page.selectOption("#model", StubChatServer.BASE_MODEL);
         assertThat(page.locator("#notices")).containsText("only completes text");
         server.answer(" upon");
         server.answer(" a time");
@@ -287,10 +287,10 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldSayWhatFailedAndOfferToTryAgain() {
+    void shouldShowErrorsAndOfferARetry() {
         open("en-GB", 1280);
-        server.answer(new FixedAnswers.Answer.Refusal(429, "queue_full", "8 requests wait"));
-        server.answer(new FixedAnswers.Answer.Breaks("Ir", "the worker was killed"));
+        server.answer(new StubChatServer.Answer.HttpError(429, "queue_full", "8 requests wait"));
+        server.answer(new StubChatServer.Answer.MidStreamFailure("Ir", "the worker was killed"));
         server.answer("Iron");
 
         ask("What?");
@@ -306,7 +306,7 @@ class ChatPageTest {
     }
 
     @Test
-    void shouldAskForTheKeyOnceAndKeepItForTheTab() {
+    void shouldPromptForTheApiKeyOncePerTab() {
         open("en-GB", 1280);
         server.requireKey("secret");
         server.answer("Iron");

@@ -20,7 +20,7 @@ import org.steelworks.text.tokens.Tokenizer;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ChoiceTest {
-    private static final int ANSWERS = 10_000;
+    private static final int TRIALS = 10_000;
     private static final char REPLACEMENT = '\uFFFD';
 
     private static final String SAMPLE = "灯塔🗼在海边,ein Leuchtturm 👩‍👩‍👧 é 𝄞 ends here.";
@@ -40,7 +40,7 @@ class ChoiceTest {
     }
 
     /** Records the emitted deltas. */
-    private static final class Pieces implements Choice.Listener {
+    private static final class DeltaRecorder implements Choice.Listener {
         private final List<String> texts = new ArrayList<>();
         private final List<OutputToken> tokens = new ArrayList<>();
         private String reason;
@@ -72,7 +72,7 @@ class ChoiceTest {
         }
     }
 
-    private int[] someTokens(Random random) {
+    private int[] randomTokens(Random random) {
         int end = SAMPLE.offsetByCodePoints(0, 1 + random.nextInt(30));
         int[] ids = random.nextBoolean()
                 ? tokenizer.encode(SAMPLE.substring(0, end))
@@ -89,25 +89,25 @@ class ChoiceTest {
     void shouldEmitDeltasThatJoinToTheTextBeforeTheStopString() {
         Random random = new Random(11);
         int stopped = 0;
-        for (int number = 0; number < ANSWERS; number++) {
-            int[] ids = someTokens(random);
-            String whole = tokenizer.decode(ids, true);
-            List<String> stops = new ArrayList<>();
-            if (whole.length() > 3 && random.nextInt(3) == 0) {
-                int from = random.nextInt(whole.length() - 2);
-                stops.add(whole.substring(from, from + 1 + random.nextInt(2)));
+        for (int trial = 0; trial < TRIALS; trial++) {
+            int[] ids = randomTokens(random);
+            String fullText = tokenizer.decode(ids, true);
+            List<String> stopStrings = new ArrayList<>();
+            if (fullText.length() > 3 && random.nextInt(3) == 0) {
+                int from = random.nextInt(fullText.length() - 2);
+                stopStrings.add(fullText.substring(from, from + 1 + random.nextInt(2)));
             }
-            Pieces pieces = new Pieces();
+            DeltaRecorder deltas = new DeltaRecorder();
             Choice choice = new Choice(
                     0,
                     tokenizer,
-                    number % 2 == 0 ? Detokenizer.forContinuation(tokenizer) : new Detokenizer(tokenizer, true),
+                    trial % 2 == 0 ? Detokenizer.forContinuation(tokenizer) : new Detokenizer(tokenizer, true),
                     Set.of(4095),
                     Set.of(),
-                    stops,
+                    stopStrings,
                     true,
                     Optional.empty(),
-                    pieces);
+                    deltas);
             boolean continues = true;
             for (int i = 0; i < ids.length && continues; i++) {
                 continues = choice.onToken(
@@ -115,24 +115,25 @@ class ChoiceTest {
             }
             choice.onEnd(continues ? Completion.FinishReason.LENGTH : Completion.FinishReason.LISTENER);
 
-            String expected = stops.isEmpty() ? whole : whole.substring(0, whole.indexOf(stops.get(0)));
-            String emitted = String.join("", pieces.texts);
+            String expected =
+                    stopStrings.isEmpty() ? fullText : fullText.substring(0, fullText.indexOf(stopStrings.get(0)));
+            String emitted = String.join("", deltas.texts);
             assertThat(emitted).isEqualTo(expected);
-            assertThat(pieces.reason).isEqualTo(stops.isEmpty() ? "length" : "stop");
+            assertThat(deltas.reason).isEqualTo(stopStrings.isEmpty() ? "length" : "stop");
             // Streaming must not add replacement characters that the full decoding lacks.
-            assertThat(pieces.texts.stream()
+            assertThat(deltas.texts.stream()
                             .mapToLong(ChoiceTest::countReplacements)
                             .sum())
                     .isEqualTo(countReplacements(expected));
-            assertThat(pieces.tokens).hasSizeLessThanOrEqualTo(choice.tokens());
-            if (stops.isEmpty()) {
-                assertThat(pieces.tokens).hasSize(ids.length);
+            assertThat(deltas.tokens).hasSizeLessThanOrEqualTo(choice.tokens());
+            if (stopStrings.isEmpty()) {
+                assertThat(deltas.tokens).hasSize(ids.length);
             }
             int length = emitted.codePointCount(0, emitted.length());
-            assertThat(pieces.tokens).allMatch(token -> token.offset() <= length);
-            stopped += stops.isEmpty() ? 0 : 1;
+            assertThat(deltas.tokens).allMatch(token -> token.offset() <= length);
+            stopped += stopStrings.isEmpty() ? 0 : 1;
         }
-        assertThat(stopped).isBetween(ANSWERS / 10, ANSWERS / 2);
+        assertThat(stopped).isBetween(TRIALS / 10, TRIALS / 2);
     }
 
     private static long countReplacements(String text) {

@@ -35,7 +35,7 @@ class ClientRequestsTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final OpenApiContract CONTRACT = new OpenApiContract("/org/steelworks/ops/serve/page/openapi.json");
     private static final String CHAT = "/v1/chat/completions";
-    private static final String ASK = "'messages':[{'role':'system','content':''},{'role':'user','content':'hi'}]";
+    private static final String MESSAGES = "'messages':[{'role':'system','content':''},{'role':'user','content':'hi'}]";
     private static final String FUNCTION =
             "{'name':'f','parameters':{'properties':{'a':{'enum':[7]}},'required':['a']}}";
     private static final String TOOLS = "'tools':[{'type':'function','function':" + FUNCTION + "}]";
@@ -98,7 +98,7 @@ class ClientRequestsTest {
 
     /** Python's urllib sends such requests. Waiting for "100 Continue" puts the body after the headers. */
     @Test
-    void shouldAnswerALastRequestWhoseBodyArrivesAfterItsHeaders() throws IOException {
+    void shouldHandleADelayedBodyWithConnectionClose() throws IOException {
         String body = "{\"prompt\":[5,6,7],\"max_tokens\":50,\"temperature\":0}";
         String head = "POST /v1/completions HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
                 + "Expect: 100-continue\r\nContent-Length: " + body.length() + "\r\n\r\n";
@@ -134,17 +134,19 @@ class ClientRequestsTest {
     }
 
     @Test
-    void shouldAnswerTheSameWithNeutralFields() throws Exception {
-        JsonNode plain = choice(ASK + ",'max_tokens':8");
+    void shouldGiveTheSameOutputWithNoOpParameters() throws Exception {
+        JsonNode baseline = choice(MESSAGES + ",'max_tokens':8");
 
         assertThat(choice("'messages':[{'role':'developer','content':'','id':3},{'role':'user','images':[],'content':"
                         + "[{'type':'text','text':'hi','cache_control':{}}]}],'max_tokens':8,'min_p':0,'typical_p':1.0,"
                         + "'repeat_penalty':1,'repeat_last_n':64,'reasoning_effort':'none','tools':[],'stop':'',"
                         + "'tool_choice':'auto','parallel_tool_calls':false,'response_format':{'type':'text'},"
                         + "'chat_template_kwargs':{'enable_thinking':false},'stream_options':{'include_usage':true}"))
-                .isEqualTo(plain);
-        assertThat(choice(ASK + ",'max_tokens':8,'temperature':2,'top_p':0")).isEqualTo(plain);
-        assertThat(choice(ASK + ",'max_tokens':8,'temperature':2,'min_p':1")).isEqualTo(plain);
+                .isEqualTo(baseline);
+        assertThat(choice(MESSAGES + ",'max_tokens':8,'temperature':2,'top_p':0"))
+                .isEqualTo(baseline);
+        assertThat(choice(MESSAGES + ",'max_tokens':8,'temperature':2,'min_p':1"))
+                .isEqualTo(baseline);
     }
 
     @ParameterizedTest
@@ -161,7 +163,7 @@ class ClientRequestsTest {
                 "'response_format':{'type':'json_schema','json_schema':{'schema':{'not':{}}}} | response_format.json_schema.schema"
             })
     void shouldRejectUnsupportedFieldsByName(String field, String param) throws Exception {
-        assertThat(JSON.readTree(post(400, ASK + "," + field))
+        assertThat(JSON.readTree(post(400, MESSAGES + "," + field))
                         .at("/error/param")
                         .asText())
                 .isEqualTo(param);
@@ -169,7 +171,7 @@ class ClientRequestsTest {
 
     @Test
     void shouldCompleteAToolCallRoundTrip() throws Exception {
-        JsonNode choice = choice(ASK + "," + TOOLS + ",'tool_choice':'required'");
+        JsonNode choice = choice(MESSAGES + "," + TOOLS + ",'tool_choice':'required'");
         JsonNode function = choice.at("/message/tool_calls/0/function");
 
         assertThat(choice.path("finish_reason").asText()).isEqualTo("tool_calls");
@@ -177,27 +179,27 @@ class ClientRequestsTest {
         assertThat(function.path("name").asText()).isEqualTo("f");
         assertThat(JSON.readTree(function.path("arguments").asText()).toString())
                 .isEqualTo("{\"a\":7}");
-        assertThat(post(200, ASK + "," + TOOLS + ",'tool_choice':'required','stream':true,'logprobs':true"))
+        assertThat(post(200, MESSAGES + "," + TOOLS + ",'tool_choice':'required','stream':true,'logprobs':true"))
                 .contains(function.toString(), "\"finish_reason\":\"tool_calls\"");
-        assertThat(choice(ASK + ",'functions':[" + FUNCTION + "],'function_call':{'name':'f'}")
+        assertThat(choice(MESSAGES + ",'functions':[" + FUNCTION + "],'function_call':{'name':'f'}")
                         .at("/message/function_call"))
                 .isEqualTo(function);
-        assertThat(choice(ASK.replace("]", "," + choice.path("message") + ",{'role':'tool','content':'six'}]") + ","
-                                + TOOLS + ",'max_tokens':2")
+        assertThat(choice(MESSAGES.replace("]", "," + choice.path("message") + ",{'role':'tool','content':'six'}]")
+                                + "," + TOOLS + ",'max_tokens':2")
                         .at("/message/content")
                         .isTextual())
                 .isTrue();
     }
 
     @Test
-    void shouldEndAConstrainedAnswerOnlyWhenItIsComplete() throws Exception {
+    void shouldAllowEosOnlyOnceTheSchemaIsSatisfied() throws Exception {
         String format =
                 ",'response_format':{'type':'json_schema','json_schema':{'schema':{'minimum':100,'type':'integer'}}}";
-        JsonNode eager = choice(ASK + format + ",'logit_bias':{'261':100,'45':100}");
+        JsonNode eosBiased = choice(MESSAGES + format + ",'logit_bias':{'261':100,'45':100}");
 
-        assertThat(eager.at("/message/content").asText()).matches("[1-9][0-9]{2}");
-        assertThat(eager.path("finish_reason").asText()).isEqualTo("stop");
-        assertThat(choice(ASK + format + ",'max_tokens':2")
+        assertThat(eosBiased.at("/message/content").asText()).matches("[1-9][0-9]{2}");
+        assertThat(eosBiased.path("finish_reason").asText()).isEqualTo("stop");
+        assertThat(choice(MESSAGES + format + ",'max_tokens':2")
                         .path("finish_reason")
                         .asText())
                 .isEqualTo("length");

@@ -27,19 +27,19 @@ import org.junit.jupiter.api.Test;
  * of {@code steel serve}, and its responses take twice the timeout.
  */
 class IdleConnectionTest {
-    private static final Duration LIMIT = Duration.ofSeconds(1);
-    private static final Duration SLOW = LIMIT.multipliedBy(2);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration RESPONSE_DELAY = IDLE_TIMEOUT.multipliedBy(2);
 
-    private static CompletionStage<HttpResponse> answer(HttpRequest request) {
+    private static CompletionStage<HttpResponse> respondSlowly(HttpRequest request) {
         if (request.getUri().path().equals("/stream")) {
             return CompletableFuture.completedFuture(HttpResponse.create()
                     .withEntity(HttpEntities.createChunked(
                             ContentTypes.TEXT_PLAIN_UTF8,
-                            Source.single(ByteString.fromString("streamed")).initialDelay(SLOW))));
+                            Source.single(ByteString.fromString("streamed")).initialDelay(RESPONSE_DELAY))));
         }
         return CompletableFuture.supplyAsync(
                 () -> HttpResponse.create().withEntity("computed"),
-                CompletableFuture.delayedExecutor(SLOW.toMillis(), TimeUnit.MILLISECONDS));
+                CompletableFuture.delayedExecutor(RESPONSE_DELAY.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     @Test
@@ -51,18 +51,21 @@ class IdleConnectionTest {
                     .newServerAt("127.0.0.1", 0)
                     .connectionSource()
                     .to(Sink.foreach(connection -> connection.handleWith(
-                            IdleConnection.handler(IdleConnectionTest::answer, LIMIT, materializer), materializer)))
+                            IdleConnection.handler(IdleConnectionTest::respondSlowly, IDLE_TIMEOUT, materializer),
+                            materializer)))
                     .run(materializer)
                     .toCompletableFuture()
                     .join()
                     .localAddress()
                     .getPort();
-            try (Socket whole = send(port, "GET /whole HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            try (Socket nonStreaming = send(port, "GET /whole HTTP/1.1\r\nHost: localhost\r\n\r\n");
                     Socket stream = send(port, "GET /stream HTTP/1.1\r\nHost: localhost\r\n\r\n");
-                    Socket silent = send(port, "")) {
-                assertThat(untilClosed(whole)).startsWith("HTTP/1.1 200").endsWith("computed");
-                assertThat(untilClosed(stream)).endsWith("streamed\r\n0\r\n\r\n");
-                assertThat(untilClosed(silent)).isEmpty();
+                    Socket idle = send(port, "")) {
+                assertThat(readUntilClosed(nonStreaming))
+                        .startsWith("HTTP/1.1 200")
+                        .endsWith("computed");
+                assertThat(readUntilClosed(stream)).endsWith("streamed\r\n0\r\n\r\n");
+                assertThat(readUntilClosed(idle)).isEmpty();
             }
         } finally {
             system.terminate();
@@ -76,7 +79,7 @@ class IdleConnectionTest {
         return socket;
     }
 
-    private static String untilClosed(Socket socket) throws IOException {
+    private static String readUntilClosed(Socket socket) throws IOException {
         return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
 }

@@ -17,34 +17,40 @@ class ModelRegistryTest {
     private Path folder;
 
     @Test
-    void adaptersOfOneBaseNeedItsMemoryOnce() throws IOException {
+    void shouldShareBaseModelMemoryBetweenAdapters() throws IOException {
         Path base = TinyModel.write(folder.resolve("base"));
         List<ModelRegistry.ModelLocation> locations = List.of(
                 new ModelRegistry.ModelLocation("base", base, null, null),
                 new ModelRegistry.ModelLocation("a", TinyLora.writeAdapter(folder.resolve("a"), base, 1), null, null),
                 new ModelRegistry.ModelLocation("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
-        long memory = 0;
-        try (ModelRegistry roomy =
+        long requiredBytes = 0;
+        try (ModelRegistry largeBudget =
                 new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
             for (ModelRegistry.ModelLocation location : locations) {
-                ModelSize size = roomy.lease(location.name())
+                ModelSize size = largeBudget
+                        .lease(location.name())
                         .toCompletableFuture()
                         .join()
                         .model()
                         .size();
                 // Two active full-length sequences, and one in the prefix cache.
-                memory += size.weightBytes() + 3 * size.kvCacheBytes(size.spec().maxPositions());
-                memory -= location.path().equals(base) ? 0 : size.shared().bytes();
+                requiredBytes +=
+                        size.weightBytes() + 3 * size.kvCacheBytes(size.spec().maxPositions());
+                requiredBytes -=
+                        location.path().equals(base) ? 0 : size.shared().bytes();
             }
         }
 
-        try (ModelRegistry tight =
-                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), memory, 1, 1))) {
-            locations.forEach(location ->
-                    tight.lease(location.name()).toCompletableFuture().join().close());
+        try (ModelRegistry exactBudget =
+                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), requiredBytes, 1, 1))) {
+            locations.forEach(location -> exactBudget
+                    .lease(location.name())
+                    .toCompletableFuture()
+                    .join()
+                    .close());
 
             assertThat(locations)
-                    .allMatch(location -> tight.loaded(location.name()).isPresent());
+                    .allMatch(location -> exactBudget.loaded(location.name()).isPresent());
         }
     }
 }

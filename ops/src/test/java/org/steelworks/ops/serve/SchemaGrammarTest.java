@@ -140,7 +140,7 @@ class SchemaGrammarTest {
                 "{'uniqueItems':true,'minItems':2} | ['a','ab',',',11,1,'']",
                 "{'uniqueItems':true,'items':{'uniqueItems':true}} | [['a','b'],['a'],[1,11],[]]",
             })
-    void shouldMaskExactlyTheTokensThatDoNotFit(String schema, String text) throws IOException {
+    void shouldMaskExactlyTheTokensThatViolateTheGrammar(String schema, String text) throws IOException {
         Automaton automaton = automaton(schema);
         Automaton.State state = automaton.start();
         for (byte next : text.replace('\'', '"').getBytes(StandardCharsets.UTF_8)) {
@@ -169,7 +169,7 @@ class SchemaGrammarTest {
     }
 
     @Test
-    void shouldCountCharactersBeyondTheSizeOfItsCache() throws IOException {
+    void shouldEnforceAMaxLengthLargerThanTheAutomatonCache() throws IOException {
         Automaton automaton = automaton("{'maxLength':20000}");
 
         assertThat(automaton.matches("\"" + "é".repeat(20_000) + "\"")).isTrue();
@@ -271,7 +271,7 @@ class SchemaGrammarTest {
 
     /** Tracking each branch separately would need 8^15 parser states. */
     @Test
-    void shouldReadRecursiveUnionsWhoseBranchesStartAlike() throws IOException {
+    void shouldMatchRecursiveUnionsWithACommonPrefix() throws IOException {
         String branches = IntStream.range(0, 8)
                 .mapToObj(i -> "{'properties':{'left':{'$ref':'#'},'op':{'const':" + i + "}}},")
                 .collect(Collectors.joining());

@@ -42,8 +42,8 @@ import org.steelworks.ops.node.http.OpenApiContract;
 class ServingTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final OpenApiContract CONTRACT = new OpenApiContract("/org/steelworks/ops/serve/page/openapi.json");
-    private static final String KEY = "a secret of this test";
-    private static final String ASK = "\"messages\":[{\"role\":\"user\",\"content\":\"hi\"}]";
+    private static final String API_KEY = "a secret of this test";
+    private static final String MESSAGES = "\"messages\":[{\"role\":\"user\",\"content\":\"hi\"}]";
     /** Suppresses the stop tokens, so that generation runs to its limit. */
     private static final String ENDLESS = "\"logit_bias\":{\"259\":-100,\"261\":-100}";
 
@@ -57,12 +57,12 @@ class ServingTest {
         log.start();
         root.addAppender(log);
         Path model = TinyModel.write(folder.resolve("tiny"));
-        serving = Serving.start(options(List.of(model.toString(), "other=" + model), Optional.of(KEY), 3, 12));
+        serving = Serving.start(options(List.of(model.toString(), "other=" + model), Optional.of(API_KEY), 3, 12));
     }
 
-    private static Serving.Options options(List<String> models, Optional<String> key, int slots, int waiting) {
+    private static Serving.Options options(List<String> models, Optional<String> key, int slots, int maxQueued) {
         return new Serving.Options(
-                models, null, "127.0.0.1", 0, key, Optional.empty(), ModelDevice.cpu(1), 1L << 30, slots, waiting);
+                models, null, "127.0.0.1", 0, key, Optional.empty(), ModelDevice.cpu(1), 1L << 30, slots, maxQueued);
     }
 
     /** The key contains spaces, which makes its Authorization header malformed. The server must still not log it. */
@@ -70,11 +70,11 @@ class ServingTest {
     void stop() {
         serving.close();
         root.detachAppender(log);
-        assertThat(log.list).extracting(ILoggingEvent::getFormattedMessage).noneMatch(line -> line.contains(KEY));
+        assertThat(log.list).extracting(ILoggingEvent::getFormattedMessage).noneMatch(line -> line.contains(API_KEY));
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(serving.url() + path)).header("Authorization", "Bearer " + KEY);
+        return HttpRequest.newBuilder(URI.create(serving.url() + path)).header("Authorization", "Bearer " + API_KEY);
     }
 
     private HttpResponse<String> post(String path, String body) throws IOException, InterruptedException {
@@ -115,7 +115,7 @@ class ServingTest {
         }
     }
 
-    private JsonNode answer(String path, String body) throws IOException, InterruptedException {
+    private JsonNode postOk(String path, String body) throws IOException, InterruptedException {
         HttpResponse<String> response = post(path, body);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return JSON.readTree(response.body());
@@ -133,8 +133,8 @@ class ServingTest {
 
     @Test
     void shouldStreamTheSameTextAsANonStreamingResponse() throws Exception {
-        String payload = ASK + ",\"seed\":7,\"temperature\":1,\"n\":2,\"max_tokens\":40," + ENDLESS;
-        JsonNode whole = answer("/v1/chat/completions", "{" + payload + "}");
+        String payload = MESSAGES + ",\"seed\":7,\"temperature\":1,\"n\":2,\"max_tokens\":40," + ENDLESS;
+        JsonNode nonStreaming = postOk("/v1/chat/completions", "{" + payload + "}");
         List<JsonNode> events = events(post(
                         "/v1/chat/completions",
                         "{" + payload + ",\"stream\":true,\"stream_options\":{\"include_usage\":true}}")
@@ -147,7 +147,7 @@ class ServingTest {
                     choice.path("delta").path("content").asText("");
         }
         for (int choice = 0; choice < 2; choice++) {
-            JsonNode expected = whole.path("choices").get(choice);
+            JsonNode expected = nonStreaming.path("choices").get(choice);
             assertThat(texts[choice])
                     .isEqualTo(expected.path("message").path("content").asText());
             assertThat(expected.path("finish_reason").asText()).isEqualTo("length");
@@ -156,7 +156,7 @@ class ServingTest {
         assertThat(events.get(0).at("/choices/0/delta/role").asText()).isEqualTo("assistant");
         JsonNode usage = events.get(events.size() - 2);
         assertThat(usage.path("choices")).isEmpty();
-        assertThat(usage.path("usage")).isEqualTo(whole.path("usage"));
+        assertThat(usage.path("usage")).isEqualTo(nonStreaming.path("usage"));
         assertThat(usage.at("/usage/completion_tokens").asInt()).isEqualTo(80);
         assertThat(events.get(events.size() - 1).asText()).isEqualTo("[DONE]");
     }
@@ -167,11 +167,11 @@ class ServingTest {
                 .mapToObj(i -> "{\"prompt\":\"question " + i + "\",\"temperature\":1,\"seed\":" + i + ",\"max_tokens\":"
                         + (10 + 9 * i) + "}")
                 .toList();
-        List<JsonNode> alone = new ArrayList<>();
+        List<JsonNode> sequential = new ArrayList<>();
         for (String payload : payloads) {
-            alone.add(answer("/v1/completions", payload).path("choices"));
+            sequential.add(postOk("/v1/completions", payload).path("choices"));
         }
-        List<CompletableFuture<HttpResponse<String>>> together = payloads.stream()
+        List<CompletableFuture<HttpResponse<String>>> concurrent = payloads.stream()
                 .map(payload -> client.sendAsync(
                         request("/v1/completions")
                                 .POST(HttpRequest.BodyPublishers.ofString(payload))
@@ -179,15 +179,15 @@ class ServingTest {
                         HttpResponse.BodyHandlers.ofString(StandardCharsets.UTF_8)))
                 .toList();
         for (int i = 0; i < payloads.size(); i++) {
-            assertThat(JSON.readTree(together.get(i).join().body()).path("choices"))
-                    .isEqualTo(alone.get(i));
+            assertThat(JSON.readTree(concurrent.get(i).join().body()).path("choices"))
+                    .isEqualTo(sequential.get(i));
         }
     }
 
     @Test
-    void anEchoedPromptHasItsProbabilities() throws Exception {
+    void shouldReturnPromptLogprobsWithEcho() throws Exception {
         // lm-eval sends this request, and treats a token as greedy if it has the highest logprob at its position.
-        JsonNode choice = answer(
+        JsonNode choice = postOk(
                         "/v1/completions",
                         "{\"prompt\":[[228,184,173,97]],\"max_tokens\":1,\"logprobs\":1,\"echo\":true,\"temperature\":0}")
                 .at("/choices/0");
@@ -201,9 +201,9 @@ class ServingTest {
         assertThat(logprobs.path("text_offset").toString()).isEqualTo("[0,0,0,1,2]");
         for (int i = 1; i < 5; i++) {
             double chosenLogprob = logprobs.path("token_logprobs").get(i).asDouble();
-            List<Double> others = new ArrayList<>();
-            logprobs.path("top_logprobs").get(i).forEach(value -> others.add(value.asDouble()));
-            assertThat(others).contains(chosenLogprob).allMatch(value -> value < 0);
+            List<Double> topLogprobs = new ArrayList<>();
+            logprobs.path("top_logprobs").get(i).forEach(value -> topLogprobs.add(value.asDouble()));
+            assertThat(topLogprobs).contains(chosenLogprob).allMatch(value -> value < 0);
         }
         // the new token was the most likely one
         assertThat(logprobs.at("/top_logprobs/4")).hasSize(1);
@@ -212,14 +212,15 @@ class ServingTest {
     @Test
     void shouldExcludeTheStopString() throws Exception {
         String payload = "\"prompt\":\"abc\",\"max_tokens\":60,\"temperature\":0";
-        String all = answer("/v1/completions", "{" + payload + "}")
+        String fullText = postOk("/v1/completions", "{" + payload + "}")
                 .at("/choices/0/text")
                 .asText();
-        String stop = all.substring(5, 7);
-        JsonNode cut = answer("/v1/completions", "{" + payload + ",\"stop\":" + JSON.writeValueAsString(stop) + "}")
+        String stop = fullText.substring(5, 7);
+        JsonNode stoppedChoice = postOk(
+                        "/v1/completions", "{" + payload + ",\"stop\":" + JSON.writeValueAsString(stop) + "}")
                 .at("/choices/0");
-        assertThat(cut.path("text").asText()).isEqualTo(all.substring(0, all.indexOf(stop)));
-        assertThat(cut.path("finish_reason").asText()).isEqualTo("stop");
+        assertThat(stoppedChoice.path("text").asText()).isEqualTo(fullText.substring(0, fullText.indexOf(stop)));
+        assertThat(stoppedChoice.path("finish_reason").asText()).isEqualTo("stop");
     }
 
     @ParameterizedTest
@@ -258,7 +259,7 @@ class ServingTest {
         assertThat(none.statusCode()).isEqualTo(401);
         assertThat(none.body()).contains("invalid_api_key");
         HttpResponse<String> wrong = send(HttpRequest.newBuilder(models)
-                .header("Authorization", "Bearer " + KEY + "x")
+                .header("Authorization", "Bearer " + API_KEY + "x")
                 .build());
         assertThat(wrong.statusCode()).isEqualTo(401);
         HttpResponse<String> crossOrigin = send(
@@ -270,7 +271,7 @@ class ServingTest {
                         null,
                         "0.0.0.0",
                         0,
-                        Optional.of(KEY),
+                        Optional.of(API_KEY),
                         Optional.empty(),
                         ModelDevice.cpu(1),
                         1,
@@ -289,7 +290,7 @@ class ServingTest {
                 String body =
                         "{\"prompt\":\"abc\",\"n\":12,\"max_tokens\":200,\"stream\":" + stream + "," + ENDLESS + "}";
                 OutputStream out = socket.getOutputStream();
-                out.write(("POST /v1/completions HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + KEY
+                out.write(("POST /v1/completions HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + API_KEY
                                 + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
                         .getBytes(StandardCharsets.US_ASCII));
                 await().atMost(Duration.ofSeconds(20)).until(() -> metric("steel_serve_open") == 1);
@@ -324,18 +325,18 @@ class ServingTest {
                 post("/v1/completions", "{\"prompt\":\"abc\",\"n\":100,\"max_tokens\":200," + ENDLESS + "}");
         assertThat(response.statusCode()).isEqualTo(429);
         assertThat(response.headers().firstValue("Retry-After")).isPresent();
-        assertThat(answer("/v1/completions", "{\"prompt\":\"abc\",\"max_tokens\":2}")
+        assertThat(postOk("/v1/completions", "{\"prompt\":\"abc\",\"max_tokens\":2}")
                         .path("choices"))
                 .hasSize(1);
     }
 
     @Test
     void shouldServeTheTokenizerEndpoints() throws Exception {
-        assertThat(answer("/tokenize", "{\"prompt\":\"中a\",\"add_special_tokens\":false}")
+        assertThat(postOk("/tokenize", "{\"prompt\":\"中a\",\"add_special_tokens\":false}")
                         .path("tokens")
                         .toString())
                 .isEqualTo("[228,184,173,97]");
-        assertThat(answer("/detokenize", "{\"tokens\":[228,184,173,97]}")
+        assertThat(postOk("/detokenize", "{\"tokens\":[228,184,173,97]}")
                         .path("prompt")
                         .asText())
                 .isEqualTo("中a");
@@ -344,11 +345,11 @@ class ServingTest {
     }
 
     @Test
-    void aSecondModelIsLoadedWhenAsked() throws Exception {
+    void shouldLoadASecondModelOnDemand() throws Exception {
         String payload = "\"prompt\":\"abc\",\"max_tokens\":20,\"temperature\":0";
-        assertThat(answer("/v1/completions", "{\"model\":\"other\"," + payload + "}")
+        assertThat(postOk("/v1/completions", "{\"model\":\"other\"," + payload + "}")
                         .at("/choices/0"))
-                .isEqualTo(answer("/v1/completions", "{\"model\":\"tiny\"," + payload + "}")
+                .isEqualTo(postOk("/v1/completions", "{\"model\":\"tiny\"," + payload + "}")
                         .at("/choices/0"));
         JsonNode models = JSON.readTree(get("/v1/models").body()).path("data");
         assertThat(models.get(1).path("id").asText()).isEqualTo("other");

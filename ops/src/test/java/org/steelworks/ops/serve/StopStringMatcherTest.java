@@ -12,49 +12,49 @@ class StopStringMatcherTest {
 
     @Test
     void shouldHoldBackOnlyAPossibleStopPrefix() {
-        StopStringMatcher text = new StopStringMatcher(List.of("\n\nQ", "END"));
-        assertThat(text.accept("one\n")).isEqualTo("one");
-        assertThat(text.accept("two")).isEqualTo("\ntwo");
-        assertThat(text.accept(" EN")).isEqualTo(" ");
-        assertThat(text.accept("E")).isEqualTo("EN");
-        assertThat(text.flush()).isEqualTo("E");
-        assertThat(text.found()).isFalse();
+        StopStringMatcher matcher = new StopStringMatcher(List.of("\n\nQ", "END"));
+        assertThat(matcher.accept("one\n")).isEqualTo("one");
+        assertThat(matcher.accept("two")).isEqualTo("\ntwo");
+        assertThat(matcher.accept(" EN")).isEqualTo(" ");
+        assertThat(matcher.accept("E")).isEqualTo("EN");
+        assertThat(matcher.flush()).isEqualTo("E");
+        assertThat(matcher.found()).isFalse();
     }
 
     @Test
     void shouldEmitNothingAfterAStopString() {
-        StopStringMatcher text = new StopStringMatcher(List.of("。", "END"));
-        assertThat(text.accept("好的。再见")).isEqualTo("好的");
-        assertThat(text.found()).isTrue();
-        assertThat(text.accept("more")).isEmpty();
-        assertThat(text.flush()).isEmpty();
+        StopStringMatcher matcher = new StopStringMatcher(List.of("。", "END"));
+        assertThat(matcher.accept("好的。再见")).isEqualTo("好的");
+        assertThat(matcher.found()).isTrue();
+        assertThat(matcher.accept("more")).isEmpty();
+        assertThat(matcher.flush()).isEmpty();
     }
 
     @Test
     void shouldNotDependOnChunkBoundaries() {
         Random random = new Random(3);
-        for (int number = 0; number < CASES; number++) {
-            String answer = letters(random, random.nextInt(14));
+        for (int trial = 0; trial < CASES; trial++) {
+            String answer = randomLetters(random, random.nextInt(14));
             List<String> stops = new ArrayList<>();
             for (int i = random.nextInt(4); i > 0; i--) {
-                stops.add(letters(random, 1 + random.nextInt(4)));
+                stops.add(randomLetters(random, 1 + random.nextInt(4)));
             }
             int end = firstStop(answer, stops);
-            StopStringMatcher text = new StopStringMatcher(stops);
+            StopStringMatcher matcher = new StopStringMatcher(stops);
             StringBuilder emitted = new StringBuilder();
-            for (int at = 0; at < answer.length(); ) {
-                int next = Math.min(answer.length(), at + 1 + random.nextInt(4));
-                emitted.append(text.accept(answer.substring(at, next)));
+            for (int offset = 0; offset < answer.length(); ) {
+                int next = Math.min(answer.length(), offset + 1 + random.nextInt(4));
+                emitted.append(matcher.accept(answer.substring(offset, next)));
                 assertThat(emitted.length()).isLessThanOrEqualTo(end);
-                at = next;
+                offset = next;
             }
-            emitted.append(text.flush());
+            emitted.append(matcher.flush());
             assertThat(emitted.toString()).as("%s without %s", answer, stops).isEqualTo(answer.substring(0, end));
-            assertThat(text.found()).isEqualTo(stops.stream().anyMatch(answer::contains));
+            assertThat(matcher.found()).isEqualTo(stops.stream().anyMatch(answer::contains));
         }
     }
 
-    private static String letters(Random random, int length) {
+    private static String randomLetters(Random random, int length) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < length; i++) {
             text.append((char) ('a' + random.nextInt(3)));

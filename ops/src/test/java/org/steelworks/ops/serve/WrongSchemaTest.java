@@ -28,9 +28,9 @@ import org.steelworks.text.grammar.TokenTrie;
 @ExtendWith(SeedExtension.class)
 class WrongSchemaTest implements Fuzzed {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final TokenTrie BYTES = new TokenTrie(
+    private static final TokenTrie BYTE_VOCABULARY = new TokenTrie(
             IntStream.range(0, 256).mapToObj(value -> new byte[] {(byte) value}).toList());
-    private static final int ANSWER_BYTES = 16;
+    private static final int MAX_OUTPUT_BYTES = 16;
     private static final long MAX_MEMORY = 1L << 30;
 
     @Test
@@ -55,7 +55,7 @@ class WrongSchemaTest implements Fuzzed {
                         patterns,
                         RefusedSchema.class,
                         MAX_MEMORY,
-                        input -> answer(JSON.createObjectNode().put("pattern", new String(input, UTF_8)))));
+                        input -> compileAndGenerate(JSON.createObjectNode().put("pattern", new String(input, UTF_8)))));
     }
 
     private static void read(byte[] input) {
@@ -66,14 +66,14 @@ class WrongSchemaTest implements Fuzzed {
             // The server refuses such a request before it looks for a schema.
             return;
         }
-        answer(schema);
+        compileAndGenerate(schema);
     }
 
-    private static void answer(JsonNode schema) {
-        Automaton automaton = new Automaton(new SchemaCompiler().compile(schema), BYTES);
+    private static void compileAndGenerate(JsonNode schema) {
+        Automaton automaton = new Automaton(new SchemaCompiler().compile(schema), BYTE_VOCABULARY);
         Automaton.State state = automaton.start();
         Random random = new Random(1);
-        for (int i = 0; i < ANSWER_BYTES && !state.canEnd(); i++) {
+        for (int i = 0; i < MAX_OUTPUT_BYTES && !state.canEnd(); i++) {
             int[] allowed = automaton.tokenMask(state).stream().toArray();
             assertThat(allowed).isNotEmpty();
             state = automaton

@@ -25,7 +25,7 @@ class BucketPlanTest {
     }
 
     @Test
-    void shouldHaveRoomForAModelOfSeventyBillionParameters() {
+    void shouldSupportSeventyBillionParameters() {
         // 70.55 billion parameters divided by 2^20, plus partial buckets at the ends of vectors.
         assertThat(BucketPlan.of(model(80)).size()).isBetween(67_285, 67_700);
     }

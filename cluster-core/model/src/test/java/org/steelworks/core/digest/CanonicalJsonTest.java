@@ -15,7 +15,7 @@ class CanonicalJsonTest {
     }
 
     @Test
-    void shouldRefuseWhatIsNotOneValueAndSayWhere() {
+    void shouldRejectInvalidJsonAndReportTheLocation() {
         assertThatThrownBy(() -> CanonicalJson.read("{\"a\":1,\n\"a\":2}", "file.json"))
                 .hasMessageContaining("file.json, line 2");
         assertThatThrownBy(() -> CanonicalJson.read("{} {}", "file.json")).hasMessageContaining("file.json");

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 class Digest128Test {
     /** Published digests of the reference implementation (xxhsum -H128). */
     @Test
-    void shouldGiveTheReferenceDigests() {
+    void shouldMatchPublishedTestVectors() {
         assertThat(digest("")).isEqualTo("99aa06d3014798d86001c324468d497f");
         assertThat(digest("a")).isEqualTo("a96faf705af16834e6c632b61e964e1f");
         assertThat(digest("abc")).isEqualTo("06b05ab6733a618578af5f94892f3950");
     }
 
     @Test
-    void shouldNotDependOnKindOfBufferOrPieces() {
+    void shouldNotDependOnBufferTypeOrChunking() {
         byte[] bytes = new byte[100_003];
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] = (byte) (i * 31);
@@ -48,7 +48,7 @@ class Digest128Test {
      * boundaries.
      */
     @Test
-    void shouldGiveTheDigestsOfAnotherImplementation() {
+    void shouldMatchAnIndependentImplementation() {
         Random random = new Random(7);
         byte[] bytes = new byte[20_000];
         random.nextBytes(bytes);
@@ -62,10 +62,10 @@ class Digest128Test {
             int length = random.nextInt(bytes.length + 1);
             DigestStream stream = new DigestStream();
             for (int offset = 0; offset < length; ) {
-                int piece = Math.min(length - offset, 1 + random.nextInt(random.nextBoolean() ? 80 : 3_000));
+                int chunkLength = Math.min(length - offset, 1 + random.nextInt(random.nextBoolean() ? 80 : 3_000));
                 ByteBuffer from = random.nextBoolean() ? direct.duplicate() : ByteBuffer.wrap(bytes);
-                stream.put(from.position(offset).limit(offset + piece));
-                offset += piece;
+                stream.put(from.position(offset).limit(offset + chunkLength));
+                offset += chunkLength;
             }
             assertThat(stream.digest()).as("%d bytes in pieces", length).isEqualTo(referenceDigest(bytes, length));
         }

@@ -15,8 +15,8 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.SpecDigestTest;
 
 class ModelFamiliesTest {
-    private static ModelSpec read(String keys) {
-        return ModelConfigReader.read("{" + keys.replace('\'', '"') + "}", "config.json");
+    private static ModelSpec read(String configEntries) {
+        return ModelConfigReader.read("{" + configEntries.replace('\'', '"') + "}", "config.json");
     }
 
     /** The expected values are the defaults of the transformers config classes. */
@@ -27,10 +27,10 @@ class ModelFamiliesTest {
         "qwen2,   151936, 22016, 32, 32768,  32768, -1, -1",
         "qwen3,   151936, 22016, 32, 32768,  32768, -1, -1"
     })
-    void shouldNeedNothingButTheModelType(
+    void shouldUseTransformersDefaultsForMissingKeys(
             String type,
-            int vocabulary,
-            int inner,
+            int vocabSize,
+            int intermediateSize,
             int kvHeads,
             int maxPositionEmbeddings,
             int maxPositions,
@@ -46,11 +46,11 @@ class ModelFamiliesTest {
                         spec.maxPositions(),
                         spec.bosId(),
                         spec.eosId()))
-                .containsExactly(vocabulary, inner, kvHeads, maxPositionEmbeddings, maxPositions, bos, eos);
+                .containsExactly(vocabSize, intermediateSize, kvHeads, maxPositionEmbeddings, maxPositions, bos, eos);
     }
 
     @Test
-    void shouldIgnoreKeysThatChangeNothing() {
+    void shouldIgnoreIrrelevantConfigKeys() {
         ModelSpec spec = read(
                 """
                 'model_type': 'llama', 'architectures': ['LLaMAForCausalLM'], 'pretraining_tp': 2, 'is_llama_config': true,
@@ -83,19 +83,19 @@ class ModelFamiliesTest {
 
     @ParameterizedTest
     @MethodSource("models")
-    void shouldKeepItsFamilyInCheckpointsAndExports(String keys) {
-        ModelSpec spec = read(keys);
+    void shouldRoundTripTheConfigThroughCheckpointsAndExports(String configEntries) {
+        ModelSpec spec = read(configEntries);
         ObjectNode exported = ModelFamilies.of(spec).exportConfig(spec);
 
         assertThat(ModelFamilies.read(ModelConfigReader.write(spec))).isEqualTo(spec);
         assertThat(ModelFamilies.read(exported)).isEqualTo(spec);
-        assertThat(keys)
+        assertThat(configEntries)
                 .startsWith("'model_type': '" + exported.get("model_type").asText() + "'");
     }
 
     @Test
     void shouldGiveEachModelItsOwnDigest() {
-        assertThat(models().stream().map(keys -> SpecDigestTest.digestOf(read(keys))))
+        assertThat(models().stream().map(configEntries -> SpecDigestTest.digestOf(read(configEntries))))
                 .doesNotHaveDuplicates();
     }
 
@@ -116,15 +116,15 @@ class ModelFamiliesTest {
                 "'model_type': 'mistral', 'sliding_window': 0|key sliding_window is 0",
                 "'model_type': 'qwen3', 'use_sliding_window': true|key use_sliding_window is true"
             })
-    void shouldNameWhatIsNotSupported(String keys, String message) {
-        assertThatThrownBy(() -> read(keys))
+    void shouldReportUnsupportedConfigValues(String configEntries, String message) {
+        assertThatThrownBy(() -> read(configEntries))
                 .hasMessageStartingWith("config.json: ")
                 .hasMessageContaining(message);
     }
 
     /** The shape and the published parameter count of Qwen2-7B. */
     @Test
-    void shouldCutALargeEmbeddingAndHeadIntoBuffersOfWholeRows() {
+    void shouldSplitALargeEmbeddingAndLmHeadAtRowBoundaries() {
         ParameterTable table = ParameterTable.of(
                 read(
                         """

@@ -13,49 +13,51 @@ class AppendRuleTest {
     private static final AppendRule.Candidate C = candidate("c.bin", 'c', 6);
 
     @Test
-    void shouldBeginALedger() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+    void shouldCreateTheFirstSegmentOfAnEmptyLedger() {
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
         assertThat(ledger.blocks()).isEqualTo(14);
         assertThat(ledger.sets().get(0).segments()).hasSize(1);
         assertThat(ledger.sets().get(0).segments().get(0).carried()).isZero();
     }
 
     @Test
-    void shouldCloseTheSegmentAndCarryItsRest() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
-        assertThat(carriedAt(ledger, 0)).isEqualTo(10);
-        assertThat(carriedAt(ledger, 3)).isEqualTo(7);
-        assertThat(carriedAt(ledger, 10)).as("at an epoch boundary").isZero();
-        assertThat(carriedAt(ledger, 13)).as("in the second epoch").isEqualTo(7);
-        DataLedger two = accepted(AppendRule.decide(ledger, List.of(B), 3));
-        assertThat(carriedAt(two, 3)).isEqualTo(11);
-        assertThat(carriedAt(two, 14)).isZero();
-        assertThat(carriedAt(two, 15)).as("the next epoch covers all 14 blocks").isEqualTo(13);
+    void shouldCarryUnconsumedBlocksIntoTheNewSegment() {
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        assertThat(blocksCarriedOverAt(ledger, 0)).isEqualTo(10);
+        assertThat(blocksCarriedOverAt(ledger, 3)).isEqualTo(7);
+        assertThat(blocksCarriedOverAt(ledger, 10)).as("at an epoch boundary").isZero();
+        assertThat(blocksCarriedOverAt(ledger, 13)).as("in the second epoch").isEqualTo(7);
+        DataLedger twoSegments = assertAccepted(AppendRule.decide(ledger, List.of(B), 3));
+        assertThat(blocksCarriedOverAt(twoSegments, 3)).isEqualTo(11);
+        assertThat(blocksCarriedOverAt(twoSegments, 14)).isZero();
+        assertThat(blocksCarriedOverAt(twoSegments, 15))
+                .as("the next epoch covers all 14 blocks")
+                .isEqualTo(13);
     }
 
     @Test
     void shouldRejectAndNameDuplicateShards() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
         AppendRule.Candidate copy = new AppendRule.Candidate(0, "copy-of-b.bin", B.entry());
         assertThat(AppendRule.decide(ledger, List.of(C, copy), 5))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("copy-of-b.bin")
                         .contains("segment 0")
                         .doesNotContain("c.bin"));
-        AppendRule.Candidate twin = new AppendRule.Candidate(0, "twin.bin", C.entry());
-        assertThat(AppendRule.decide(ledger, List.of(C, twin), 5))
+        AppendRule.Candidate duplicate = new AppendRule.Candidate(0, "twin.bin", C.entry());
+        assertThat(AppendRule.decide(ledger, List.of(C, duplicate), 5))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("twin.bin has the same content as c.bin"));
     }
 
     @Test
-    void shouldBeginAMixtureAndAddToOneOfItsSets() {
-        DataLedger initial = accepted(AppendRule.decide(mixture(), List.of(A, inSet(1, B)), 0));
+    void shouldInitializeAMixtureAndAppendToOneSet() {
+        DataLedger initial = assertAccepted(AppendRule.decide(emptyTwoSetLedger(), List.of(A, inSet(1, B)), 0));
         assertThat(initial.sets().get(0).segments()).containsExactly(new Segment(0, 0, 0, List.of(A.entry())));
         assertThat(initial.sets().get(1).segments()).containsExactly(new Segment(0, 0, 1, List.of(B.entry())));
 
         AppendRule.Decision decision = AppendRule.decide(initial, List.of(inSet(1, C)), 9);
-        DataLedger extended = accepted(decision);
+        DataLedger extended = assertAccepted(decision);
         assertThat(extended.sets().get(0)).isEqualTo(initial.sets().get(0));
         assertThat(extended.sets().get(1).segments().get(1))
                 .as("set 1 (4 blocks) supplied 6 of the first 9 samples, or 1.5 epochs")
@@ -70,21 +72,21 @@ class AppendRuleTest {
 
     @Test
     void shouldRefuseAMixtureWithAnEmptySetOrTheSameContentTwice() {
-        assertThat(AppendRule.decide(mixture(), List.of(A), 0))
+        assertThat(AppendRule.decide(emptyTwoSetLedger(), List.of(A), 0))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("no shard was given for set 1"));
-        AppendRule.Candidate twin = new AppendRule.Candidate(1, "twin.bin", A.entry());
-        assertThat(AppendRule.decide(mixture(), List.of(A, twin), 0))
+        AppendRule.Candidate duplicate = new AppendRule.Candidate(1, "twin.bin", A.entry());
+        assertThat(AppendRule.decide(emptyTwoSetLedger(), List.of(A, duplicate), 0))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("twin.bin has the same content as a.bin"));
-        assertThatThrownBy(() -> AppendRule.decide(mixture(), List.of(A, inSet(2, B)), 0))
+        assertThatThrownBy(() -> AppendRule.decide(emptyTwoSetLedger(), List.of(A, inSet(2, B)), 0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("b.bin is for set 2");
     }
 
     @Test
     void shouldWriteSetsAndWeightsOfAMixture() {
-        DataLedger ledger = accepted(AppendRule.decide(mixture(), List.of(A, inSet(1, B)), 0));
+        DataLedger ledger = assertAccepted(AppendRule.decide(emptyTwoSetLedger(), List.of(A, inSet(1, B)), 0));
         assertThat(ledger.toCanonicalJson())
                 .isEqualTo("{\"sets\":[{\"segments\":[{\"carried\":0,\"first_sample\":0,\"key\":0,\"shards\":"
                         + "[{\"blocks\":10,\"sha256\":\"" + "a".repeat(64)
@@ -96,18 +98,18 @@ class AppendRuleTest {
 
     @Test
     void shouldRejectRetroactiveOrEmptyAdditions() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
-        DataLedger two = accepted(AppendRule.decide(ledger, List.of(B), 8));
-        assertThat(AppendRule.decide(two, List.of(C), 7)).isInstanceOf(AppendRule.Refuse.class);
-        assertThat(AppendRule.decide(two, List.of(), 9)).isInstanceOf(AppendRule.Refuse.class);
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger twoSegments = assertAccepted(AppendRule.decide(ledger, List.of(B), 8));
+        assertThat(AppendRule.decide(twoSegments, List.of(C), 7)).isInstanceOf(AppendRule.Refuse.class);
+        assertThat(AppendRule.decide(twoSegments, List.of(), 9)).isInstanceOf(AppendRule.Refuse.class);
         assertThat(AppendRule.decide(DataLedger.empty(), List.of(A), 1)).isInstanceOf(AppendRule.Refuse.class);
     }
 
     @Test
     void shouldWriteCanonicalJson() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
-        DataLedger two = accepted(AppendRule.decide(ledger, List.of(B), 8));
-        assertThat(two.toCanonicalJson())
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger twoSegments = assertAccepted(AppendRule.decide(ledger, List.of(B), 8));
+        assertThat(twoSegments.toCanonicalJson())
                 .isEqualTo(
                         "{\"segments\":[{\"carried\":0,\"first_sample\":0,\"key\":0,\"shards\":[{\"blocks\":10,\"sha256\":\""
                                 + "a".repeat(64)
@@ -117,7 +119,7 @@ class AppendRuleTest {
     }
 
     @Test
-    void shouldRefuseALedgerThatContradictsItself() {
+    void shouldRejectAnInconsistentLedger() {
         Segment first = new Segment(0, 0, 0, List.of(A.entry()));
         assertThatThrownBy(() -> DataLedger.empty().with(0, new Segment(3, 0, 0, List.of(A.entry()))))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -125,7 +127,7 @@ class AppendRuleTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("carries 9")
                 .hasMessageContaining("had 6 left");
-        assertThatThrownBy(() -> mixture().with(0, first).with(1, new Segment(0, 0, 0, List.of(B.entry()))))
+        assertThatThrownBy(() -> emptyTwoSetLedger().with(0, first).with(1, new Segment(0, 0, 0, List.of(B.entry()))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("two segments of the data ledger have the key 0");
         assertThatThrownBy(() -> new ShardEntry("A".repeat(64), 1)).isInstanceOf(IllegalArgumentException.class);
@@ -133,19 +135,19 @@ class AppendRuleTest {
     }
 
     @Test
-    void shouldReturnThePartUsedBeforeASample() {
-        DataLedger one = accepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
-        DataLedger two = accepted(AppendRule.decide(one, List.of(B), 3));
-        DataLedger three = accepted(AppendRule.decide(two, List.of(C), 3));
-        assertThat(three.usedBefore(0)).isEqualTo(one);
-        assertThat(three.usedBefore(3))
+    void shouldReturnTheLedgerPrefixUsedBeforeASample() {
+        DataLedger oneSegment = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A), 0));
+        DataLedger twoSegments = assertAccepted(AppendRule.decide(oneSegment, List.of(B), 3));
+        DataLedger threeSegments = assertAccepted(AppendRule.decide(twoSegments, List.of(C), 3));
+        assertThat(threeSegments.usedBefore(0)).isEqualTo(oneSegment);
+        assertThat(threeSegments.usedBefore(3))
                 .as("sample 3 is the first of the new order")
-                .isEqualTo(one);
-        assertThat(three.usedBefore(4)).isEqualTo(three);
-        assertThat(three.usedBefore(1000)).isEqualTo(three);
+                .isEqualTo(oneSegment);
+        assertThat(threeSegments.usedBefore(4)).isEqualTo(threeSegments);
+        assertThat(threeSegments.usedBefore(1000)).isEqualTo(threeSegments);
 
-        DataLedger mixed = accepted(AppendRule.decide(mixture(), List.of(A, inSet(1, B)), 0));
-        DataLedger added = accepted(AppendRule.decide(mixed, List.of(C), 1));
+        DataLedger mixed = assertAccepted(AppendRule.decide(emptyTwoSetLedger(), List.of(A, inSet(1, B)), 0));
+        DataLedger added = assertAccepted(AppendRule.decide(mixed, List.of(C), 1));
         assertThat(added.sets().get(0).segments()).hasSize(2);
         assertThat(added.usedBefore(3))
                 .as("samples 1 and 2 are of the other set")
@@ -155,10 +157,11 @@ class AppendRuleTest {
 
     @Test
     void shouldLocateBlocks() {
-        DataLedger ledger = accepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
-        BlockTable table = new BlockTable(accepted(AppendRule.decide(ledger, List.of(C), 2)));
+        DataLedger ledger = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(A, B), 0));
+        BlockTable table = new BlockTable(assertAccepted(AppendRule.decide(ledger, List.of(C), 2)));
         assertThat(table.blocks()).isEqualTo(20);
-        BlockTable mixed = new BlockTable(accepted(AppendRule.decide(mixture(), List.of(inSet(1, A), B), 0)));
+        BlockTable mixed =
+                new BlockTable(assertAccepted(AppendRule.decide(emptyTwoSetLedger(), List.of(inSet(1, A), B), 0)));
         assertThat(mixed.locate(3)).isEqualTo(new BlockAddress(0, 0, 0, 3));
         assertThat(mixed.locate(4)).isEqualTo(new BlockAddress(1, 0, 1, 0));
         assertThat(mixed.setOf(1)).isEqualTo(1);
@@ -170,8 +173,8 @@ class AppendRuleTest {
         assertThatThrownBy(() -> table.locate(20)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static long carriedAt(DataLedger ledger, long sample) {
-        DataLedger extended = accepted(AppendRule.decide(ledger, List.of(C), sample));
+    private static long blocksCarriedOverAt(DataLedger ledger, long sample) {
+        DataLedger extended = assertAccepted(AppendRule.decide(ledger, List.of(C), sample));
         return extended.sets()
                 .get(0)
                 .segments()
@@ -179,12 +182,12 @@ class AppendRuleTest {
                 .carried();
     }
 
-    private static DataLedger accepted(AppendRule.Decision decision) {
+    private static DataLedger assertAccepted(AppendRule.Decision decision) {
         assertThat(decision).as(decision.reason()).isInstanceOf(AppendRule.Accept.class);
         return ((AppendRule.Accept) decision).ledger();
     }
 
-    private static DataLedger mixture() {
+    private static DataLedger emptyTwoSetLedger() {
         return DataLedger.empty(List.of(1L, 2L));
     }
 

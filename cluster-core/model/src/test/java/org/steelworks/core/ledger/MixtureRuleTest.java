@@ -8,50 +8,50 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.digest.CanonicalJson;
 
 class MixtureRuleTest {
-    private static final DataLedger INITIAL = accepted(
+    private static final DataLedger INITIAL = assertAccepted(
             AppendRule.decide(DataLedger.empty(List.of(1L, 2L)), List.of(shard(0, 'a', 10), shard(1, 'b', 4)), 0));
 
     @Test
-    void shouldDrawWithOtherWeightsFromASampleOn() {
+    void shouldApplyNewWeightsFromTheGivenSample() {
         AppendRule.Decision decision = MixtureRule.decide(INITIAL, List.of(3L, 1L), 9);
-        DataLedger mixed = accepted(decision);
+        DataLedger reweighted = assertAccepted(decision);
 
         assertThat(decision.reason()).isEqualTo("sets are drawn as 3 : 1 from sample 9 of the run on");
-        assertThat(mixed.sets()).as("the sets are unchanged").isEqualTo(INITIAL.sets());
-        assertThat(mixed.weights()).containsExactly(3L, 1L);
+        assertThat(reweighted.sets()).as("the sets are unchanged").isEqualTo(INITIAL.sets());
+        assertThat(reweighted.weights()).containsExactly(3L, 1L);
         for (long n = 0; n < 9; n++) {
-            assertThat(mixed.mixture().at(n)).isEqualTo(INITIAL.mixture().at(n));
+            assertThat(reweighted.mixture().at(n)).isEqualTo(INITIAL.mixture().at(n));
         }
-        assertThat(mixed.mixture().count(0, 9)).isEqualTo(3);
-        assertThat(mixed.mixture().count(0, 13)).isEqualTo(6);
-        assertThat(mixed.mixture().count(1, 13)).isEqualTo(7);
+        assertThat(reweighted.mixture().count(0, 9)).isEqualTo(3);
+        assertThat(reweighted.mixture().count(0, 13)).isEqualTo(6);
+        assertThat(reweighted.mixture().count(1, 13)).isEqualTo(7);
     }
 
     @Test
     void shouldAppendAtTheSetPositionAfterAWeightChange() {
-        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
-        DataLedger extended = accepted(AppendRule.decide(mixed, List.of(shard(1, 'c', 6)), 13));
+        DataLedger reweighted = assertAccepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        DataLedger extended = assertAccepted(AppendRule.decide(reweighted, List.of(shard(1, 'c', 6)), 13));
         assertThat(extended.sets().get(1).segments().get(1))
                 .as("6 samples before the change and 1 after it leave 1 block of the second epoch")
                 .isEqualTo(new Segment(7, 1, 2, List.of(shard(1, 'c', 6).entry())));
-        assertThat(extended.changes()).isEqualTo(mixed.changes());
+        assertThat(extended.changes()).isEqualTo(reweighted.changes());
     }
 
     @Test
     void shouldCommuteWithAnAppendAtTheSameSample() {
         List<AppendRule.Candidate> added = List.of(shard(0, 'c', 6));
-        DataLedger first = accepted(AppendRule.decide(INITIAL, added, 9));
-        assertThat(accepted(MixtureRule.decide(first, List.of(0L, 1L), 9)))
-                .isEqualTo(accepted(
-                        AppendRule.decide(accepted(MixtureRule.decide(INITIAL, List.of(0L, 1L), 9)), added, 9)));
+        DataLedger first = assertAccepted(AppendRule.decide(INITIAL, added, 9));
+        assertThat(assertAccepted(MixtureRule.decide(first, List.of(0L, 1L), 9)))
+                .isEqualTo(assertAccepted(
+                        AppendRule.decide(assertAccepted(MixtureRule.decide(INITIAL, List.of(0L, 1L), 9)), added, 9)));
     }
 
     @Test
     void shouldKeepTheLastChangeAtTheSameSample() {
-        DataLedger once = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
-        DataLedger twice = accepted(MixtureRule.decide(once, List.of(1L, 1L), 9));
+        DataLedger once = assertAccepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        DataLedger twice = assertAccepted(MixtureRule.decide(once, List.of(1L, 1L), 9));
         assertThat(twice.changes()).containsExactly(new WeightChange(9, List.of(1L, 1L)));
-        DataLedger reverted = accepted(MixtureRule.decide(once, List.of(1L, 2L), 9));
+        DataLedger reverted = assertAccepted(MixtureRule.decide(once, List.of(1L, 2L), 9));
         assertThat(reverted.changes()).containsExactly(new WeightChange(9, List.of(1L, 2L)));
     }
 
@@ -60,12 +60,12 @@ class MixtureRuleTest {
         assertThat(MixtureRule.decide(INITIAL, List.of(1L, 2L), 9))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .isEqualTo("the run draws its sets as 1 : 2 already"));
-        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
-        assertThat(MixtureRule.decide(mixed, List.of(3L, 1L), 30)).isInstanceOf(AppendRule.Refuse.class);
-        assertThat(MixtureRule.decide(mixed, List.of(1L, 2L), 8))
+        DataLedger reweighted = assertAccepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        assertThat(MixtureRule.decide(reweighted, List.of(3L, 1L), 30)).isInstanceOf(AppendRule.Refuse.class);
+        assertThat(MixtureRule.decide(reweighted, List.of(1L, 2L), 8))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("after sample 8 the weights were changed already"));
-        DataLedger added = accepted(AppendRule.decide(INITIAL, List.of(shard(1, 'c', 6)), 9));
+        DataLedger added = assertAccepted(AppendRule.decide(INITIAL, List.of(shard(1, 'c', 6)), 9));
         assertThat(MixtureRule.decide(added, List.of(3L, 1L), 6))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("after sample 6 data were added to set 1 already"));
@@ -75,45 +75,47 @@ class MixtureRuleTest {
 
     @Test
     void shouldRejectWeightsForASingleSet() {
-        DataLedger one = accepted(AppendRule.decide(DataLedger.empty(), List.of(shard(0, 'a', 10)), 0));
-        assertThat(MixtureRule.decide(one, List.of(3L), 9))
+        DataLedger singleSet = assertAccepted(AppendRule.decide(DataLedger.empty(), List.of(shard(0, 'a', 10)), 0));
+        assertThat(MixtureRule.decide(singleSet, List.of(3L), 9))
                 .isInstanceOfSatisfying(AppendRule.Refuse.class, refuse -> assertThat(refuse.reason())
                         .contains("one shard set"));
-        assertThatThrownBy(() -> new DataLedger(one.sets(), List.of(new WeightChange(9, List.of(3L)))))
+        assertThatThrownBy(() -> new DataLedger(singleSet.sets(), List.of(new WeightChange(9, List.of(3L)))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("single set");
     }
 
     @Test
-    void shouldReturnThePartUsedBeforeASample() {
-        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
-        DataLedger later = accepted(MixtureRule.decide(mixed, List.of(0L, 1L), 20));
-        assertThat(later.usedBefore(9)).as("no sample has used the new weights yet").isEqualTo(INITIAL);
-        assertThat(later.usedBefore(10)).isEqualTo(mixed);
-        assertThat(later.usedBefore(20)).isEqualTo(mixed);
-        assertThat(later.usedBefore(21)).isEqualTo(later);
-        DataLedger paused = accepted(AppendRule.decide(later, List.of(shard(0, 'c', 6)), 24));
+    void shouldReturnTheLedgerPrefixUsedBeforeASample() {
+        DataLedger reweighted = assertAccepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        DataLedger reweightedTwice = assertAccepted(MixtureRule.decide(reweighted, List.of(0L, 1L), 20));
+        assertThat(reweightedTwice.usedBefore(9))
+                .as("no sample has used the new weights yet")
+                .isEqualTo(INITIAL);
+        assertThat(reweightedTwice.usedBefore(10)).isEqualTo(reweighted);
+        assertThat(reweightedTwice.usedBefore(20)).isEqualTo(reweighted);
+        assertThat(reweightedTwice.usedBefore(21)).isEqualTo(reweightedTwice);
+        DataLedger paused = assertAccepted(AppendRule.decide(reweightedTwice, List.of(shard(0, 'c', 6)), 24));
         assertThat(paused.usedBefore(1000))
                 .as("shards appended to a zero-weight set are unused")
-                .isEqualTo(later);
-        DataLedger resumed = accepted(MixtureRule.decide(paused, List.of(1L, 1L), 30));
-        assertThat(resumed.usedBefore(30)).isEqualTo(later);
+                .isEqualTo(reweightedTwice);
+        DataLedger resumed = assertAccepted(MixtureRule.decide(paused, List.of(1L, 1L), 30));
+        assertThat(resumed.usedBefore(30)).isEqualTo(reweightedTwice);
         assertThat(resumed.usedBefore(31)).isEqualTo(resumed);
     }
 
     @Test
     void shouldWriteWeightsBeforeTheSetsInTheCanonicalText() {
-        DataLedger mixed = accepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
-        DataLedger later = accepted(MixtureRule.decide(mixed, List.of(0L, 1L), 20));
-        assertThat(later.toCanonicalJson())
+        DataLedger reweighted = assertAccepted(MixtureRule.decide(INITIAL, List.of(3L, 1L), 9));
+        DataLedger reweightedTwice = assertAccepted(MixtureRule.decide(reweighted, List.of(0L, 1L), 20));
+        assertThat(reweightedTwice.toCanonicalJson())
                 .isEqualTo("{\"mixtures\":[{\"first_sample\":9,\"weights\":[3,1]},"
                         + "{\"first_sample\":20,\"weights\":[0,1]}],"
                         + INITIAL.toCanonicalJson().substring(1));
-        assertThat(CanonicalJson.write(CanonicalJson.read(later.toCanonicalJson(), "ledger")))
-                .isEqualTo(later.toCanonicalJson());
+        assertThat(CanonicalJson.write(CanonicalJson.read(reweightedTwice.toCanonicalJson(), "ledger")))
+                .isEqualTo(reweightedTwice.toCanonicalJson());
     }
 
-    private static DataLedger accepted(AppendRule.Decision decision) {
+    private static DataLedger assertAccepted(AppendRule.Decision decision) {
         assertThat(decision).as(decision.reason()).isInstanceOf(AppendRule.Accept.class);
         return ((AppendRule.Accept) decision).ledger();
     }

@@ -16,7 +16,7 @@ class MixtureScheduleTest {
     void shouldDrawTheDocumentedExample() {
         MixtureSchedule mixture = new MixtureSchedule(
                 List.of(1L, 2L), List.of(new WeightChange(4, List.of(2L, 1L)), new WeightChange(10, List.of(0L, 1L))));
-        assertThat(drawn(mixture, 14)).isEqualTo("a0 b0 b1 a1 a2 a3 b2 a4 a5 b3 b4 b5 b6 b7");
+        assertThat(drawSequence(mixture, 14)).isEqualTo("a0 b0 b1 a1 a2 a3 b2 a4 a5 b3 b4 b5 b6 b7");
     }
 
     @Test
@@ -33,12 +33,13 @@ class MixtureScheduleTest {
     @Test
     void shouldReplaceTheInitialWeightsWithAChangeAtSampleZero() {
         MixtureSchedule schedule = new MixtureSchedule(List.of(1L, 2L), List.of(new WeightChange(0, List.of(3L, 1L))));
-        assertThat(drawn(schedule, 40)).isEqualTo(drawn(new MixtureSchedule(List.of(3L, 1L), List.of()), 40));
+        assertThat(drawSequence(schedule, 40))
+                .isEqualTo(drawSequence(new MixtureSchedule(List.of(3L, 1L), List.of()), 40));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-    void shouldCountEachSetWithoutGapsAndKeepItsShareFromEachChangeOn(long seed) {
+    void shouldSkipNoSamplesAndFollowTheWeightsAfterEachChange(long seed) {
         Random random = new Random(seed);
         int sets = 2 + random.nextInt(4);
         List<Long> initialWeights = weights(random, sets);
@@ -52,14 +53,14 @@ class MixtureScheduleTest {
 
         List<Long> weights = initialWeights;
         long[] counts = new long[sets];
-        long[] atChange = new long[sets];
+        long[] countsAtChange = new long[sets];
         long lastChange = 0;
         for (long n = 0; n < position + 300; n++) {
             for (WeightChange change : changes) {
                 if (change.firstSample() == n) {
                     weights = change.weights();
                     lastChange = n;
-                    atChange = counts.clone();
+                    countsAtChange = counts.clone();
                 }
             }
             Mixture.Draw draw = mixture.at(n);
@@ -69,25 +70,29 @@ class MixtureScheduleTest {
             double total = weights.stream().mapToLong(w -> w).sum();
             for (int set = 0; set < sets; set++) {
                 assertThat(mixture.count(set, n + 1)).isEqualTo(counts[set]);
-                double share = (n + 1 - lastChange) * weights.get(set) / total;
-                long since = counts[set] - atChange[set];
-                assertThat(Math.abs(since - share))
+                double expectedCount = (n + 1 - lastChange) * weights.get(set) / total;
+                long countSinceChange = counts[set] - countsAtChange[set];
+                assertThat(Math.abs(countSinceChange - expectedCount))
                         .as("seed %d, set %d, sample %d of weights %s from %d on", seed, set, n, weights, lastChange)
                         .isLessThan(sets == 2 ? 1 : sets);
                 if (weights.get(set) == 0) {
-                    assertThat(since).as("set %d has weight zero", set).isZero();
+                    assertThat(countSinceChange)
+                            .as("set %d has weight zero", set)
+                            .isZero();
                 }
                 if ((n + 1 - lastChange) % (long) total == 0) {
-                    assertThat(since).as("exact after each full cycle of the weights").isEqualTo((long) share);
+                    assertThat(countSinceChange)
+                            .as("exact after each full cycle of the weights")
+                            .isEqualTo((long) expectedCount);
                 }
             }
         }
     }
 
     @Test
-    void shouldRefuseChangesThatContradictOneAnother() {
-        WeightChange three = new WeightChange(8, List.of(1L, 1L, 1L));
-        assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), List.of(three)))
+    void shouldRejectInvalidOrOutOfOrderChanges() {
+        WeightChange threeSetChange = new WeightChange(8, List.of(1L, 1L, 1L));
+        assertThatThrownBy(() -> new MixtureSchedule(List.of(1L, 2L), List.of(threeSetChange)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("2 sets");
         List<WeightChange> outOfOrder =
@@ -109,12 +114,12 @@ class MixtureScheduleTest {
         return weights;
     }
 
-    private static String drawn(MixtureSchedule mixture, int samples) {
-        List<String> drawn = new ArrayList<>();
+    private static String drawSequence(MixtureSchedule mixture, int samples) {
+        List<String> drawSequence = new ArrayList<>();
         for (int n = 0; n < samples; n++) {
             Mixture.Draw draw = mixture.at(n);
-            drawn.add((char) ('a' + draw.set()) + Long.toString(draw.sample()));
+            drawSequence.add((char) ('a' + draw.set()) + Long.toString(draw.sample()));
         }
-        return String.join(" ", drawn);
+        return String.join(" ", drawSequence);
     }
 }

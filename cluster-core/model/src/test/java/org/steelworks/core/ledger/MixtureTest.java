@@ -14,10 +14,10 @@ class MixtureTest {
 
     @Test
     void shouldDrawTheSetsOfTheDocumentedExample() {
-        assertThat(sets(new Mixture(List.of(1L, 2L)), 9)).isEqualTo("abbabbabb");
-        assertThat(sets(new Mixture(List.of(5L, 3L, 2L)), 20)).isEqualTo("ababacabac".repeat(2));
-        assertThat(sets(new Mixture(List.of(1L, 1L, 1L)), 6)).isEqualTo("abcabc");
-        assertThat(sets(new Mixture(List.of(1L)), 3)).isEqualTo("aaa");
+        assertThat(setSequence(new Mixture(List.of(1L, 2L)), 9)).isEqualTo("abbabbabb");
+        assertThat(setSequence(new Mixture(List.of(5L, 3L, 2L)), 20)).isEqualTo("ababacabac".repeat(2));
+        assertThat(setSequence(new Mixture(List.of(1L, 1L, 1L)), 6)).isEqualTo("abcabc");
+        assertThat(setSequence(new Mixture(List.of(1L)), 3)).isEqualTo("aaa");
     }
 
     @ParameterizedTest
@@ -42,7 +42,7 @@ class MixtureTest {
 
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14})
-    void shouldCountEachSetsSamplesWithoutGapsAndNearItsShare(long seed) {
+    void shouldSkipNoSamplesAndStayCloseToTheWeightRatio(long seed) {
         Random random = new Random(seed);
         List<Long> weights = new ArrayList<>();
         for (int i = 0; i < 2 + random.nextInt(5); i++) {
@@ -66,19 +66,19 @@ class MixtureTest {
     @Test
     void shouldHandleLargeWeightsAndSampleIndices() {
         Mixture mixture = new Mixture(List.of(1L << 60, (1L << 60) + 1));
-        long far = 1L << 61;
-        assertThat(mixture.count(0, far) + mixture.count(1, far)).isEqualTo(far);
+        long largeIndex = 1L << 61;
+        assertThat(mixture.count(0, largeIndex) + mixture.count(1, largeIndex)).isEqualTo(largeIndex);
         assertThat(mixture.count(0, (1L << 61) + 1)).isEqualTo(1L << 60);
-        Mixture.Draw draw = mixture.at(far);
-        assertThat(mixture.count(draw.set(), far)).isEqualTo(draw.sample());
+        Mixture.Draw draw = mixture.at(largeIndex);
+        assertThat(mixture.count(draw.set(), largeIndex)).isEqualTo(draw.sample());
     }
 
     @Test
-    void shouldTakeNothingFromASetOfWeightZero() {
-        assertThat(sets(new Mixture(List.of(0L, 1L, 2L)), 9)).isEqualTo("bccbccbcc");
-        assertThat(sets(new Mixture(List.of(1L, 0L, 2L)), 9)).isEqualTo("accaccacc");
-        assertThat(sets(new Mixture(List.of(1L, 2L, 0L)), 9)).isEqualTo("abbabbabb");
-        assertThat(sets(new Mixture(List.of(0L, 1L, 0L, 0L)), 3)).isEqualTo("bbb");
+    void shouldNeverSampleAZeroWeightSet() {
+        assertThat(setSequence(new Mixture(List.of(0L, 1L, 2L)), 9)).isEqualTo("bccbccbcc");
+        assertThat(setSequence(new Mixture(List.of(1L, 0L, 2L)), 9)).isEqualTo("accaccacc");
+        assertThat(setSequence(new Mixture(List.of(1L, 2L, 0L)), 9)).isEqualTo("abbabbabb");
+        assertThat(setSequence(new Mixture(List.of(0L, 1L, 0L, 0L)), 3)).isEqualTo("bbb");
         Mixture mixture = new Mixture(List.of(0L, 1L, 0L, 0L));
         for (int set = 0; set < 4; set++) {
             assertThat(mixture.count(set, 7)).as("set %d", set).isEqualTo(set == 1 ? 7 : 0);
@@ -86,7 +86,7 @@ class MixtureTest {
     }
 
     @Test
-    void shouldReduceTheWeightsOfARecipe() {
+    void shouldConvertRecipeWeightsToTheSmallestIntegerRatio() {
         assertThat(Mixture.integerWeights(List.of(0.7, 0.3))).containsExactly(7L, 3L);
         assertThat(Mixture.integerWeights(List.of(1.0, 2.0))).containsExactly(1L, 2L);
         assertThat(Mixture.integerWeights(List.of(2.0e6, 4.0e6, 1.0e6))).containsExactly(2L, 4L, 1L);
@@ -102,10 +102,10 @@ class MixtureTest {
 
     @Test
     void shouldRejectInvalidWeights() {
-        for (double wrong : new double[] {-1, Double.NaN, Double.POSITIVE_INFINITY}) {
-            assertThatThrownBy(() -> Mixture.integerWeights(List.of(1.0, wrong)))
+        for (double invalidWeight : new double[] {-1, Double.NaN, Double.POSITIVE_INFINITY}) {
+            assertThatThrownBy(() -> Mixture.integerWeights(List.of(1.0, invalidWeight)))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining(wrong + " is not a finite number of at least 0");
+                    .hasMessageContaining(invalidWeight + " is not a finite number of at least 0");
         }
         assertThatThrownBy(() -> Mixture.integerWeights(List.of(0.0, 0.0)))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -119,7 +119,7 @@ class MixtureTest {
         assertThatThrownBy(() -> new Mixture(List.of(1L << 61, 1L << 61))).isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static String sets(Mixture mixture, int samples) {
+    private static String setSequence(Mixture mixture, int samples) {
         StringBuilder drawn = new StringBuilder();
         for (int n = 0; n < samples; n++) {
             drawn.append((char) ('a' + mixture.at(n).set()));

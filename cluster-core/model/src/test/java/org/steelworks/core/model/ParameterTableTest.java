@@ -52,14 +52,16 @@ class ParameterTableTest {
 
     @Test
     void shouldStorePhiInTheFp32VectorAndScoreInTheMatmulVector() {
-        ParameterTable cosine = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, false));
-        ParameterTable scored = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V2, MlpKind.RAW, false));
+        ParameterTable softMoeV3 = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, false));
+        ParameterTable softMoeV2 = ParameterTable.of(steel(FeedForwardKind.SOFTMOE_V2, MlpKind.RAW, false));
 
-        assertThat(cosine.find("model.layers.0.mlp.phi").shape()).isEqualTo(Shape.of(1792, 6, 1));
-        assertThat(cosine.find("model.layers.0.mlp.phi").vector())
-                .isEqualTo(cosine.find("model.layers.0.input_layernorm.weight").vector());
-        assertThat(scored.find("model.layers.0.mlp.score").vector())
-                .isEqualTo(scored.find("model.layers.0.mlp.experts.5.down_proj.weight")
+        assertThat(softMoeV3.find("model.layers.0.mlp.phi").shape()).isEqualTo(Shape.of(1792, 6, 1));
+        assertThat(softMoeV3.find("model.layers.0.mlp.phi").vector())
+                .isEqualTo(
+                        softMoeV3.find("model.layers.0.input_layernorm.weight").vector());
+        assertThat(softMoeV2.find("model.layers.0.mlp.score").vector())
+                .isEqualTo(softMoeV2
+                        .find("model.layers.0.mlp.experts.5.down_proj.weight")
                         .vector());
     }
 }

@@ -14,7 +14,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RopeSpec;
 
 class ModelConfigReaderTest {
-    private static final String RELEASED =
+    private static final String STEEL_LLM_CONFIG =
             """
             {"architectures": ["SteelForCausalLM"], "model_type": "qwen2",
              "auto_map": {"AutoConfig": "configuration_steel.SteelConfig"},
@@ -27,8 +27,8 @@ class ModelConfigReaderTest {
             """;
 
     @Test
-    void shouldReadTheReleasedModelsLayout() {
-        ModelSpec spec = ModelConfigReader.read(RELEASED, "config.json");
+    void shouldReadThePublishedSteelLlmConfig() {
+        ModelSpec spec = ModelConfigReader.read(STEEL_LLM_CONFIG, "config.json");
 
         assertThat(spec)
                 .isEqualTo(ModelSpec.builder()
@@ -62,7 +62,7 @@ class ModelConfigReaderTest {
     }
 
     @Test
-    void shouldReadPlainQwen2AsRaw() {
+    void shouldReadPlainQwen2AsADenseModel() {
         ModelSpec spec = ModelConfigReader.read(
                 "{\"model_type\":\"qwen2\",\"architectures\":[\"Qwen2ForCausalLM\"],\"intermediate_size\":8960}", "c");
 
@@ -88,8 +88,8 @@ class ModelConfigReaderTest {
                 "\"rope_theta\": 1000000.0|\"rope_theta\": 1.0, \"rope_scaling\": {\"factor\": 2}|rope_scaling"
             })
     void shouldNameTheFileAndKeyOfAnInvalidValue(String target, String replacement, String expectedMessage) {
-        String text = RELEASED.replace(target, replacement);
-        assertThat(text).isNotEqualTo(RELEASED);
+        String text = STEEL_LLM_CONFIG.replace(target, replacement);
+        assertThat(text).isNotEqualTo(STEEL_LLM_CONFIG);
 
         assertThatThrownBy(() -> ModelConfigReader.read(text, "some/config.json"))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -113,7 +113,7 @@ class ModelConfigReaderTest {
                         + " \"sliding_attention\": {\"rope_type\": \"linear\", \"rope_theta\": 10000.0}}"
             })
     void shouldFindRopeThetaInEveryLayout(String ropeJson) {
-        String text = RELEASED.replace("\"rope_theta\": 1000000.0", ropeJson);
+        String text = STEEL_LLM_CONFIG.replace("\"rope_theta\": 1000000.0", ropeJson);
 
         ModelSpec spec = ModelConfigReader.read(text, "config.json");
 
@@ -135,7 +135,7 @@ class ModelConfigReaderTest {
                 "\"rope_parameters\": 500000|rope_parameters is 500000"
             })
     void shouldRejectUnsupportedRopeSettings(String ropeJson, String expectedMessage) {
-        String text = RELEASED.replace("\"rope_theta\": 1000000.0", ropeJson);
+        String text = STEEL_LLM_CONFIG.replace("\"rope_theta\": 1000000.0", ropeJson);
 
         assertThatThrownBy(() -> ModelConfigReader.read(text, "some/config.json"))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -144,12 +144,12 @@ class ModelConfigReaderTest {
     }
 
     @Test
-    void shouldRequireSlotsOfSoftmoeV2Only() {
-        String without = RELEASED.replace(", \"slots_per_expert\": 1", "");
+    void shouldRequireSlotsPerExpertOnlyForSoftmoeV2() {
+        String configWithoutSlots = STEEL_LLM_CONFIG.replace(", \"slots_per_expert\": 1", "");
 
-        assertThat(ModelConfigReader.read(without, "c").feedForward().slotsPerExpert())
+        assertThat(ModelConfigReader.read(configWithoutSlots, "c").feedForward().slotsPerExpert())
                 .isEqualTo(1);
-        assertThatThrownBy(() -> ModelConfigReader.read(without.replace("softmoe_v3", "softmoe_v2"), "c"))
+        assertThatThrownBy(() -> ModelConfigReader.read(configWithoutSlots.replace("softmoe_v3", "softmoe_v2"), "c"))
                 .hasMessageContaining("slots_per_expert");
     }
 }

@@ -23,7 +23,7 @@ class ObjectiveKeysTest {
     @TempDir
     private Path folder;
 
-    private ObjectiveSpec dpo(String... options) throws Exception {
+    private ObjectiveSpec readDpoObjective(String... options) throws Exception {
         Files.createDirectories(folder.resolve("start"));
         String text =
                 "kind: dpo\nmodel: {init: start}\ndata: {train: [{path: pairs.jsonl}]}\ntrain: {global_batch: 8}\n";
@@ -34,9 +34,10 @@ class ObjectiveKeysTest {
     }
 
     @Test
-    void shouldReportWhichObjectivesNeedTheInitialModel() throws Exception {
-        assertThat(dpo().needsReferenceModel()).isFalse();
-        assertThat(dpo("dpo.keep_reference=false").needsReferenceModel()).isTrue();
+    void shouldReportWhichObjectivesNeedAReferenceModel() throws Exception {
+        assertThat(readDpoObjective().needsReferenceModel()).isFalse();
+        assertThat(readDpoObjective("dpo.keep_reference=false").needsReferenceModel())
+                .isTrue();
         assertThat(RecipeReader.objective(RunKind.GRPO, List.of()).needsReferenceModel())
                 .isTrue();
         assertThat(RecipeReader.objective(RunKind.GRPO, List.of("grpo.kl=0")).needsReferenceModel())
@@ -46,22 +47,22 @@ class ObjectiveKeysTest {
     }
 
     @Test
-    void shouldRefuseAReferenceThatOtherMachinesLack() throws Exception {
-        assertThat(dpo("dpo.reference=other").dpo().reference())
+    void shouldRequireKeepReferenceForACustomReferenceModel() throws Exception {
+        assertThat(readDpoObjective("dpo.reference=other").dpo().reference())
                 .isEqualTo(folder.resolve("other").toString());
-        assertThatThrownBy(() -> dpo("dpo.reference=other", "dpo.keep_reference=false"))
+        assertThatThrownBy(() -> readDpoObjective("dpo.reference=other", "dpo.keep_reference=false"))
                 .hasMessageContaining("workers on other machines receive only the run's initial model")
                 .hasMessageContaining("Use keep_reference: true");
     }
 
     @Test
-    void shouldRejectModelsThatMixTokensAcrossAForwardPass() throws Exception {
-        ModelSpec mixing = TestModels.small()
+    void shouldRejectTokenMixingMoeForGrpoAndIsolatedPacking() throws Exception {
+        ModelSpec softMoeModel = TestModels.small()
                 .maxPositions(1024)
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V3, MlpKind.RAW, 64, 4, 2, 1))
                 .build();
         Files.createDirectories(folder.resolve("start"));
-        RecipeReader reader = new RecipeReader(path -> mixing);
+        RecipeReader reader = new RecipeReader(path -> softMoeModel);
         String recipe =
                 "kind: %s\nmodel: {init: start}\ndata: {train: [{path: rows.jsonl}]%s}\ntrain: {global_batch: 8}\n";
 

@@ -19,7 +19,7 @@ import org.steelworks.core.testkit.TestModels;
 class PipelineRecipeTest {
     private static final ModelSpec MODEL = TestModels.small().maxPositions(100).build();
 
-    private static final String STAGES =
+    private static final String PIPELINE_YAML =
             """
             kind: pipeline
             stages:
@@ -32,7 +32,7 @@ class PipelineRecipeTest {
                 eval: {tasks: [ppl], data: shards}
             """;
 
-    private static final String DPO =
+    private static final String DPO_YAML =
             """
             kind: dpo
             model: {init: of its own}
@@ -44,10 +44,10 @@ class PipelineRecipeTest {
     private Path folder;
 
     @BeforeEach
-    void write() throws IOException {
+    void writeStageFiles() throws IOException {
         Files.createDirectories(folder.resolve("start"));
         Files.createDirectories(folder.resolve("later"));
-        Files.writeString(folder.resolve("later/dpo.yaml"), DPO);
+        Files.writeString(folder.resolve("later/dpo.yaml"), DPO_YAML);
     }
 
     private Recipe read(String text, String... options) {
@@ -59,7 +59,7 @@ class PipelineRecipeTest {
                 .read(text, "all.yaml", folder, new Overrides(List.of(options), environment));
     }
 
-    private RecipeProblem problem(String text, String... options) {
+    private RecipeProblem firstProblem(String text, String... options) {
         return catchThrowableOfType(RecipeException.class, () -> read(text, options))
                 .problems()
                 .get(0);
@@ -67,7 +67,7 @@ class PipelineRecipeTest {
 
     @Test
     void laterStagesBeginWithTheModelOfTheStageBefore() {
-        List<Recipe> stages = read(STAGES).stages();
+        List<Recipe> stages = read(PIPELINE_YAML).stages();
 
         assertThat(stages)
                 .extracting(stage -> stage.spec().kind())
@@ -86,8 +86,8 @@ class PipelineRecipeTest {
     }
 
     @Test
-    void theResolvedTextGivesTheSameStagesWithoutTheirFiles() throws IOException {
-        Recipe recipe = read(STAGES, Map.of("STEEL_STAGES__3__EVAL__LIMIT", "7"), "stages.2.dpo.beta=0.5");
+    void theResolvedYamlRoundTripsWithoutTheStageFiles() throws IOException {
+        Recipe recipe = read(PIPELINE_YAML, Map.of("STEEL_STAGES__3__EVAL__LIMIT", "7"), "stages.2.dpo.beta=0.5");
         Files.delete(folder.resolve("later/dpo.yaml"));
 
         Recipe reread = read(recipe.resolvedYaml());
@@ -102,20 +102,23 @@ class PipelineRecipeTest {
 
     @Test
     void problemsNameTheirStage() throws IOException {
-        assertThat(problem(STAGES.replace("tasks: [ppl]", "tasks: [pp]")).toString())
+        assertThat(firstProblem(PIPELINE_YAML.replace("tasks: [ppl]", "tasks: [pp]"))
+                        .toString())
                 .startsWith("all.yaml:9: stages.3.eval.tasks: ");
-        assertThat(problem(STAGES, "stages.2.dpo.bta=1").hint()).contains("dpo.beta");
-        assertThat(problem(STAGES, "stages.4.dpo.beta=1").code()).isEqualTo(Code.UNKNOWN_KEY);
-        assertThat(problem(STAGES, "stages.2.model.init=x").message())
+        assertThat(firstProblem(PIPELINE_YAML, "stages.2.dpo.bta=1").hint()).contains("dpo.beta");
+        assertThat(firstProblem(PIPELINE_YAML, "stages.4.dpo.beta=1").code()).isEqualTo(Code.UNKNOWN_KEY);
+        assertThat(firstProblem(PIPELINE_YAML, "stages.2.model.init=x").message())
                 .contains("starts from the previous stage's model");
-        assertThat(problem(STAGES, "train.steps=5").message()).contains("kind pipeline does not read this key");
-        assertThat(problem("kind: pipeline\nstages: [none.yaml]").message()).contains("there is no such file");
-        assertThat(problem("kind: pipeline\nstages: [[a]]").message()).contains("instead of a recipe");
-        assertThat(problem("kind: pipeline\nstages: [{kind: prepare, prepare: {in: raw}}]")
+        assertThat(firstProblem(PIPELINE_YAML, "train.steps=5").message())
+                .contains("kind pipeline does not read this key");
+        assertThat(firstProblem("kind: pipeline\nstages: [none.yaml]").message())
+                .contains("there is no such file");
+        assertThat(firstProblem("kind: pipeline\nstages: [[a]]").message()).contains("instead of a recipe");
+        assertThat(firstProblem("kind: pipeline\nstages: [{kind: prepare, prepare: {in: raw}}]")
                         .message())
                 .contains("must be packed");
         Files.writeString(folder.resolve("self.yaml"), "kind: pipeline\nstages: [self.yaml]\n");
-        assertThat(problem(Files.readString(folder.resolve("self.yaml"))).message())
+        assertThat(firstProblem(Files.readString(folder.resolve("self.yaml"))).message())
                 .contains("pipelines cannot be nested");
     }
 }

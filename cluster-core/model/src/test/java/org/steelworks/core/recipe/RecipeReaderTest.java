@@ -88,7 +88,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldFillInBuiltInValuesAndResolvePathsAgainstTheRecipesFolder() {
+    void shouldApplyDefaultsAndResolvePathsAgainstTheRecipeFolder() {
         RunSpec.Training spec = read(MINIMAL).training();
 
         assertThat(spec.kind()).isEqualTo(RunKind.PRETRAIN);
@@ -122,29 +122,31 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldReadOrRefuseEveryKeyThatHasNoValue() {
+    void shouldAcceptOrCleanlyRejectAnEmptyOverrideOfEveryKey() {
         for (RecipeKey key : RecipeKeys.all()) {
-            String set = key.path() + "=";
+            String override = key.path() + "=";
             try {
-                assertThat(read(MINIMAL, new Overrides(List.of(set), Map.of())).training())
+                assertThat(read(MINIMAL, new Overrides(List.of(override), Map.of()))
+                                .training())
                         .isNotNull();
             } catch (RecipeException e) {
                 assertThat(e.problems())
-                        .as(set)
+                        .as(override)
                         .anyMatch(problem -> problem.key().equals(key.path())
-                                && problem.location().contains(set));
+                                && problem.location().contains(override));
             }
         }
     }
 
     @Test
-    void shouldNameTheTokenizerOfARecipeWhoseFilesAreElsewhere() {
-        String gone = MINIMAL.replace("configs/tiny.json", "/gone/tiny.json");
+    void shouldResolveTheTokenizerPathEvenIfTheModelConfigIsMissing() {
+        String recipeWithMissingConfig = MINIMAL.replace("configs/tiny.json", "/gone/tiny.json");
         Path runFolder = folder.resolve("run");
 
-        assertThat(reader.tokenizer(gone.replace("model:", "model:\n  tokenizer: ../words"), "r", runFolder))
+        assertThat(reader.tokenizer(
+                        recipeWithMissingConfig.replace("model:", "model:\n  tokenizer: ../words"), "r", runFolder))
                 .isEqualTo(folder.resolve("words").toString());
-        assertThat(reader.tokenizer(gone, "r", runFolder)).isNull();
+        assertThat(reader.tokenizer(recipeWithMissingConfig, "r", runFolder)).isNull();
     }
 
     @Test
@@ -186,7 +188,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldGiveTheSameRunWhenTheResolvedRecipeIsReadAgain() {
+    void shouldRoundTripTheResolvedYaml() {
         Recipe first = read(MINIMAL
                 + "  optimizer: {lr: 1e-3, no_decay: ['*.bias', \"norm:*\"]}\n"
                 + "cluster: {replicas: 2}\n"
@@ -201,8 +203,8 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldReadAMixtureAndRejectInvalidOnes() {
-        assertThat(read(mixture("{path: a}, {path: b, weight: 2.5}"))
+    void shouldReadADatasetMixtureAndRejectInvalidOnes() {
+        assertThat(read(recipeWithDatasets("{path: a}, {path: b, weight: 2.5}"))
                         .training()
                         .data()
                         .train())
@@ -220,16 +222,19 @@ class RecipeReaderTest {
                 "{path: a, weight: 1.0e-30}, {path: b}", "cannot be expressed as a ratio of whole numbers");
     }
 
-    private void assertMixtureRefused(String sets, String reason) {
-        assertThat(problems(mixture(sets))).as(sets).singleElement().satisfies(problem -> {
-            assertThat(problem.key()).isEqualTo("data.train");
-            assertThat(problem.location()).isEqualTo("recipe.yaml:5");
-            assertThat(problem.message()).contains(reason);
-        });
+    private void assertMixtureRefused(String datasets, String reason) {
+        assertThat(problems(recipeWithDatasets(datasets)))
+                .as(datasets)
+                .singleElement()
+                .satisfies(problem -> {
+                    assertThat(problem.key()).isEqualTo("data.train");
+                    assertThat(problem.location()).isEqualTo("recipe.yaml:5");
+                    assertThat(problem.message()).contains(reason);
+                });
     }
 
-    private static String mixture(String sets) {
-        return MINIMAL.replace("[{path: shards}]", "[" + sets + "]");
+    private static String recipeWithDatasets(String datasets) {
+        return MINIMAL.replace("[{path: shards}]", "[" + datasets + "]");
     }
 
     @Test
@@ -287,11 +292,11 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldWriteANewerKeyOnlyIfItWasSet() {
-        String given = MINIMAL + "cluster: {other_machines: chapter}\n";
-        assertThat(read(given).spec().cluster().otherMachines())
+    void shouldOmitOtherMachinesFromTheResolvedYamlUnlessSet() {
+        String recipeWithKey = MINIMAL + "cluster: {other_machines: chapter}\n";
+        assertThat(read(recipeWithKey).spec().cluster().otherMachines())
                 .isEqualTo(ClusterSpec.FingerprintMismatchPolicy.CHAPTER);
-        assertThat(read(given).resolvedYaml()).contains("  other_machines: chapter\n");
+        assertThat(read(recipeWithKey).resolvedYaml()).contains("  other_machines: chapter\n");
         assertThat(read(MINIMAL).resolvedYaml()).doesNotContain("other_machines");
         assertThat(read(MINIMAL).fullYamlWithOrigins()).contains("other_machines: wait  # ");
     }
@@ -353,7 +358,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldNameTabsAndNoBreakSpaces() {
+    void shouldReportTabsAndUnicodeSpaces() {
         Map.of(
                         "\tsteps: 20", "a tab",
                         "  \tsteps: 20", "a tab",
@@ -369,7 +374,7 @@ class RecipeReaderTest {
 
     @ParameterizedTest
     @MethodSource("mistakes")
-    void shouldNameFileLineKeyAndAdvice(String find, String replace, Code code, int line, String key, String hint) {
+    void shouldReportFileLineKeyAndHint(String find, String replace, Code code, int line, String key, String hint) {
         RecipeProblem problem = problems(MINIMAL.replace(find, replace)).get(0);
 
         assertThat(problem.code()).isEqualTo(code);
@@ -388,7 +393,7 @@ class RecipeReaderTest {
     }
 
     @Test
-    void shouldRefuseUnknownOverridesByTheirName() {
+    void shouldRejectAndNameUnknownOverrides() {
         assertThatThrownBy(() -> read(MINIMAL, new Overrides(List.of(), Map.of("STEEL_TRAIN__STEPZ", "1"))))
                 .hasMessageContaining("STEEL_TRAIN__STEPZ")
                 .hasMessageContaining("train.steps?");

@@ -1,7 +1,7 @@
 package org.steelworks.core.recipe;
 
 import static org.steelworks.core.testkit.ReferencePage.code;
-import static org.steelworks.core.testkit.ReferencePage.escaped;
+import static org.steelworks.core.testkit.ReferencePage.escape;
 
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -29,12 +29,12 @@ class RecipeReferenceTest {
                 page.row(
                         code(key.path()),
                         kinds(key),
-                        escaped(key.type().describeAllowed()),
-                        fallback(key),
-                        escaped(key.description()));
+                        escape(key.type().describeAllowed()),
+                        formatDefault(key),
+                        escape(key.description()));
             }
         });
-        page.assertStoredAs("recipe.md");
+        page.assertMatchesFile("recipe.md");
     }
 
     private static String section(RecipeKey key) {
@@ -48,13 +48,13 @@ class RecipeReferenceTest {
                 : key.kinds().stream().sorted().map(RunKind::key).collect(Collectors.joining(", "));
     }
 
-    private static String fallback(RecipeKey key) {
-        RecipeKey.DefaultValue fallback = key.defaultValue();
-        if (fallback.required()) {
+    private static String formatDefault(RecipeKey key) {
+        RecipeKey.DefaultValue defaultValue = key.defaultValue();
+        if (defaultValue.required()) {
             return "required";
         }
-        return fallback.derived()
-                ? String.valueOf(fallback.value())
-                : code(key.type().write(fallback.value()));
+        return defaultValue.derived()
+                ? String.valueOf(defaultValue.value())
+                : code(key.type().write(defaultValue.value()));
     }
 }

@@ -10,14 +10,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.s3.S3Cache;
 
 class S3KeysTest {
-    private static Recipe prepare(String keys) {
+    private static Recipe readPrepareRecipe(String keys) {
         return new RecipeReader(config -> null)
                 .read("kind: prepare\nprepare: {" + keys + "}", "recipe", Path.of("/project"), Overrides.none());
     }
 
     @Test
-    void shouldKeepTheUrlInTheTextAndGiveTheRunItsCopy() {
-        Recipe recipe = prepare("in: [s3://corpus/raw text/, local]");
+    void shouldKeepTheUrlInTheYamlAndResolveInputsToTheLocalCache() {
+        Recipe recipe = readPrepareRecipe("in: [s3://corpus/raw text/, local]");
         S3Cache cache = S3Cache.fromEnvironment();
 
         assertThat(recipe.resolvedYaml()).contains("[\"s3://corpus/raw text\", \"/project/local\"]");
@@ -41,8 +41,8 @@ class S3KeysTest {
                 "id:hush/x@b",
                 "b/a?X-Amz-Signature=hush"
             })
-    void shouldRefuseAnInvalidUrlWithoutQuotingIt(String rest) {
-        assertThatThrownBy(() -> prepare("in: \"s3://" + rest + "\""))
+    void shouldRefuseAnInvalidUrlWithoutQuotingIt(String bucketAndKey) {
+        assertThatThrownBy(() -> readPrepareRecipe("in: \"s3://" + bucketAndKey + "\""))
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContainingAll("prepare.in", "s3://BUCKET/KEY")
                 .hasMessageNotContaining("hush");
@@ -50,7 +50,7 @@ class S3KeysTest {
 
     @Test
     void shouldRejectAUrlAsALocalFolder() {
-        assertThatThrownBy(() -> prepare("in: raw, out: s3://corpus/clean"))
+        assertThatThrownBy(() -> readPrepareRecipe("in: raw, out: s3://corpus/clean"))
                 .hasMessageContainingAll("prepare.out", "S3 URL");
     }
 }

@@ -75,7 +75,7 @@ class SizeLimitsTest {
     }
 
     @Test
-    void shouldRefuseProductsOfAcceptedValues() {
+    void shouldRejectValidDimensionsWhoseProductIsTooLarge() {
         assertThatThrownBy(() -> model(SMALL, Map.of("num_hidden_layers", 1024, "n_experts", 5)))
                 .hasMessageContaining("n_experts x num_hidden_layers is 5120");
         assertThatThrownBy(() -> model(LLAMA_405B, Map.of("num_hidden_layers", 1024)))
@@ -83,7 +83,7 @@ class SizeLimitsTest {
     }
 
     @Test
-    void shouldLimitOnlyTheTrainedParametersOfARealModel() {
+    void shouldRejectFullFineTuningOfLlama405bButAcceptLora() {
         assertThat(ParameterTable.of(model(LLAMA_405B, Map.of())).elements() / 1_000_000_000)
                 .isEqualTo(405);
         assertThatThrownBy(() -> recipe("sft", LLAMA_405B))
@@ -130,7 +130,7 @@ class SizeLimitsTest {
     }
 
     @Test
-    void shouldExplainOnlyTheFirstWrongLoraTargets() {
+    void shouldReportAtMostEightInvalidLoraTargets() {
         String targets = IntStream.range(0, 1000).mapToObj(i -> "x" + i).collect(Collectors.joining(", "));
 
         assertThatThrownBy(() -> recipe("sft", SMALL, "lora.rank=1", "lora.targets=[" + targets + "]"))

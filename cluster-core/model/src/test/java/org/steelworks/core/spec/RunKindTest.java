@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class RunKindTest {
     @Test
-    void shouldKnowWhichJobsTakeWorkers() {
+    void shouldIdentifyTrainingJobs() {
         assertThat(RunKind.ofJob("prepare").trains()).isFalse();
         assertThat(RunKind.ofJob("pretrain").trains()).isTrue();
     }

@@ -60,7 +60,7 @@ public class SpecDigestTest {
             new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
 
     @Test
-    void shouldEqualTheDigestComputedFromTheDocumentedText() {
+    void shouldMatchTheDigestOfTheDocumentedCanonicalJson() {
         // SHA-256 of the documented canonical JSON, computed with Python's json, decimal and hashlib.
         assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "ab12")))
                 .isEqualTo("16aa0626e6198528bf68eebdca31f38bbded6e266cdab0c5c95cb48a2f8170cd");
@@ -137,14 +137,14 @@ public class SpecDigestTest {
     }
 
     @Test
-    void shouldDependOnTheSetsOfAMixtureTheirOrderAndWeights() {
-        String digest = mixture("/a/x", 1, "/a/y", 2);
+    void shouldDependOnMixtureDatasetsOrderAndWeights() {
+        String digest = mixtureDigest("/a/x", 1, "/a/y", 2);
 
-        assertThat(mixture("/b/one", 1, "/b/two", 2))
+        assertThat(mixtureDigest("/b/one", 1, "/b/two", 2))
                 .as("the contents are the same")
                 .isEqualTo(digest);
-        assertThat(mixture("/a/x", 2, "/a/y", 1)).isNotEqualTo(digest);
-        assertThat(mixture("/a/y", 2, "/a/x", 1)).isNotEqualTo(digest);
+        assertThat(mixtureDigest("/a/x", 2, "/a/y", 1)).isNotEqualTo(digest);
+        assertThat(mixtureDigest("/a/y", 2, "/a/x", 1)).isNotEqualTo(digest);
         assertThat(SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of("/a/shards", "content 0")))
                 .isNotEqualTo(digest);
     }
@@ -153,9 +153,9 @@ public class SpecDigestTest {
      * Returns the spec digest for a mixture of two datasets. Folders named y or two have the content digest "content
      * 1", and the others "content 0".
      */
-    private static String mixture(String first, double weight, String second, double secondWeight) {
+    private static String mixtureDigest(String first, double weight, String second, double secondWeight) {
         RunSpec.Training spec = run("/a", 20, 3407, ONE_WORKER, 3);
-        Map<String, String> contents =
+        Map<String, String> contentDigests =
                 Map.of("/a/x", "content 0", "/b/one", "content 0", "/a/y", "content 1", "/b/two", "content 1");
         return SpecDigest.of(
                 new RunSpec.Training(
@@ -170,11 +170,11 @@ public class SpecDigestTest {
                         spec.train(),
                         spec.checkpoint(),
                         spec.cluster()),
-                contents);
+                contentDigests);
     }
 
     @Test
-    void shouldNameThePathWithoutContentDigest() {
+    void shouldReportAPathWhoseContentDigestIsMissing() {
         assertThatThrownBy(() -> SpecDigest.of(run("/a", 20, 3407, ONE_WORKER, 3), Map.of()))
                 .hasMessageContaining("data.train")
                 .hasMessageContaining("/a/shards");

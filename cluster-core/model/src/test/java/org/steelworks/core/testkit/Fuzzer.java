@@ -22,17 +22,17 @@ import java.util.concurrent.TimeUnit;
 public final class Fuzzer {
     private static final int DEFAULT_INPUTS = 1_000;
     private static final int GRACE_SECONDS = 300;
-    private static final int SHOWN_CHARACTERS = 6_000;
+    private static final int LOG_TAIL_CHARS = 6_000;
     private static final String INSTRUMENTED_PACKAGES = "org.steelworks.**:com.esotericsoftware.kryo.**";
     private static final int MAX_FINDINGS = 50;
-    private static final String FINDING = "== Java Exception";
+    private static final String FINDING_MARKER = "== Java Exception";
     private static final String CORPUS = "corpus";
-    private static final String TEST = "steel.fuzz.test";
+    private static final String TEST_CLASS_PROPERTY = "steel.fuzz.test";
 
     /**
      * A system property holding a regex that selects readers by name. It applies only to tests that name their readers.
      */
-    public static final String ONLY = "steel.fuzz.only";
+    public static final String READER_FILTER_PROPERTY = "steel.fuzz.only";
 
     /** Populated only in the fuzzer's process. */
     private static final List<MalformedInputs> READERS = new ArrayList<>();
@@ -52,14 +52,14 @@ public final class Fuzzer {
         try {
             boolean ended = fuzzer.waitFor(seconds + GRACE_SECONDS, TimeUnit.SECONDS);
             String output = Files.readString(log, ISO_8859_1);
-            List<String> done =
+            List<String> summaryLines =
                     output.lines().filter(line -> line.contains("\tDONE ")).toList();
-            if (!ended || fuzzer.exitValue() != 0 || done.isEmpty() || output.contains(FINDING)) {
-                int found = Math.max(output.indexOf(FINDING), output.indexOf("ERROR: libFuzzer"));
-                throw new AssertionError(
-                        output.substring(found >= 0 ? found : Math.max(0, output.length() - SHOWN_CHARACTERS)));
+            if (!ended || fuzzer.exitValue() != 0 || summaryLines.isEmpty() || output.contains(FINDING_MARKER)) {
+                int findingOffset = Math.max(output.indexOf(FINDING_MARKER), output.indexOf("ERROR: libFuzzer"));
+                throw new AssertionError(output.substring(
+                        findingOffset >= 0 ? findingOffset : Math.max(0, output.length() - LOG_TAIL_CHARS)));
             }
-            System.out.println(test.getSimpleName() + " " + done.get(0));
+            System.out.println(test.getSimpleName() + " " + summaryLines.get(0));
         } finally {
             fuzzer.descendants().forEach(ProcessHandle::destroyForcibly);
             fuzzer.destroyForcibly().waitFor();
@@ -71,12 +71,12 @@ public final class Fuzzer {
         // limit.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "\"$@\"; exit $?", "fuzzer"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        for (String opened : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
-            command.add("--add-opens=java.base/" + opened + "=ALL-UNNAMED");
+        for (String packageName : List.of("jdk.internal.misc", "java.nio", "sun.nio.ch")) {
+            command.add("--add-opens=java.base/" + packageName + "=ALL-UNNAMED");
         }
         command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (seconds > 0 ? 4 : 1)));
-        command.addAll(List.of("-Djdk.attach.allowAttachSelf=true", "-D" + TEST + "=" + test.getName()));
-        command.add("-D" + ONLY + "=" + System.getProperty(ONLY, ".*"));
+        command.addAll(List.of("-Djdk.attach.allowAttachSelf=true", "-D" + TEST_CLASS_PROPERTY + "=" + test.getName()));
+        command.add("-D" + READER_FILTER_PROPERTY + "=" + System.getProperty(READER_FILTER_PROPERTY, ".*"));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
         command.add("--target_class=" + Fuzzer.class.getName());
         command.add("--keep_going=" + MAX_FINDINGS);
@@ -98,7 +98,8 @@ public final class Fuzzer {
     public static void fuzzerInitialize() throws Exception {
         var unused = BugDetectors.allowNetworkConnections(
                 (host, port) -> List.of("127.0.0.1", "localhost").contains(host));
-        Constructor<?> test = Class.forName(System.getProperty(TEST)).getDeclaredConstructor();
+        Constructor<?> test =
+                Class.forName(System.getProperty(TEST_CLASS_PROPERTY)).getDeclaredConstructor();
         test.setAccessible(true);
         READERS.addAll(((Fuzzed) test.newInstance())
                 .readers(Files.createDirectories(Path.of("work").toAbsolutePath())));

@@ -16,49 +16,50 @@ final class InterruptAfterExtension implements InvocationInterceptor {
     public void interceptTestMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        watch(invocation, limit(context));
+        runWithTimeout(invocation, timeoutSeconds(context));
     }
 
     @Override
     public void interceptTestTemplateMethod(
             Invocation<Void> invocation, ReflectiveInvocationContext<Method> method, ExtensionContext context)
             throws Throwable {
-        watch(invocation, limit(context));
+        runWithTimeout(invocation, timeoutSeconds(context));
     }
 
-    private static int limit(ExtensionContext context) {
+    private static int timeoutSeconds(ExtensionContext context) {
         return AnnotationSupport.findAnnotation(context.getRequiredTestMethod(), InterruptAfter.class)
                 .or(() -> AnnotationSupport.findAnnotation(context.getRequiredTestClass(), InterruptAfter.class))
                 .orElseThrow()
                 .value();
     }
 
-    private static void watch(Invocation<Void> invocation, int seconds) throws Throwable {
+    private static void runWithTimeout(Invocation<Void> invocation, int seconds) throws Throwable {
         Thread test = Thread.currentThread();
         CountDownLatch ended = new CountDownLatch(1);
-        AtomicReference<String> hang = new AtomicReference<>();
-        Thread watcher = new Thread(() -> interruptUnless(ended, seconds, test, hang), "interrupt-after");
-        watcher.setDaemon(true);
-        watcher.start();
+        AtomicReference<String> timeoutReport = new AtomicReference<>();
+        Thread watchdog = new Thread(() -> interruptOnTimeout(ended, seconds, test, timeoutReport), "interrupt-after");
+        watchdog.setDaemon(true);
+        watchdog.start();
         try {
             invocation.proceed();
         } catch (Throwable failure) {
-            if (hang.get() != null) {
-                failure.addSuppressed(new AssertionError(hang.get()));
+            if (timeoutReport.get() != null) {
+                failure.addSuppressed(new AssertionError(timeoutReport.get()));
             }
             throw failure;
         } finally {
             ended.countDown();
         }
-        if (hang.get() != null) {
-            throw new AssertionError(hang.get());
+        if (timeoutReport.get() != null) {
+            throw new AssertionError(timeoutReport.get());
         }
     }
 
-    private static void interruptUnless(CountDownLatch ended, int seconds, Thread test, AtomicReference<String> hang) {
+    private static void interruptOnTimeout(
+            CountDownLatch ended, int seconds, Thread test, AtomicReference<String> timeoutReport) {
         try {
             if (!ended.await(seconds, TimeUnit.SECONDS)) {
-                hang.set("not done after " + seconds + " s; threads at that moment:\n" + stacks());
+                timeoutReport.set("not done after " + seconds + " s; threads at that moment:\n" + threadDump());
                 test.interrupt();
             }
         } catch (InterruptedException e) {
@@ -66,7 +67,7 @@ final class InterruptAfterExtension implements InvocationInterceptor {
         }
     }
 
-    private static String stacks() {
+    private static String threadDump() {
         StringBuilder text = new StringBuilder();
         for (Map.Entry<Thread, StackTraceElement[]> entry :
                 Thread.getAllStackTraces().entrySet()) {

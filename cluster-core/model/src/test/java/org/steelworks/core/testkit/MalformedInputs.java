@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class MalformedInputs {
     private static final long MAX_CPU_NANOS = 2_000_000_000L;
-    private static final int HANGS_AFTER_SECONDS = 60;
+    private static final int HANG_TIMEOUT_SECONDS = 60;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final List<byte[]> samples;
@@ -81,7 +81,7 @@ public final class MalformedInputs {
         while (true) {
             byte[] before = currentInput;
             try {
-                task.get(HANGS_AFTER_SECONDS, TimeUnit.SECONDS);
+                task.get(HANG_TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 return;
             } catch (ExecutionException e) {
                 throw new AssertionError(e.getCause().getMessage(), e.getCause());

@@ -17,7 +17,7 @@ class MalformedInputsTest {
     private static final byte[] SAMPLE = "steps: 200, seed: 42".getBytes(UTF_8);
 
     /** A reader that fails only on one keyword, which random mutation would not find. */
-    private static final class Hidden implements Fuzzed {
+    private static final class KeywordTriggeredBug implements Fuzzed {
         @Override
         public List<MalformedInputs> readers(Path folder) {
             return List.of(inputs(input -> {
@@ -34,7 +34,7 @@ class MalformedInputsTest {
 
     @Test
     void shouldFindAKeywordTriggeredBugByFuzzing(@TempDir Path folder) {
-        assertThatThrownBy(() -> Fuzzer.run(Hidden.class, folder))
+        assertThatThrownBy(() -> Fuzzer.run(KeywordTriggeredBug.class, folder))
                 .hasMessageContaining("is neither read nor refused")
                 .hasMessageContaining("behind a word");
     }
@@ -43,24 +43,26 @@ class MalformedInputsTest {
     void shouldGenerateVariedReproducibleInputs() {
         Mutator first = new Mutator(List.of(SAMPLE), new Random(4));
         Mutator second = new Mutator(List.of(SAMPLE), new Random(4));
-        Set<String> different = new HashSet<>();
+        Set<String> distinctInputs = new HashSet<>();
         for (int i = 0; i < 1000; i++) {
             byte[] input = first.next();
             assertThat(second.next()).isEqualTo(input);
             assertThat(input.length).isLessThanOrEqualTo(1 << 16);
-            different.add(new String(input, ISO_8859_1));
+            distinctInputs.add(new String(input, ISO_8859_1));
         }
-        assertThat(different).hasSizeGreaterThan(800);
+        assertThat(distinctInputs).hasSizeGreaterThan(800);
     }
 
     @Test
     void shouldReportHowAReaderFails() throws InterruptedException {
-        inputs(refusing(new IllegalStateException("not 20 bytes"))).run(100, new Random(1));
+        inputs(throwingReader(new IllegalStateException("not 20 bytes"))).run(100, new Random(1));
 
-        assertThatThrownBy(() -> inputs(refusing(new NullPointerException("x"))).run(100, new Random(1)))
+        assertThatThrownBy(() ->
+                        inputs(throwingReader(new NullPointerException("x"))).run(100, new Random(1)))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("is neither read nor refused");
-        assertThatThrownBy(() -> inputs(refusing(new IllegalStateException())).run(100, new Random(1)))
+        assertThatThrownBy(() ->
+                        inputs(throwingReader(new IllegalStateException())).run(100, new Random(1)))
                 .hasMessageContaining("is refused without a reason");
         assertThatThrownBy(() -> inputs(input -> assertThat(
                                         new Random(input.length).ints(1 << 19).toArray())
@@ -69,10 +71,10 @@ class MalformedInputsTest {
                 .hasMessageContaining(" took ");
     }
 
-    private static MalformedInputs.Reader refusing(RuntimeException refusal) {
+    private static MalformedInputs.Reader throwingReader(RuntimeException exception) {
         return input -> {
             if (input.length != SAMPLE.length) {
-                throw refusal;
+                throw exception;
             }
         };
     }

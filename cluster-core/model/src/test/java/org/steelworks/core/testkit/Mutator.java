@@ -13,7 +13,7 @@ import java.util.Random;
  */
 public final class Mutator {
     private static final int MAX_BYTES = 1 << 16;
-    private static final long[] NUMBERS = {
+    private static final long[] EXTREME_NUMBERS = {
         0, 1, -1, 127, 128, 255, 65_535, Integer.MAX_VALUE, Integer.MIN_VALUE, 1L << 32, Long.MAX_VALUE, Long.MIN_VALUE
     };
     private static final List<String> TEXT_NUMBERS = List.of(
@@ -60,18 +60,18 @@ public final class Mutator {
         int to = from + random.nextInt(Math.min(bytes.length - from, random.nextBoolean() ? 8 : MAX_BYTES)) + 1;
         byte[] part = Arrays.copyOfRange(bytes, from, to);
         return switch (random.nextInt(10)) {
-            case 0, 1 -> spliced(bytes, from, from + 1, new byte[] {(byte) (bytes[from] ^ 1 << random.nextInt(8))});
-            case 2 -> spliced(bytes, from, from + 1, new byte[] {(byte) random.nextInt()});
+            case 0, 1 -> splice(bytes, from, from + 1, new byte[] {(byte) (bytes[from] ^ 1 << random.nextInt(8))});
+            case 2 -> splice(bytes, from, from + 1, new byte[] {(byte) random.nextInt()});
             case 3 -> Arrays.copyOf(bytes, from);
-            case 4 -> spliced(bytes, from, to, new byte[0]);
-            case 5 -> spliced(bytes, from, from, repeated(part));
-            case 6 -> spliced(bytes, from, to, partOf(sample()));
-            case 7 -> spliced(bytes, from, Math.min(bytes.length, from + (random.nextBoolean() ? 4 : 8)), number());
+            case 4 -> splice(bytes, from, to, new byte[0]);
+            case 5 -> splice(bytes, from, from, repeated(part));
+            case 6 -> splice(bytes, from, to, randomSlice(sample()));
+            case 7 -> splice(bytes, from, Math.min(bytes.length, from + (random.nextBoolean() ? 4 : 8)), number());
             default -> replaceTextNumber(bytes, from);
         };
     }
 
-    private static byte[] spliced(byte[] bytes, int from, int to, byte[] replacement) {
+    private static byte[] splice(byte[] bytes, int from, int to, byte[] replacement) {
         ByteArrayOutputStream out = new ByteArrayOutputStream(bytes.length + replacement.length);
         out.write(bytes, 0, from);
         out.writeBytes(replacement);
@@ -88,19 +88,19 @@ public final class Mutator {
         return out.toByteArray();
     }
 
-    private byte[] partOf(byte[] other) {
+    private byte[] randomSlice(byte[] other) {
         int from = random.nextInt(other.length + 1);
         return Arrays.copyOfRange(other, from, from + random.nextInt(other.length - from + 1));
     }
 
     /** Encodes an extreme number in four or eight bytes with a random byte order. */
     private byte[] number() {
-        long number = NUMBERS[random.nextInt(NUMBERS.length)];
+        long number = EXTREME_NUMBERS[random.nextInt(EXTREME_NUMBERS.length)];
         int length = random.nextBoolean() ? Integer.BYTES : Long.BYTES;
-        boolean little = random.nextBoolean();
+        boolean littleEndian = random.nextBoolean();
         byte[] bytes = new byte[length];
         for (int i = 0; i < length; i++) {
-            bytes[little ? i : length - 1 - i] = (byte) (number >>> (8 * i));
+            bytes[littleEndian ? i : length - 1 - i] = (byte) (number >>> (8 * i));
         }
         return bytes;
     }
@@ -115,7 +115,7 @@ public final class Mutator {
         while (end < bytes.length && isDigit(bytes[end])) {
             end++;
         }
-        return spliced(
+        return splice(
                 bytes,
                 start,
                 end,

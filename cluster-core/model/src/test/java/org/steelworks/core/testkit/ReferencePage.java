@@ -13,12 +13,13 @@ import java.nio.file.Path;
  */
 public final class ReferencePage {
     /** The first line of every generated page. */
-    public static final String MARK = "<!-- Generated from the code. CONTRIBUTING.md says how to update this page. -->";
+    public static final String GENERATED_MARKER =
+            "<!-- Generated from the code. CONTRIBUTING.md says how to update this page. -->";
 
     /** The maximum line length outside tables. */
     public static final int WIDTH = 120;
 
-    private final StringBuilder text = new StringBuilder(MARK).append('\n');
+    private final StringBuilder text = new StringBuilder(GENERATED_MARKER).append('\n');
 
     public ReferencePage(String title) {
         heading(1, title);
@@ -29,13 +30,13 @@ public final class ReferencePage {
     }
 
     public void paragraph(String markdown) {
-        text.append('\n').append(wrapped(markdown));
+        text.append('\n').append(wrap(markdown));
     }
 
     /** Adds a fenced code block. */
     public void block(String lines) {
         text.append("\n```text\n");
-        lines.lines().forEach(line -> text.append(wrapped(line)));
+        lines.lines().forEach(line -> text.append(wrap(line)));
         text.append("```\n");
     }
 
@@ -57,7 +58,7 @@ public final class ReferencePage {
     }
 
     /** Escapes plain text for Markdown. */
-    public static String escaped(String plain) {
+    public static String escape(String plain) {
         return plain.strip().replaceAll("[\\\\*<$]", "\\\\$0");
     }
 
@@ -66,7 +67,7 @@ public final class ReferencePage {
     }
 
     /** Asserts that the named file in docs/reference matches this page. */
-    public void assertStoredAs(String name) throws IOException {
+    public void assertMatchesFile(String name) throws IOException {
         Path file = Path.of(System.getProperty("steel.home"), "docs/reference", name);
         if (Boolean.getBoolean("steel.docs.write")) {
             Files.writeString(file, text);
@@ -77,7 +78,7 @@ public final class ReferencePage {
                 .hasContent(text.toString());
     }
 
-    private static String wrapped(String line) {
+    private static String wrap(String line) {
         StringBuilder lines = new StringBuilder();
         String rest = line.stripTrailing();
         while (rest.length() > WIDTH && rest.lastIndexOf(' ', WIDTH) > 0) {

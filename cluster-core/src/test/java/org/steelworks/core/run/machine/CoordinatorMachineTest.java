@@ -35,8 +35,8 @@ class CoordinatorMachineTest {
     /** Records the machine's effects. The tests supply the responses that a real coordinator would send. */
     private static final class Effects implements CoordinatorPort {
         private final List<String> calls = new ArrayList<>();
-        private GenerationPlan journalled;
-        private DataPlace placed;
+        private GenerationPlan journaledPlan;
+        private DataPlace dataChangePoint;
         private final List<RunNotice> events = new ArrayList<>();
         private boolean local;
 
@@ -68,12 +68,12 @@ class CoordinatorMachineTest {
 
         @Override
         public void journal(GenerationPlan plan) {
-            journalled = plan;
+            journaledPlan = plan;
         }
 
         @Override
-        public void persistDataChangePoint(DataPlace place) {
-            placed = place;
+        public void persistDataChangePoint(DataPlace changePoint) {
+            dataChangePoint = changePoint;
         }
 
         @Override
@@ -148,17 +148,17 @@ class CoordinatorMachineTest {
     }
 
     /** Registers the workers, forms a generation from the initial weights and reports all members ready. */
-    private void run(Member... workers) {
+    private void startRun(Member... workers) {
         members.clear();
         members.addAll(List.of(workers));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        form();
+        formGeneration();
     }
 
     private void plan() {
         members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
         machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
-        machine.onJournaled(effects.journalled.generation().number(), nowNs);
+        machine.onJournaled(effects.journaledPlan.generation().number(), nowNs);
     }
 
     private Progress idle(Member member) {
@@ -195,18 +195,18 @@ class CoordinatorMachineTest {
         return (nowNs - fromNs) / 1e9;
     }
 
-    private void decide(long step) {
+    private void reportDecidedStep(long step) {
         machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), step, List.of()), nowNs);
     }
 
-    private List<String> reasons(RunNotice.Type type) {
+    private List<String> eventReasons(RunNotice.Type type) {
         return effects.events.stream()
                 .filter(event -> event.type() == type)
                 .map(RunNotice::reason)
                 .toList();
     }
 
-    private void form() {
+    private void formGeneration() {
         plan();
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(machine.generationNumber()), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
@@ -215,12 +215,12 @@ class CoordinatorMachineTest {
     @Test
     @Faults(17)
     void shouldFailTheRunWhenWorkersKeepCrashingAtTheSameStep() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         for (int incarnation = 2; incarnation <= 3; incarnation++) {
             machine.onCrashed(members.get(1), Reason.plain("illegal address in layer 3"), nowNs);
             members.set(1, member(1, incarnation));
             machine.onRegistered(members.get(1), 0, nowNs);
-            form();
+            formGeneration();
         }
 
         machine.onCrashed(members.get(0), Reason.plain("illegal address in layer 3"), nowNs);
@@ -232,18 +232,18 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldNotCountCrashesWithAStepBetweenOrKills() {
-        run(member(0, 1), member(1, 1));
+    void shouldNotTreatKillsOrCrashesSeparatedByAStepAsACrashLoop() {
+        startRun(member(0, 1), member(1, 1));
         for (int incarnation = 2; incarnation <= 8; incarnation++) {
             machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), 1, List.of()), nowNs);
             machine.onCrashed(members.get(1), Reason.plain("out of memory"), nowNs);
             members.set(1, member(1, incarnation));
             machine.onRegistered(members.get(1), 0, nowNs);
-            form();
+            formGeneration();
             machine.onExited(members.get(1), Reason.plain("was killed (signal 9)"), nowNs);
             members.set(1, member(1, incarnation + 100));
             machine.onRegistered(members.get(1), 0, nowNs);
-            form();
+            formGeneration();
         }
 
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("failed"));
@@ -266,7 +266,7 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldExpelAMemberThatFallsSilentWhileOthersBecomeReady() {
+    void shouldExpelAMemberThatMissesHeartbeatsWhileOthersLoad() {
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
         plan();
@@ -283,7 +283,7 @@ class CoordinatorMachineTest {
 
         List<Long> waits = new ArrayList<>();
         while (waits.size() < 6) {
-            assertThat(reasons(RunNotice.Type.REPEATING)).isEmpty();
+            assertThat(eventReasons(RunNotice.Type.REPEATING)).isEmpty();
             plan();
             waits.add((long) advanceTime(1000, this::idle));
             if (machine.phase() == Phase.WAITING) {
@@ -294,7 +294,7 @@ class CoordinatorMachineTest {
         }
 
         assertThat(waits).containsExactly(10L, 20L, 40L, 80L, 160L, 320L);
-        assertThat(reasons(RunNotice.Type.REPEATING))
+        assertThat(eventReasons(RunNotice.Type.REPEATING))
                 .containsExactly(
                         "5 generations were formed without a new step, each for the same cause: these workers were not ready in time: [n/w0, n/w1]");
     }
@@ -318,7 +318,7 @@ class CoordinatorMachineTest {
     @Test
     @Faults({18, 28})
     void shouldExpelAMemberThatIgnoresStopUnlessTheCoordinatorWasPaused() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onNotice(members.get(0), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
         advanceTime(1, this::idle);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
@@ -334,8 +334,8 @@ class CoordinatorMachineTest {
 
     @Test
     @Faults(18)
-    void shouldFindOutWhenAllWorkersHang() {
-        run(member(0, 1), member(1, 1));
+    void shouldDetectThatAllWorkersHang() {
+        startRun(member(0, 1), member(1, 1));
 
         assertThat(advanceTime(60, member -> null)).isBetween(10.0, 10.25);
         assertThat(effects.calls).contains("expel if silent 0", "expel if silent 1");
@@ -343,23 +343,23 @@ class CoordinatorMachineTest {
 
     @Test
     @Faults(18)
-    void shouldFindASilentWorkerOfItsOwnMachineSooner() {
+    void shouldUseAShorterHeartbeatTimeoutForLocalWorkers() {
         effects.local = true;
         machine = new CoordinatorMachine(settings(1), effects, 0, 0);
-        run(member(0, 1));
+        startRun(member(0, 1));
 
         assertThat(advanceTime(60, member -> null)).isBetween(5.0, 5.25);
-        assertThat(reasons(RunNotice.Type.EXPELLED)).containsExactly("no heartbeat for 5 s");
+        assertThat(eventReasons(RunNotice.Type.EXPELLED)).containsExactly("no heartbeat for 5 s");
     }
 
     @Test
     @Faults(18)
-    void shouldScaleTheTimeUntilADeviceIsHungWithItsLongestKernelCall() {
-        run(member(0, 1), member(1, 1));
+    void shouldScaleTheHangTimeoutWithTheLongestKernelCall() {
+        startRun(member(0, 1), member(1, 1));
         // Each kernel call takes 60 s, during which only the CPU time advances.
         advanceTime(600, member -> new Progress(Activity.COMPUTING, nowNs / (60 * SECOND), nowNs, 0));
-        decide(1);
-        assertThat(reasons(RunNotice.Type.WORKING))
+        reportDecidedStep(1);
+        assertThat(eventReasons(RunNotice.Type.WORKING))
                 .first()
                 .isEqualTo("no new step for 30 s; the workers are computing gradients");
 
@@ -367,7 +367,7 @@ class CoordinatorMachineTest {
         assertThat(advanceTime(1000, member -> member.equals(members.get(1)) ? blocked : idle(member)))
                 .isBetween(3 * 60.0, 4 * 60.0);
         assertThat(effects.calls).contains("expel 1").doesNotContain("expel 0");
-        assertThat(reasons(RunNotice.Type.EXPELLED))
+        assertThat(eventReasons(RunNotice.Type.EXPELLED))
                 .singleElement()
                 .asString()
                 .matches("no progress for \\d+ s while validating");
@@ -375,41 +375,41 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldDoubleTheKernelTimeoutAfterASuspectedHang() {
-        run(member(0, 1), member(1, 1));
-        Function<Member, Progress> endless = member -> new Progress(Activity.COMPUTING, 1, nowNs, 0);
-        assertThat(advanceTime(1000, member -> member.equals(members.get(1)) ? endless.apply(member) : idle(member)))
+        startRun(member(0, 1), member(1, 1));
+        Function<Member, Progress> hungKernel = member -> new Progress(Activity.COMPUTING, 1, nowNs, 0);
+        assertThat(advanceTime(1000, member -> member.equals(members.get(1)) ? hungKernel.apply(member) : idle(member)))
                 .isBetween(300.0, 301.0);
 
         members.remove(1);
-        form();
-        assertThat(advanceTime(1000, endless)).isBetween(600.0, 601.0);
+        formGeneration();
+        assertThat(advanceTime(1000, hungKernel)).isBetween(600.0, 601.0);
     }
 
     @Test
-    void shouldCountArrivingBytesAsWorkUntilTheExchangeWasMeasured() {
-        run(member(0, 1), member(1, 1));
+    void shouldCountReceivedBytesAsProgressUntilTheExchangeTimeIsKnown() {
+        startRun(member(0, 1), member(1, 1));
         Function<Member, Progress> receiving = member -> Progress.NONE.plusReceived(nowNs);
         for (int step = 1; step <= 6; step++) {
             assertThat(advanceTime(100, receiving)).isEqualTo(100);
-            decide(step);
+            reportDecidedStep(step);
         }
 
         assertThat(advanceTime(1000, receiving))
                 .as("a link that has become much slower")
                 .isBetween(300.0, 400.0);
-        assertThat(reasons(RunNotice.Type.STOPPING)).last().isEqualTo("step 7 did not end in time");
+        assertThat(eventReasons(RunNotice.Type.STOPPING)).last().isEqualTo("step 7 did not end in time");
     }
 
     @Test
     void shouldRequestALaterSaveIfAMemberReceivedTheRequestTooLate() {
-        run(member(0, 1), member(1, 1));
-        decide(7);
+        startRun(member(0, 1), member(1, 1));
+        reportDecidedStep(7);
         advanceTime(3599, member -> busy(Activity.COMPUTING));
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("save"));
         advanceTime(2, member -> busy(Activity.COMPUTING));
         assertThat(effects.calls).contains("save 8");
 
-        decide(9);
+        reportDecidedStep(9);
         List<StableStep> steps = LongStream.rangeClosed(1, 8)
                 .mapToObj(step -> StableStep.unmeasured(decision(step)))
                 .toList();
@@ -426,29 +426,33 @@ class CoordinatorMachineTest {
                                 new RunId("r"), members.get(0), 1, requestedStep, requestedStep, "f", 1, List.of()),
                         nowNs);
         assertThat(effects.calls).contains("part of " + requestedStep + ", timed");
-        assertThat(reasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
+        assertThat(eventReasons(RunNotice.Type.CHECKPOINT_FAILED)).isEmpty();
         assertThat(machine.generationNumber()).isOne();
     }
 
     @Test
     void shouldImmediatelyExpelAMemberThatAllOthersReportMissing() {
         machine = new CoordinatorMachine(settings(3), effects, 0, 0);
-        run(member(0, 1), member(1, 1), member(2, 1));
+        startRun(member(0, 1), member(1, 1), member(2, 1));
         machine.onTick(nowNs);
         machine.onNotice(members.get(0), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1, 2)), nowNs);
-        assertThat(machine.phase()).as("the faulty member is not identified yet").isEqualTo(Phase.RUNNING);
+        assertThat(machine.phase())
+                .as("the faulty member is not identified yet")
+                .isEqualTo(Phase.RUNNING);
 
         machine.onNotice(members.get(2), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
         machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
         machine.onStopReport(members.get(2), machine.generationNumber(), StopReport.empty(), nowNs);
-        assertThat(machine.phase()).as("the expelled member's stop report is not awaited").isNotEqualTo(Phase.STOPPING);
+        assertThat(machine.phase())
+                .as("the expelled member's stop report is not awaited")
+                .isNotEqualTo(Phase.STOPPING);
     }
 
     @Test
-    void shouldWaitForTheMembersOfARecoveredPlanBeforeItGoesBackToACheckpoint() {
-        run(member(0, 1), member(1, 1));
+    void shouldWaitForMembersOfARecoveredPlanBeforeRollingBack() {
+        startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 0, 0);
@@ -465,89 +469,101 @@ class CoordinatorMachineTest {
     }
 
     /** Returns the report of a member that holds the full state of a step and has received no acknowledgements. */
-    private static StopReport reportAt(long step, long enteredIn) {
-        return reportAt(step, enteredIn, 1);
+    private static StopReport stopReportAt(long step, long enteredGeneration) {
+        return stopReportAt(step, enteredGeneration, 1);
     }
 
     /**
      * Returns the report of a member that holds the full state of a step.
      *
-     * @param unrecorded the first step that has not been acknowledged to the member
+     * @param firstUnacknowledgedStep the first step that has not been acknowledged to the member
      */
-    private static StopReport reportAt(long step, long enteredIn, long unrecorded) {
-        BitSet all = new BitSet();
-        all.set(0);
-        List<Decision> known = LongStream.rangeClosed(unrecorded, step)
+    private static StopReport stopReportAt(long step, long enteredGeneration, long firstUnacknowledgedStep) {
+        BitSet allBuckets = new BitSet();
+        allBuckets.set(0);
+        List<Decision> unacknowledged = LongStream.rangeClosed(firstUnacknowledgedStep, step)
                 .mapToObj(CoordinatorMachineTest::decision)
                 .toList();
-        return new StopReport(step, step, enteredIn, step, enteredIn, all, all, enteredIn, decision(step), known);
+        return new StopReport(
+                step,
+                step,
+                enteredGeneration,
+                step,
+                enteredGeneration,
+                allBuckets,
+                allBuckets,
+                enteredGeneration,
+                decision(step),
+                unacknowledged);
     }
 
     private static Decision decision(long step) {
         return new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of());
     }
 
-    private void stopAt(long step, long enteredIn) {
+    private void reportAllStoppedAt(long step, long enteredGeneration) {
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(
-                member -> machine.onStopReport(member, machine.generationNumber(), reportAt(step, enteredIn), nowNs));
+        members.forEach(member ->
+                machine.onStopReport(member, machine.generationNumber(), stopReportAt(step, enteredGeneration), nowNs));
     }
 
     @Test
     void shouldAddDataAfterTheLastDecidedStepAndKeepAllMembers() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
 
         machine.onDataChanged(nowNs);
-        stopAt(7, 1);
+        reportAllStoppedAt(7, 1);
 
-        assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
-        assertThat(effects.journalled.data()).isEqualTo(effects.placed);
-        assertThat(effects.journalled.generation().members()).isEqualTo(members);
+        assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(7, 2));
+        assertThat(effects.journaledPlan.data()).isEqualTo(effects.dataChangePoint);
+        assertThat(effects.journaledPlan.generation().members()).isEqualTo(members);
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
         machine.onJournaled(2, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
-        assertThat(machine.phase()).as("the data change forms only one generation").isEqualTo(Phase.RUNNING);
+        assertThat(machine.phase())
+                .as("the data change forms only one generation")
+                .isEqualTo(Phase.RUNNING);
     }
 
     @Test
     void shouldAddDataThatArrivedWhileAGenerationWasForming() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
-        stopAt(7, 1);
+        reportAllStoppedAt(7, 1);
         machine.onDataChanged(nowNs);
         machine.onJournaled(2, nowNs);
-        assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
+        assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(7, 2));
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
 
-        stopAt(9, 2);
+        reportAllStoppedAt(9, 2);
 
-        assertThat(effects.placed).isEqualTo(new DataPlace(9, 3));
+        assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(9, 3));
     }
 
     @Test
     void shouldNotResumeFromAStepComputedWithoutTheNewData() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
         machine.onExited(members.get(1), Reason.plain("cut off"), nowNs);
         machine.onJournaled(2, nowNs);
-        assertThat(effects.placed).isEqualTo(new DataPlace(7, 2));
+        assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(7, 2));
 
         // The member reconnects with an extra step that it decided but never reported.
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(8, 2), nowNs);
-        machine.onStopReport(members.get(1), machine.generationNumber(), reportAt(9, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(8, 2), nowNs);
+        machine.onStopReport(members.get(1), machine.generationNumber(), stopReportAt(9, 1), nowNs);
 
-        assertThat(effects.journalled.base().step()).isEqualTo(8);
+        assertThat(effects.journaledPlan.base().step()).isEqualTo(8);
     }
 
     @Test
     void shouldAdmitAWorkerBetweenStepsAndRebalanceOnceItHasItsState() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onExited(members.get(1), Reason.plain("killed"), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
         machine.onJournaled(2, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         members.set(1, member(1, 2));
@@ -559,9 +575,9 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
-        machine.onStopReport(members.get(0), 2, reportAt(8, 2), nowNs);
+        machine.onStopReport(members.get(0), 2, stopReportAt(8, 2), nowNs);
         machine.onStopReport(members.get(1), 2, StopReport.empty(), nowNs);
-        assertThat(effects.journalled.generation().holders().get(0)).containsExactly(0, 1);
+        assertThat(effects.journaledPlan.generation().holders().get(0)).containsExactly(0, 1);
         machine.onJournaled(3, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(3), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
@@ -572,34 +588,36 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldKeepDataChangesAfterACoordinatorRestart() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 7, 0);
         successor.takeover().recover(plan, false, false);
         successor.takeover().data(new DataPlace(7, 2), false);
         members.forEach(member -> successor.onRegistered(member, 0, nowNs));
-        successor.onStopReport(members.get(0), 1, reportAt(7, 1), nowNs);
-        successor.onStopReport(members.get(1), 1, reportAt(8, 1), nowNs);
-        assertThat(successorEffects.journalled.base().step())
+        successor.onStopReport(members.get(0), 1, stopReportAt(7, 1), nowNs);
+        successor.onStopReport(members.get(1), 1, stopReportAt(8, 1), nowNs);
+        assertThat(successorEffects.journaledPlan.base().step())
                 .as("the persisted data change point applies")
                 .isEqualTo(7);
-        assertThat(successorEffects.placed).as("the data change is not scheduled again").isNull();
+        assertThat(successorEffects.dataChangePoint)
+                .as("the data change is not scheduled again")
+                .isNull();
 
-        Effects other = new Effects();
-        CoordinatorMachine elsewhere = new CoordinatorMachine(settings(2), other, 7, 0);
-        elsewhere.takeover().data(new DataPlace(5, 40), true);
-        members.forEach(member -> elsewhere.onRegistered(member, 0, nowNs));
-        members.forEach(member -> elsewhere.onStopReport(member, 0, reportAt(8, 0), nowNs));
-        assertThat(other.journalled.base().step())
+        Effects otherClusterEffects = new Effects();
+        CoordinatorMachine otherClusterMachine = new CoordinatorMachine(settings(2), otherClusterEffects, 7, 0);
+        otherClusterMachine.takeover().data(new DataPlace(5, 40), true);
+        members.forEach(member -> otherClusterMachine.onRegistered(member, 0, nowNs));
+        members.forEach(member -> otherClusterMachine.onStopReport(member, 0, stopReportAt(8, 0), nowNs));
+        assertThat(otherClusterEffects.journaledPlan.base().step())
                 .as("generation numbers from another cluster's journal are ignored")
                 .isEqualTo(8);
-        assertThat(other.placed).isEqualTo(new DataPlace(8, 1));
+        assertThat(otherClusterEffects.dataChangePoint).isEqualTo(new DataPlace(8, 1));
     }
 
     @Test
     void shouldFormANewGenerationWhenTheFeedHasMoved() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 0);
@@ -607,16 +625,16 @@ class CoordinatorMachineTest {
         successor.takeover().data(DataPlace.NONE, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> successor.onStopReport(member, 1, reportAt(7, 1), nowNs));
+        members.forEach(member -> successor.onStopReport(member, 1, stopReportAt(7, 1), nowNs));
 
-        assertThat(successorEffects.journalled.base()).isEqualTo(new Base(7, 7, Base.Source.MEMBERS, ""));
-        assertThat(successorEffects.journalled.generation().members()).isEqualTo(members);
-        assertThat(successorEffects.journalled.reason()).contains("another node");
+        assertThat(successorEffects.journaledPlan.base()).isEqualTo(new Base(7, 7, Base.Source.MEMBERS, ""));
+        assertThat(successorEffects.journaledPlan.generation().members()).isEqualTo(members);
+        assertThat(successorEffects.journaledPlan.reason()).contains("another node");
     }
 
     @Test
     void shouldRecomputeStepsRecordedOnlyInLostFiles() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 4);
@@ -625,14 +643,15 @@ class CoordinatorMachineTest {
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
 
         // The member has received acknowledgements for steps 6 and 7.
-        List<StableStep> known = List.of(StableStep.unmeasured(decision(8)));
-        successor.onNotice(members.get(0), new StepNotice.Stable(1, 9, known), nowNs);
-        members.forEach(member -> successor.onStopReport(member, 1, reportAt(9, 1, 8), nowNs));
+        List<StableStep> unacknowledged = List.of(StableStep.unmeasured(decision(8)));
+        successor.onNotice(members.get(0), new StepNotice.Stable(1, 9, unacknowledged), nowNs);
+        members.forEach(member -> successor.onStopReport(member, 1, stopReportAt(9, 1, 8), nowNs));
 
         assertThat(successorEffects.calls).contains("find base");
         successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), Reason.plain("the newest checkpoint"), nowNs);
-        assertThat(successorEffects.journalled.reason()).contains("steps 6 to 7 were recorded in files that are gone");
-        assertThat(successorEffects.journalled.base().step()).isEqualTo(4);
+        assertThat(successorEffects.journaledPlan.reason())
+                .contains("steps 6 to 7 were recorded in files that are gone");
+        assertThat(successorEffects.journaledPlan.base().step()).isEqualTo(4);
     }
 
     private static Member memberOn(String node, long incarnation) {
@@ -643,9 +662,9 @@ class CoordinatorMachineTest {
      * Records step 9, disconnects the only worker that holds its state, and registers a worker whose state is from step
      * 4.
      */
-    private void loseTheHolder(Member holder, Member stale) {
+    private void disconnectOnlyStateHolder(Member holder, Member stale) {
         machine = new CoordinatorMachine(settings(1), effects, 0, 0);
-        run(holder);
+        startRun(holder);
         List<StableStep> steps = LongStream.rangeClosed(1, 9)
                 .mapToObj(step -> StableStep.unmeasured(decision(step)))
                 .toList();
@@ -658,63 +677,63 @@ class CoordinatorMachineTest {
                 .isEqualTo(600);
         members.set(0, stale);
         machine.onRegistered(stale, 0, nowNs);
-        stopAt(4, 1);
+        reportAllStoppedAt(4, 1);
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
         assertThat(machine.blockedReason().english()).contains("120 s for a/w0").contains("step 9");
     }
 
     @Test
     @Faults(35)
-    void shouldWaitForAHolderThatWasCutOffAndLoseNoStep() {
-        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
+    void shouldWaitForADisconnectedStateHolderAndLoseNoStep() {
+        disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
         assertThat(advanceTime(100, this::idle)).isEqualTo(100);
 
         machine.onRegistered(memberOn("a", 1), 1, nowNs);
-        machine.onStopReport(memberOn("b", 1), 1, reportAt(4, 1), nowNs);
-        machine.onStopReport(memberOn("a", 1), 1, reportAt(10, 1), nowNs);
+        machine.onStopReport(memberOn("b", 1), 1, stopReportAt(4, 1), nowNs);
+        machine.onStopReport(memberOn("a", 1), 1, stopReportAt(10, 1), nowNs);
 
-        assertThat(effects.journalled.base().step()).isEqualTo(10);
-        assertThat(effects.journalled.base().source()).isEqualTo(Base.Source.MEMBERS);
+        assertThat(effects.journaledPlan.base().step()).isEqualTo(10);
+        assertThat(effects.journaledPlan.base().source()).isEqualTo(Base.Source.MEMBERS);
     }
 
     @Test
-    void shouldRollBackWhenTheHolderStaysAwayForTwoMinutes() {
-        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
+    void shouldRollBackWhenTheStateHolderIsUnreachableForTwoMinutes() {
+        disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
 
         assertThat(advanceTime(600, this::idle)).isEqualTo(120);
-        stopAt(4, 1);
+        reportAllStoppedAt(4, 1);
 
         assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
     }
 
     @Test
-    void shouldNotWaitForAHolderWhoseMachineIsBackWithANewProcess() {
-        loseTheHolder(memberOn("a", 1), memberOn("b", 1));
+    void shouldNotWaitForAStateHolderThatRestarted() {
+        disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
 
         machine.onRegistered(memberOn("a", 2), 0, nowNs);
         machine.onStopReport(memberOn("a", 2), 1, StopReport.empty(), nowNs);
-        stopAt(4, 1);
+        reportAllStoppedAt(4, 1);
 
         assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
     }
 
     @Test
-    void shouldReplaceAWorkerThatReturnsWithTheStateOfAnotherHistory() {
-        run(member(0, 1), member(1, 1));
+    void shouldExpelAWorkerWithStateFromADivergentHistory() {
+        startRun(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
 
-        machine.onStopReport(member(1, 1), 1, reportAt(50, 7), nowNs);
-        machine.onStopReport(member(0, 1), 1, reportAt(3, 1), nowNs);
+        machine.onStopReport(member(1, 1), 1, stopReportAt(50, 7), nowNs);
+        machine.onStopReport(member(0, 1), 1, stopReportAt(3, 1), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
-        assertThat(effects.journalled.base().step()).isEqualTo(3);
+        assertThat(effects.journaledPlan.base().step()).isEqualTo(3);
     }
 
     /** Runs a generation that trains no steps and only saves a checkpoint of its starting step. */
-    private void enterLast(long step, long generation) {
+    private void runSaveOnlyGeneration(long step, long generation) {
         machine.onRecorded(step - 1, nowNs);
         machine.onJournaled(generation, nowNs);
-        for (Member member : effects.journalled.generation().members()) {
+        for (Member member : effects.journaledPlan.generation().members()) {
             machine.onNotice(member, new StepNotice.Ready(generation), nowNs);
             machine.onNotice(
                     member,
@@ -731,16 +750,16 @@ class CoordinatorMachineTest {
     }
 
     @Test
-    void shouldSaveTheLastDecidedStepWhenItsNodeEnds() {
-        run(member(0, 1), member(1, 1));
+    void shouldSaveTheLastDecidedStepOnNodeShutdown() {
+        startRun(member(0, 1), member(1, 1));
 
         machine.onRecorded(6, nowNs);
         machine.onSuspended(nowNs);
-        stopAt(7, 1);
+        reportAllStoppedAt(7, 1);
 
-        assertThat(effects.journalled.lastStep()).isEqualTo(7);
-        assertThat(effects.journalled.snapshotBase()).isTrue();
-        enterLast(7, 2);
+        assertThat(effects.journaledPlan.lastStep()).isEqualTo(7);
+        assertThat(effects.journaledPlan.snapshotBase()).isTrue();
+        runSaveOnlyGeneration(7, 2);
         assertThat(effects.calls).doesNotContain("ended at 7");
         machine.onPublished(7, nowNs);
         assertThat(effects.calls).contains("ended at 7");
@@ -748,15 +767,15 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldReleaseADrainedWorkerAtOnceButSaveBeforeTheLastHolderLeaves() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
 
         machine.onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
         assertThat(effects.calls).contains("release 1");
         machine.onLeaving(members.get(0), Reason.plain("drained"), nowNs);
-        stopAt(7, 1);
-        enterLast(7, 2);
-        assertThat(effects.journalled.snapshotBase()).isTrue();
+        reportAllStoppedAt(7, 1);
+        runSaveOnlyGeneration(7, 2);
+        assertThat(effects.journaledPlan.snapshotBase()).isTrue();
         assertThat(effects.calls).doesNotContain("release 0");
 
         machine.onPublished(7, nowNs);
@@ -766,13 +785,13 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldExcludeAJoinerFromASaveOnlyGeneration() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
 
         machine.onSuspended(nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), reportAt(7, 1), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
         machine.onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
 
-        assertThat(effects.journalled.generation().members()).containsExactly(members.get(0));
+        assertThat(effects.journaledPlan.generation().members()).containsExactly(members.get(0));
     }
 
     @Test
@@ -791,12 +810,12 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldSaveTheLastDecidedStepBeforeItFails() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
 
         machine.onRecorded(6, nowNs);
         machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
-        stopAt(7, 1);
-        enterLast(7, 2);
+        reportAllStoppedAt(7, 1);
+        runSaveOnlyGeneration(7, 2);
         assertThat(effects.calls).doesNotContain("failed: no blocks can be fed");
         machine.onPublished(7, nowNs);
 
@@ -805,19 +824,19 @@ class CoordinatorMachineTest {
 
     @Test
     void shouldFailInBoundedTimeWhenTheLastStepCannotBeSaved() {
-        run(member(0, 1), member(1, 1));
+        startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
         machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
-        stopAt(7, 1);
-        enterLast(7, 2);
+        reportAllStoppedAt(7, 1);
+        runSaveOnlyGeneration(7, 2);
         machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
 
         for (int i = 0; i < 1000 && machine.phase() != Phase.ENDED; i++) {
             nowNs += SECOND / 10;
             machine.onTick(nowNs);
             if (machine.phase() == Phase.STOPPING) {
-                stopAt(7, machine.generationNumber());
-                enterLast(7, machine.generationNumber());
+                reportAllStoppedAt(7, machine.generationNumber());
+                runSaveOnlyGeneration(7, machine.generationNumber());
                 machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
             }
         }

@@ -49,7 +49,7 @@ import org.steelworks.data.read.unit.UnitTally;
 /** Tests preprocessing on data nodes. Real and fake hosts are discovered through the receptionist, as in a cluster. */
 @InterruptAfter(120)
 class DataNodesActorTest {
-    private static final Duration WAIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final RecipeText RECIPE = new RecipeText(
             "/recipes/short.yaml",
             """
@@ -113,16 +113,16 @@ class DataNodesActorTest {
     }
 
     private Map<String, String> referenceResult() throws Exception {
-        PrepareResults.of(PrepareRun.start(spec("whole"), kit.system(), ProgressListener.NONE));
-        return result("whole");
+        PrepareResults.awaitReport(PrepareRun.start(spec("whole"), kit.system(), ProgressListener.NONE));
+        return outputFiles("whole");
     }
 
-    private PrepareRun onNodes(String out) {
+    private PrepareRun startOnDataNodes(String out) {
         return PrepareRun.onDataNodes(spec(out), RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener);
     }
 
-    private Map<String, String> result(String out) throws IOException {
-        return PrepareResults.files(temp.resolve(out));
+    private Map<String, String> outputFiles(String out) throws IOException {
+        return PrepareResults.readOutputFiles(temp.resolve(out));
     }
 
     private ActorRef<UnitHost.Command> host(int threads) {
@@ -134,12 +134,12 @@ class DataNodesActorTest {
         TestProbe<UnitHost.Command> probe = kit.createTestProbe(UnitHost.Command.class);
         TestProbe<Receptionist.Registered> registered = kit.createTestProbe(Receptionist.Registered.class);
         kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, probe.getRef(), registered.getRef()));
-        registered.receiveMessage(WAIT);
+        registered.receiveMessage(TIMEOUT);
         return probe;
     }
 
     private static UnitHost.Do order(TestProbe<UnitHost.Command> fakeHost) {
-        return (UnitHost.Do) fakeHost.receiveMessage(WAIT);
+        return (UnitHost.Do) fakeHost.receiveMessage(TIMEOUT);
     }
 
     @ParameterizedTest
@@ -149,9 +149,9 @@ class DataNodesActorTest {
             host(1 + i);
         }
 
-        PrepareReport report = PrepareResults.of(onNodes("out"));
+        PrepareReport report = PrepareResults.awaitReport(startOnDataNodes("out"));
 
-        assertThat(result("out")).isEqualTo(referenceResult());
+        assertThat(outputFiles("out")).isEqualTo(referenceResult());
         assertThat(report.total().quarantined()).isEqualTo(36);
         assertThat(progressUpdates.get(progressUpdates.size() - 1).bytesDone())
                 .isEqualTo(progressUpdates.get(0).bytesTotal());
@@ -165,26 +165,26 @@ class DataNodesActorTest {
     @Test
     void shouldReassignUnitsOfALostNodeAndIgnoreItsLateResults() throws Exception {
         TestProbe<UnitHost.Command> paused = fakeHost();
-        PrepareRun run = onNodes("out");
+        PrepareRun run = startOnDataNodes("out");
         UnitHost.Do first = order(paused);
         UnitHost.Do second = order(paused);
         paused.stop();
-        Awaitility.await().atMost(WAIT).until(() -> moved() >= 2);
+        Awaitility.await().atMost(TIMEOUT).until(() -> reassignedUnitCount() >= 2);
 
         // The lost node keeps working and reporting after its units were reassigned.
         attempt(first.order());
         first.replyTo().tell(new UnitReport.Failed(first.order().attempt(), "from the grave"));
         host(2);
-        PrepareResults.of(run);
+        PrepareResults.awaitReport(run);
 
-        assertThat(result("out")).isEqualTo(referenceResult());
+        assertThat(outputFiles("out")).isEqualTo(referenceResult());
         assertThat(nodeEvents).extracting(NodeEvent::type).doesNotContain(EventType.FAILED);
-        Map<String, String> before = result("out");
+        Map<String, String> before = outputFiles("out");
         assertThatThrownBy(() -> attempt(second.order())).isInstanceOf(CompletionException.class);
-        assertThat(result("out")).isEqualTo(before);
+        assertThat(outputFiles("out")).isEqualTo(before);
     }
 
-    private long moved() {
+    private long reassignedUnitCount() {
         return List.copyOf(nodeEvents).stream()
                 .filter(event -> event.type() == EventType.MOVED
                         && event.reason().english().contains("is done elsewhere"))
@@ -210,17 +210,17 @@ class DataNodesActorTest {
     }
 
     @Test
-    void shouldWaitWithAReasonWhileNoNodeCanDoAUnit() throws Exception {
-        PrepareRun run = onNodes("out");
-        TestProbe<UnitHost.Command> unfit = fakeHost();
+    void shouldReportBlockedWhileNoNodeCanProcessAUnit() throws Exception {
+        PrepareRun run = startOnDataNodes("out");
+        TestProbe<UnitHost.Command> hostWithoutInput = fakeHost();
         for (int i = 0; i < 2; i++) {
-            UnitHost.Do order = order(unfit);
+            UnitHost.Do order = order(hostWithoutInput);
             order.replyTo()
                     .tell(new UnitReport.Returned(
                             order.order().attempt(), UnitReport.Why.UNFIT, "the input file x is missing there"));
         }
         Awaitility.await()
-                .atMost(WAIT)
+                .atMost(TIMEOUT)
                 .until(() -> !progressUpdates.isEmpty()
                         && progressUpdates
                                 .get(progressUpdates.size() - 1)
@@ -231,21 +231,21 @@ class DataNodesActorTest {
         assertThat(nodeEvents).extracting(NodeEvent::type).contains(EventType.REFUSED, EventType.MOVED);
 
         host(2);
-        PrepareResults.of(run);
+        PrepareResults.awaitReport(run);
 
         assertThat(progressUpdates
                         .get(progressUpdates.size() - 1)
                         .blockedReason()
                         .english())
                 .isEmpty();
-        assertThat(result("out")).isEqualTo(referenceResult());
+        assertThat(outputFiles("out")).isEqualTo(referenceResult());
     }
 
-    /** Registers a host that replies to every work request with {@code answer} applied to the attempt ID. */
-    private void registerStubHost(Function<String, UnitReport> answer) {
+    /** Registers a host that replies to every work request with {@code reportForAttempt} applied to the attempt ID. */
+    private void registerStubHost(Function<String, UnitReport> reportForAttempt) {
         ActorRef<UnitHost.Command> host = kit.spawn(Behaviors.receive(UnitHost.Command.class)
                 .onMessage(UnitHost.Do.class, order -> {
-                    order.replyTo().tell(answer.apply(order.order().attempt()));
+                    order.replyTo().tell(reportForAttempt.apply(order.order().attempt()));
                     return Behaviors.same();
                 })
                 .build());
@@ -253,10 +253,10 @@ class DataNodesActorTest {
     }
 
     @Test
-    void shouldFailWhenAUnitFailsAgainAndAgain() {
+    void shouldFailTheJobAfterAUnitFailsThreeTimes() {
         registerStubHost(attempt -> new UnitReport.Failed(attempt, "the disk is full"));
 
-        assertThatThrownBy(() -> PrepareResults.of(onNodes("out")))
+        assertThatThrownBy(() -> PrepareResults.awaitReport(startOnDataNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("failed 3 times: the disk is full");
         assertThat(nodeEvents).extracting(NodeEvent::type).contains(EventType.FAILED);
@@ -266,7 +266,7 @@ class DataNodesActorTest {
     void shouldRejectACompletionWithoutOutputFiles() {
         registerStubHost(attempt -> new UnitReport.Done(attempt, UnitTally.NONE));
 
-        assertThatThrownBy(() -> PrepareResults.of(onNodes("out")))
+        assertThatThrownBy(() -> PrepareResults.awaitReport(startOnDataNodes("out")))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("the output path must lead to the same files on all data nodes");
     }
@@ -274,74 +274,75 @@ class DataNodesActorTest {
     @Test
     void shouldCancelRemoteUnitsOnStop() throws Exception {
         TestProbe<UnitHost.Command> fakeHost = fakeHost();
-        PrepareRun run = onNodes("out");
+        PrepareRun run = startOnDataNodes("out");
         UnitHost.Do order = order(fakeHost);
 
         run.stop();
 
-        fakeHost.expectTerminated(order.replyTo(), WAIT);
-        assertThatThrownBy(() -> PrepareResults.of(run))
+        fakeHost.expectTerminated(order.replyTo(), TIMEOUT);
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("was stopped");
     }
 
     @Test
-    void shouldMakeAnAttemptOnceHoweverOftenItIsOrdered() throws Exception {
+    void shouldHandleDuplicateRequestsIdempotently() throws Exception {
         TestProbe<UnitHost.Command> fakeHost = fakeHost();
-        PrepareRun run = onNodes("out");
+        PrepareRun run = startOnDataNodes("out");
         UnitOrder order = order(fakeHost).order();
         // Stop the run, so that the host receives only this test's requests.
         run.stop();
-        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
         TestProbe<UnitReport> requester = kit.createTestProbe(UnitReport.class);
         UnitHost.Do request = new UnitHost.Do(order, requester.getRef());
 
         host.tell(request);
         host.tell(request);
-        UnitReport end = end(requester);
-        assertThat(end).isInstanceOf(UnitReport.Done.class);
+        UnitReport finalReport = finalReport(requester);
+        assertThat(finalReport).isInstanceOf(UnitReport.Done.class);
         Path documents = order.unitFolder().part(order.piece().number(), UnitFolder.Part.DOCUMENTS);
-        Object written = Files.readAttributes(documents, "unix:ino").get("ino");
+        Object inode = Files.readAttributes(documents, "unix:ino").get("ino");
         host.tell(request);
 
-        assertThat(end(requester)).isEqualTo(end);
-        assertThat(Files.readAttributes(documents, "unix:ino").get("ino")).isEqualTo(written);
+        assertThat(finalReport(requester)).isEqualTo(finalReport);
+        assertThat(Files.readAttributes(documents, "unix:ino").get("ino")).isEqualTo(inode);
     }
 
-    private static UnitReport end(TestProbe<UnitReport> requester) {
-        UnitReport report = requester.receiveMessage(WAIT);
+    private static UnitReport finalReport(TestProbe<UnitReport> requester) {
+        UnitReport report = requester.receiveMessage(TIMEOUT);
         while (report instanceof UnitReport.Read) {
-            report = requester.receiveMessage(WAIT);
+            report = requester.receiveMessage(TIMEOUT);
         }
         return report;
     }
 
     @Test
-    void shouldRefuseAnUnusableOrderWithAReason() throws Exception {
+    void shouldRejectAUnitWithAChangedInputOrAnotherJobsFolder() throws Exception {
         TestProbe<UnitHost.Command> fakeHost = fakeHost();
-        PrepareRun run = onNodes("out");
+        PrepareRun run = startOnDataNodes("out");
         UnitOrder order = order(fakeHost).order();
         run.stop();
-        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run)).hasMessageContaining("was stopped");
         ActorRef<UnitHost.Command> host = host(1);
         Path input = Path.of(order.piece().path());
 
         Files.writeString(input, Files.readString(input) + "\n");
-        assertThat(refusal(host, order, "longer")).contains(input.toString(), "bytes there");
+        assertThat(rejectionReason(host, order, "longer")).contains(input.toString(), "bytes there");
         Files.delete(input);
-        assertThat(refusal(host, order, "missing")).contains(input + " is missing there");
-        UnitOrder foreign = new UnitOrder("", "nobody", order.folder(), order.rules(), order.piece(), null);
-        assertThat(refusal(host, foreign, "foreign")).contains(order.folder(), "is not this job's folder on that node");
+        assertThat(rejectionReason(host, order, "missing")).contains(input + " is missing there");
+        UnitOrder otherJobOrder = new UnitOrder("", "nobody", order.folder(), order.rules(), order.piece(), null);
+        assertThat(rejectionReason(host, otherJobOrder, "foreign"))
+                .contains(order.folder(), "is not this job's folder on that node");
     }
 
     @Test
     void shouldRefuseARecipeWithADifferentDigest() throws Exception {
         TestProbe<UnitHost.Command> fakeHost = fakeHost();
-        PrepareRun run = onNodes("out");
+        PrepareRun run = startOnDataNodes("out");
         UnitOrder order = order(fakeHost).order();
         run.stop();
-        assertThatThrownBy(() -> PrepareResults.of(run)).hasMessageContaining("was stopped");
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run)).hasMessageContaining("was stopped");
         UnitOrder.Rules rules = order.rules();
         UnitOrder.Rules other = new UnitOrder.Rules(
                 rules.recipe(),
@@ -352,25 +353,25 @@ class DataNodesActorTest {
                 rules.traceDocuments(),
                 rules.longestLine());
 
-        assertThat(refusal(
+        assertThat(rejectionReason(
                         host(1),
                         new UnitOrder("", order.owner(), order.folder(), other, order.piece(), null),
                         "other models"))
                 .contains("model files", rules.recipe().file());
     }
 
-    private String refusal(ActorRef<UnitHost.Command> host, UnitOrder order, String attempt) {
+    private String rejectionReason(ActorRef<UnitHost.Command> host, UnitOrder order, String attempt) {
         TestProbe<UnitReport> requester = kit.createTestProbe(UnitReport.class);
         host.tell(new UnitHost.Do(
                 new UnitOrder(attempt, order.owner(), order.folder(), order.rules(), order.piece(), null),
                 requester.getRef()));
-        UnitReport.Returned returned = requester.expectMessageClass(UnitReport.Returned.class, WAIT);
+        UnitReport.Returned returned = requester.expectMessageClass(UnitReport.Returned.class, TIMEOUT);
         assertThat(returned.why()).isEqualTo(UnitReport.Why.UNFIT);
         return returned.reason();
     }
 
     @Test
-    void shouldSpreadTheSearchOverNodesAndSurviveTheLossOfOne() throws Exception {
+    void shouldDistributeDeduplicationAndSurviveANodeLoss() throws Exception {
         Files.write(
                 temp.resolve("raw/many.jsonl"),
                 IntStream.range(0, 70_000)
@@ -378,12 +379,12 @@ class DataNodesActorTest {
                         .toList());
         PrepareSpec spec = spec("out").withTrace(false).withUnitBytes(400_000);
         host(1);
-        CompletableFuture<SearchTask> lost = new CompletableFuture<>();
-        ActorRef<UnitHost.Command> dying = kit.spawn(
+        CompletableFuture<SearchTask> lostTask = new CompletableFuture<>();
+        ActorRef<UnitHost.Command> crashingHost = kit.spawn(
                 Behaviors.receive(UnitHost.Command.class)
                         .onMessage(UnitHost.Do.class, order -> {
                             if (order.order().search() != null) {
-                                lost.complete(order.order().search());
+                                lostTask.complete(order.order().search());
                                 return Behaviors.stopped();
                             }
                             order.replyTo()
@@ -392,11 +393,12 @@ class DataNodesActorTest {
                         })
                         .build(),
                 DispatcherSelector.blocking());
-        kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, dying));
+        kit.system().receptionist().tell(Receptionist.register(UnitHost.KEY, crashingHost));
 
-        PrepareResults.of(PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
+        PrepareResults.awaitReport(
+                PrepareRun.onDataNodes(spec, RECIPE, PrepareSteps.IN_PROCESS, kit.system(), listener));
 
-        assertThat(lost).isCompletedWithValueMatching(task -> task.stage().size() == 5);
+        assertThat(lostTask).isCompletedWithValueMatching(task -> task.stage().size() == 5);
         assertThat(nodeEvents)
                 .anyMatch(event -> event.reason().english().contains("of the duplicate search is done elsewhere"));
         assertThat(Files.readAllLines(temp.resolve("out/texts.jsonl")).stream()

@@ -15,7 +15,7 @@ final class PrepareResults {
     private PrepareResults() {}
 
     /** Waits for the report, or throws the job's failure. */
-    static PrepareReport of(PrepareRun run) throws Exception {
+    static PrepareReport awaitReport(PrepareRun run) throws Exception {
         try {
             return run.report().toCompletableFuture().get(60, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
@@ -24,16 +24,16 @@ final class PrepareResults {
     }
 
     /** Returns the contents of the output files by name, except for the lock and the report, which contains timings. */
-    static Map<String, String> files(Path out) throws IOException {
-        Map<String, String> files = new TreeMap<>();
+    static Map<String, String> readOutputFiles(Path out) throws IOException {
+        Map<String, String> contentsByName = new TreeMap<>();
         try (Stream<Path> all = Files.list(out)) {
             for (Path file : (Iterable<Path>) all::iterator) {
                 String name = file.getFileName().toString();
                 if (!name.equals("report.json") && !name.equals(".prepare.lock")) {
-                    files.put(name, Files.readString(file));
+                    contentsByName.put(name, Files.readString(file));
                 }
             }
         }
-        return files;
+        return contentsByName;
     }
 }

@@ -60,7 +60,7 @@ class PrepareRunActorTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final int LINES = 400;
     private static final OperatorRecipe RECIPE =
-            new OperatorRecipe("shout", List.of(new UpperCase(), new EvenLength(), new NoSorrow()));
+            new OperatorRecipe("shout", List.of(new UpperCaseMapper(), new EvenLengthFilter(), new BannedWordFilter()));
 
     @TempDir
     Path temp;
@@ -68,7 +68,7 @@ class PrepareRunActorTest {
     private Path raw;
 
     /** Converts to upper case, and throws on a text that contains "poison". */
-    private record UpperCase() implements Mapper {
+    private record UpperCaseMapper() implements Mapper {
         @Override
         public String name() {
             return "upper_case_mapper";
@@ -83,7 +83,7 @@ class PrepareRunActorTest {
         }
     }
 
-    private record EvenLength() implements Filter {
+    private record EvenLengthFilter() implements Filter {
         @Override
         public String name() {
             return "even_length_filter";
@@ -100,7 +100,7 @@ class PrepareRunActorTest {
         }
     }
 
-    private record NoSorrow() implements Filter {
+    private record BannedWordFilter() implements Filter {
         @Override
         public String name() {
             return "no_sorrow_filter";
@@ -118,15 +118,15 @@ class PrepareRunActorTest {
     }
 
     /** A store that fails permanently after a number of operations, to simulate a killed process. */
-    private static final class DyingStore implements UnitStore {
+    private static final class FailingStore implements UnitStore {
         private final UnitStore disk = new DurableStore();
         private final AtomicInteger remainingOperations;
 
-        DyingStore(int operations) {
+        FailingStore(int operations) {
             remainingOperations = new AtomicInteger(operations);
         }
 
-        private void use() throws IOException {
+        private void countOperationOrFail() throws IOException {
             if (remainingOperations.decrementAndGet() < 0) {
                 throw new IOException("the disk is gone");
             }
@@ -134,19 +134,19 @@ class PrepareRunActorTest {
 
         @Override
         public OutputStream create(Path file) throws IOException {
-            use();
+            countOperationOrFail();
             return disk.create(file);
         }
 
         @Override
         public void publish(Path tempFile, Path target) throws IOException {
-            use();
+            countOperationOrFail();
             disk.publish(tempFile, target);
         }
 
         @Override
         public void append(Path file, String line) throws IOException {
-            use();
+            countOperationOrFail();
             disk.append(file, line);
         }
     }
@@ -183,26 +183,27 @@ class PrepareRunActorTest {
         }
     }
 
-    private InputSet set() {
+    private InputSet inputSet() {
         return new InputSet("texts", List.of(raw), RawFormat.AUTO, RECIPE, "1");
     }
 
     private PrepareSpec spec(String out, int parallelism, long unitBytes) {
-        return PrepareSpec.of(List.of(set()), temp.resolve(out), parallelism)
+        return PrepareSpec.of(List.of(inputSet()), temp.resolve(out), parallelism)
                 .withTrace(true)
                 .withUnitBytes(unitBytes);
     }
 
     private static PrepareReport run(PrepareSpec spec) throws Exception {
-        return PrepareResults.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE));
+        return PrepareResults.awaitReport(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE));
     }
 
     private static PrepareReport run(PrepareSpec spec, UnitStore store) throws Exception {
-        return PrepareResults.of(PrepareRun.start(spec, KIT.system(), ProgressListener.NONE, store, System::nanoTime));
+        return PrepareResults.awaitReport(
+                PrepareRun.start(spec, KIT.system(), ProgressListener.NONE, store, System::nanoTime));
     }
 
-    private Map<String, String> result(String out) throws IOException {
-        return PrepareResults.files(temp.resolve(out));
+    private Map<String, String> outputFiles(String out) throws IOException {
+        return PrepareResults.readOutputFiles(temp.resolve(out));
     }
 
     @Test
@@ -219,7 +220,8 @@ class PrepareRunActorTest {
         }
         expected.add("{\"text\": \"ZIPPED\"}");
         assertThat(Files.readAllLines(temp.resolve("out/texts.jsonl"))).isEqualTo(expected);
-        assertThat(result("out")).containsOnlyKeys("texts.jsonl", "quarantine.jsonl", "trace.jsonl", "report.html");
+        assertThat(outputFiles("out"))
+                .containsOnlyKeys("texts.jsonl", "quarantine.jsonl", "trace.jsonl", "report.html");
         assertThat(report.total().kept()).isEqualTo(expected.size());
         assertThat(report.total().documents()).isEqualTo(LINES / 10 * 7 + 1);
         assertThat(report.total().quarantined()).isEqualTo(LINES / 10 + 2);
@@ -237,7 +239,7 @@ class PrepareRunActorTest {
         run(spec("one", 1, 1 << 20));
         run(spec("many", parallelism, 10 + 97L * parallelism));
 
-        assertThat(result("many")).isEqualTo(result("one"));
+        assertThat(outputFiles("many")).isEqualTo(outputFiles("one"));
     }
 
     @Test
@@ -279,32 +281,32 @@ class PrepareRunActorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 5, 17, 40, 41, 42, 43, 44, 45, 46, 47})
-    void shouldEndWithTheSameBytesAfterTheDiskDiedAnywhere(int operations) throws Exception {
+    void shouldResumeToIdenticalOutputAfterADiskFailure(int operations) throws Exception {
         run(spec("whole", 1, 2000));
 
-        assertThatThrownBy(() -> run(spec("broken", 2, 2000), new DyingStore(operations)))
+        assertThatThrownBy(() -> run(spec("broken", 2, 2000), new FailingStore(operations)))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("the disk is gone");
         assertThat(temp.resolve("broken/report.json")).doesNotExist();
         run(spec("broken", 2, 2000));
 
-        assertThat(result("broken")).isEqualTo(result("whole"));
+        assertThat(outputFiles("broken")).isEqualTo(outputFiles("whole"));
     }
 
     @Test
     void shouldSkipCompletedUnits() throws Exception {
         PrepareSpec spec = spec("out", 1, 2000);
-        assertThatThrownBy(() -> run(spec, new DyingStore(30))).isInstanceOf(PrepareFailure.class);
-        List<PrepareProgress> seen = new ArrayList<>();
-        PrepareResults.of(PrepareRun.start(spec, KIT.system(), seen::add));
+        assertThatThrownBy(() -> run(spec, new FailingStore(30))).isInstanceOf(PrepareFailure.class);
+        List<PrepareProgress> progressUpdates = new ArrayList<>();
+        PrepareResults.awaitReport(PrepareRun.start(spec, KIT.system(), progressUpdates::add));
 
-        assertThat(seen.get(0).unitsDone()).isPositive();
-        PrepareProgress last = seen.get(seen.size() - 1);
+        assertThat(progressUpdates.get(0).unitsDone()).isPositive();
+        PrepareProgress last = progressUpdates.get(progressUpdates.size() - 1);
         assertThat(last.unitsDone()).isEqualTo(last.unitsTotal());
         assertThat(last.bytesDone()).isEqualTo(last.bytesTotal());
     }
 
-    private PrepareSpec withDuplicates(String out, int parallelism, long unitBytes) throws IOException {
+    private PrepareSpec specWithDuplicates(String out, int parallelism, long unitBytes) throws IOException {
         StringBuilder lines = new StringBuilder();
         for (int i = 0; i < 60; i++) {
             lines.append("{\"text\": \"text ")
@@ -315,12 +317,12 @@ class PrepareRunActorTest {
         Path one = Files.writeString(temp.resolve("one.jsonl"), lines);
         Path two = Files.writeString(temp.resolve("two.jsonl"), "{\"text\": \"text 3\"}\n{\"text\": \"<new>\"}\n");
         Path other = Files.writeString(temp.resolve("other.jsonl"), "{\"text\": \"text 4\"}\n");
-        OperatorRecipe exact =
-                new OperatorRecipe("exact", List.of(new NoSorrow(), new ExactDeduplicator(false, false)));
+        OperatorRecipe exactDedupRecipe =
+                new OperatorRecipe("exact", List.of(new BannedWordFilter(), new ExactDeduplicator(false, false)));
         return PrepareSpec.of(
                         List.of(
-                                new InputSet("one", List.of(one), RawFormat.AUTO, exact, "1"),
-                                new InputSet("two", List.of(two), RawFormat.AUTO, exact, "1"),
+                                new InputSet("one", List.of(one), RawFormat.AUTO, exactDedupRecipe, "1"),
+                                new InputSet("two", List.of(two), RawFormat.AUTO, exactDedupRecipe, "1"),
                                 new InputSet("other", List.of(other), RawFormat.AUTO, RECIPE, "1")),
                         temp.resolve(out),
                         parallelism)
@@ -329,11 +331,11 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldKeepTheFirstOfAllInputsWithOneDeduplicator() throws Exception {
-        PrepareReport report = run(withDuplicates("whole", 1, 1 << 20));
-        run(withDuplicates("cut", 3, 70));
+    void shouldDeduplicateAcrossInputSetsThatShareADeduplicator() throws Exception {
+        PrepareReport report = run(specWithDuplicates("whole", 1, 1 << 20));
+        run(specWithDuplicates("cut", 3, 70));
 
-        assertThat(result("cut")).isEqualTo(result("whole"));
+        assertThat(outputFiles("cut")).isEqualTo(outputFiles("whole"));
         assertThat(Files.readAllLines(temp.resolve("whole/one.jsonl"))).hasSize(21);
         assertThat(Files.readAllLines(temp.resolve("whole/two.jsonl"))).containsExactly("{\"text\": \"<new>\"}");
         assertThat(Files.readAllLines(temp.resolve("whole/other.jsonl"))).containsExactly("{\"text\": \"TEXT 4\"}");
@@ -367,28 +369,29 @@ class PrepareRunActorTest {
                 temp.resolve("gaps.jsonl"),
                 "{broken\n\n{\"text\": \"same\"}\n{\"text\": \"text of SORROW\"}\n{\"text\": null}\n"
                         + "{\"text\": \"same\"}\n");
-        OperatorRecipe exact =
-                new OperatorRecipe("exact", List.of(new NoSorrow(), new ExactDeduplicator(false, false)));
-        InputSet set = new InputSet("gaps", List.of(input), RawFormat.AUTO, exact, "1");
+        OperatorRecipe exactDedupRecipe =
+                new OperatorRecipe("exact", List.of(new BannedWordFilter(), new ExactDeduplicator(false, false)));
+        InputSet inputSet = new InputSet("gaps", List.of(input), RawFormat.AUTO, exactDedupRecipe, "1");
 
-        PrepareReport whole = run(PrepareSpec.of(List.of(set), temp.resolve("whole"), 1));
-        PrepareReport cut =
-                run(PrepareSpec.of(List.of(set), temp.resolve("cut"), 2).withUnitBytes(20));
+        PrepareReport baseline = run(PrepareSpec.of(List.of(inputSet), temp.resolve("whole"), 1));
+        PrepareReport splitReport =
+                run(PrepareSpec.of(List.of(inputSet), temp.resolve("cut"), 2).withUnitBytes(20));
 
-        DuplicatePair pair = whole.sets().get(0).duplicates().get(0).get(0);
+        DuplicatePair pair = baseline.sets().get(0).duplicates().get(0).get(0);
         assertThat(pair.kept().index()).isEqualTo(1);
         assertThat(pair.dropped().index()).isEqualTo(4);
-        assertThat(cut.sets().get(0).duplicates()).isEqualTo(whole.sets().get(0).duplicates());
+        assertThat(splitReport.sets().get(0).duplicates())
+                .isEqualTo(baseline.sets().get(0).duplicates());
     }
 
     @Test
     void shouldPublishVeryLongDocuments() throws Exception {
         String line = "{\"text\": \"" + "x".repeat(21_000_000) + "\"}\n";
         Path input = Files.writeString(temp.resolve("long.jsonl"), line + line);
-        OperatorRecipe exact = new OperatorRecipe("exact", List.of(new ExactDeduplicator(false, false)));
-        InputSet set = new InputSet("long", List.of(input), RawFormat.JSONL, exact, "1");
+        OperatorRecipe exactDedupRecipe = new OperatorRecipe("exact", List.of(new ExactDeduplicator(false, false)));
+        InputSet inputSet = new InputSet("long", List.of(input), RawFormat.JSONL, exactDedupRecipe, "1");
 
-        PrepareReport report = run(PrepareSpec.of(List.of(set), temp.resolve("out"), 1)
+        PrepareReport report = run(PrepareSpec.of(List.of(inputSet), temp.resolve("out"), 1)
                 .withTrace(true)
                 .withUnitBytes(1 << 20));
 
@@ -411,16 +414,16 @@ class PrepareRunActorTest {
         assertThat(all.stream().filter(sample::contains)).isEqualTo(sample);
         assertThat(sample).isNotEqualTo(all.subList(0, 25));
         run(spec("again", 3, 500).withTraceSample(25));
-        assertThat(result("again")).isEqualTo(result("sample"));
+        assertThat(outputFiles("again")).isEqualTo(outputFiles("sample"));
     }
 
     @Test
     void shouldTraceAllDocumentsIfTheSampleIsLarger() throws Exception {
-        run(withDuplicates("all", 1, 70));
-        run(withDuplicates("sample", 2, 70).withTraceSample(1000));
-        run(withDuplicates("few", 2, 70).withTraceSample(20));
+        run(specWithDuplicates("all", 1, 70));
+        run(specWithDuplicates("sample", 2, 70).withTraceSample(1000));
+        run(specWithDuplicates("few", 2, 70).withTraceSample(20));
 
-        assertThat(result("sample")).isEqualTo(result("all"));
+        assertThat(outputFiles("sample")).isEqualTo(outputFiles("all"));
         List<String> few = Files.readAllLines(temp.resolve("few/trace.jsonl"));
         assertThat(Files.readAllLines(temp.resolve("all/trace.jsonl"))).containsAll(few);
         assertThat(few).hasSize(20).anyMatch(line -> line.contains("document_deduplicator"));
@@ -428,49 +431,50 @@ class PrepareRunActorTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 12, 20, 22, 24, 26})
-    void shouldFindTheSameDuplicatesAfterTheDiskDiedAnywhere(int operations) throws Exception {
-        run(withDuplicates("whole", 1, 1 << 20));
+    void shouldFindTheSameDuplicatesAfterADiskFailure(int operations) throws Exception {
+        run(specWithDuplicates("whole", 1, 1 << 20));
 
-        assertThatThrownBy(() -> run(withDuplicates("broken", 2, 1 << 20), new DyingStore(operations)))
+        assertThatThrownBy(() -> run(specWithDuplicates("broken", 2, 1 << 20), new FailingStore(operations)))
                 .isInstanceOf(PrepareFailure.class);
-        run(withDuplicates("broken", 2, 1 << 20));
+        run(specWithDuplicates("broken", 2, 1 << 20));
 
-        assertThat(result("broken")).isEqualTo(result("whole"));
+        assertThat(outputFiles("broken")).isEqualTo(outputFiles("whole"));
     }
 
     @Test
-    void shouldAnswerACompleteRunFromItsReport() throws Exception {
+    void shouldReturnTheStoredReportOfACompletedRun() throws Exception {
         PrepareReport first = run(spec("out", 2, 2000));
 
-        PrepareReport again = run(spec("out", 2, 2000), new DyingStore(0));
+        PrepareReport again = run(spec("out", 2, 2000), new FailingStore(0));
 
         assertThat(again).isEqualTo(first);
     }
 
-    /** Computes the plan digest of {@link #oneFile} in the format of the first releases. */
-    private String releasedDigest(PrepareSpec spec) throws Exception {
+    /** Computes the plan digest of {@link #singleFileSpec} in the format of the first releases. */
+    private String legacyPlanDigest(PrepareSpec spec) throws Exception {
         Path file = raw.resolve("a.jsonl");
-        String described = "2|CORRECTED|0|2000|" + spec.longestLine() + "\ntexts|shout|1|text\n0|a.jsonl|" + file + "|"
-                + Files.size(file) + "|" + Files.getLastModifiedTime(file).toMillis() + "|JSONL|LINES\n";
-        return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(described.getBytes(UTF_8)), 0, 16);
+        String planDescription = "2|CORRECTED|0|2000|" + spec.longestLine() + "\ntexts|shout|1|text\n0|a.jsonl|" + file
+                + "|" + Files.size(file) + "|" + Files.getLastModifiedTime(file).toMillis() + "|JSONL|LINES\n";
+        return HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-256").digest(planDescription.getBytes(UTF_8)), 0, 16);
     }
 
-    private PrepareSpec oneFile(String out) {
-        InputSet set = new InputSet("texts", List.of(raw.resolve("a.jsonl")), RawFormat.JSONL, RECIPE, "1");
-        return PrepareSpec.of(List.of(set), temp.resolve(out), 1).withUnitBytes(2000);
+    private PrepareSpec singleFileSpec(String out) {
+        InputSet inputSet = new InputSet("texts", List.of(raw.resolve("a.jsonl")), RawFormat.JSONL, RECIPE, "1");
+        return PrepareSpec.of(List.of(inputSet), temp.resolve(out), 1).withUnitBytes(2000);
     }
 
     private static List<String> notices(PrepareSpec spec) throws Exception {
         List<String> notices = new CopyOnWriteArrayList<>();
-        PrepareResults.of(
+        PrepareResults.awaitReport(
                 PrepareRun.start(spec, KIT.system(), ProgressListener.of(notices::add, ProgressListener.NONE)));
         return notices;
     }
 
     @Test
-    void shouldStartAnUnfinishedJobOfAnEarlierReleaseAgainAndSaySo() throws Exception {
-        PrepareSpec spec = oneFile("out");
-        String digest = releasedDigest(spec);
+    void shouldRestartAnUnfinishedJobOfAnEarlierReleaseWithANotice() throws Exception {
+        PrepareSpec spec = singleFileSpec("out");
+        String digest = legacyPlanDigest(spec);
         Path units = Files.createDirectories(temp.resolve("out/.prepare-" + digest));
         Files.writeString(
                 units.resolve("units.jsonl"),
@@ -480,19 +484,20 @@ class PrepareRunActorTest {
 
         assertThat(notices(spec)).singleElement().asString().contains("starts again", "changed rules");
 
-        assertThat(notices(oneFile("fresh"))).isEmpty();
-        assertThat(result("out")).isEqualTo(result("fresh"));
+        assertThat(notices(singleFileSpec("fresh"))).isEmpty();
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("fresh"));
         assertThat(units).doesNotExist();
     }
 
     @Test
-    void shouldSayThatAnUnfinishedJobStartsAgainOnlyIfItsPlanChanged() throws Exception {
+    void shouldReportARestartOnlyIfThePlanChanged() throws Exception {
         for (String out : List.of("same", "changed")) {
-            assertThatThrownBy(() -> run(oneFile(out), new DyingStore(12))).isInstanceOf(PrepareFailure.class);
+            assertThatThrownBy(() -> run(singleFileSpec(out), new FailingStore(12)))
+                    .isInstanceOf(PrepareFailure.class);
         }
 
-        assertThat(notices(oneFile("same"))).isEmpty();
-        assertThat(notices(oneFile("changed").withTrace(true)))
+        assertThat(notices(singleFileSpec("same"))).isEmpty();
+        assertThat(notices(singleFileSpec("changed").withTrace(true)))
                 .singleElement()
                 .asString()
                 .contains("starts again, because its inputs, recipe or options changed");
@@ -500,51 +505,53 @@ class PrepareRunActorTest {
 
     @Test
     void shouldKeepTheFinishedResultOfAnEarlierRelease() throws Exception {
-        PrepareSpec spec = oneFile("out");
+        PrepareSpec spec = singleFileSpec("out");
         String digest = run(spec).plan();
         Path report = temp.resolve("out/report.json");
-        String earlier = Files.readString(report).replace(digest, releasedDigest(spec));
-        Files.writeString(report, earlier);
+        String legacyReport = Files.readString(report).replace(digest, legacyPlanDigest(spec));
+        Files.writeString(report, legacyReport);
 
         assertThat(notices(spec)).singleElement().asString().contains("finished result of an earlier release");
-        assertThat(report).hasContent(earlier);
+        assertThat(report).hasContent(legacyReport);
     }
 
     @Test
-    void shouldCleanAnewWhenAnInputHasChanged() throws Exception {
+    void shouldReprocessWhenAnInputHasChanged() throws Exception {
         run(spec("out", 2, 2000));
         Files.writeString(raw.resolve("a.jsonl"), "{\"text\": \"new!\"}\n");
 
         run(spec("out", 2, 2000).withTrace(false));
 
-        assertThat(result("out"))
+        assertThat(outputFiles("out"))
                 .containsOnlyKeys("texts.jsonl", "quarantine.jsonl", "report.html")
                 .containsEntry("texts.jsonl", "{\"text\": \"NEW!\"}\n{\"text\": \"ZIPPED\"}\n");
     }
 
     @Test
-    void shouldCleanAnewWhenAModelOfTheRecipeHasChanged() throws Exception {
+    void shouldReprocessWhenAFilterModelHasChanged() throws Exception {
         StringBuilder lines = new StringBuilder();
-        for (FastTextCases.Case given : FastTextCases.of("filter")) {
-            lines.append(new ObjectMapper().createObjectNode().put("text", given.text()))
+        for (FastTextCases.Case testCase : FastTextCases.of("filter")) {
+            lines.append(new ObjectMapper().createObjectNode().put("text", testCase.text()))
                     .append('\n');
         }
         Path input = Files.writeString(temp.resolve("texts.jsonl"), lines);
         Path model = temp.resolve("own.bin");
         Files.copy(FastTextCases.file("parts.bin"), model);
-        run(withLanguages(input, "out"));
-        Map<String, String> first = result("out");
-        assertThat(run(withLanguages(input, "out"), new DyingStore(0)).total().kept())
+        run(specWithLanguageFilter(input, "out"));
+        Map<String, String> first = outputFiles("out");
+        assertThat(run(specWithLanguageFilter(input, "out"), new FailingStore(0))
+                        .total()
+                        .kept())
                 .as("the result is reused if the model is unchanged")
                 .isPositive();
         // A different model with the same size and modification time.
         replaceModel(model, "parts-11.bin");
-        assertThatThrownBy(() -> run(withLanguages(input, "out"), new DyingStore(9)))
+        assertThatThrownBy(() -> run(specWithLanguageFilter(input, "out"), new FailingStore(9)))
                 .isInstanceOf(PrepareFailure.class);
-        run(withLanguages(input, "out"));
+        run(specWithLanguageFilter(input, "out"));
 
-        run(withLanguages(input, "fresh"));
-        assertThat(result("out")).isEqualTo(result("fresh")).isNotEqualTo(first);
+        run(specWithLanguageFilter(input, "fresh"));
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("fresh")).isNotEqualTo(first);
     }
 
     @ParameterizedTest
@@ -553,16 +560,16 @@ class PrepareRunActorTest {
         Path input = Files.writeString(temp.resolve("texts.jsonl"), "{\"text\": \"some words\"}\n".repeat(200));
         Path model = temp.resolve("own.bin");
         Files.copy(FastTextCases.file("parts.bin"), model);
-        PrepareSpec spec = withLanguages(input, "out");
+        PrepareSpec spec = specWithLanguageFilter(input, "out");
         AtomicBoolean changed = new AtomicBoolean();
-        ProgressListener exchanging = progress -> {
-            boolean now = atTheEnd ? progress.unitsDone() == progress.unitsTotal() : progress.unitsDone() == 1;
-            if (now && changed.compareAndSet(false, true)) {
+        ProgressListener modelSwapper = progress -> {
+            boolean shouldSwap = atTheEnd ? progress.unitsDone() == progress.unitsTotal() : progress.unitsDone() == 1;
+            if (shouldSwap && changed.compareAndSet(false, true)) {
                 replaceModel(model, "parts-11.bin");
             }
         };
 
-        assertThatThrownBy(() -> PrepareResults.of(PrepareRun.start(spec, KIT.system(), exchanging)))
+        assertThatThrownBy(() -> PrepareResults.awaitReport(PrepareRun.start(spec, KIT.system(), modelSwapper)))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageStartingWith("the model file " + model + " was changed during the job")
                 .hasMessageContaining("restore it and start again");
@@ -570,9 +577,9 @@ class PrepareRunActorTest {
         assertThat(temp.resolve("out/report.json")).doesNotExist();
 
         replaceModel(model, "parts.bin");
-        run(withLanguages(input, "out"));
-        run(withLanguages(input, "fresh"));
-        assertThat(result("out")).isEqualTo(result("fresh"));
+        run(specWithLanguageFilter(input, "out"));
+        run(specWithLanguageFilter(input, "fresh"));
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("fresh"));
     }
 
     /** Replaces the model file and preserves its modification time. */
@@ -586,24 +593,24 @@ class PrepareRunActorTest {
         }
     }
 
-    private PrepareSpec withLanguages(Path input, String out) {
+    private PrepareSpec specWithLanguageFilter(Path input, String out) {
         OperatorRecipeReader.RecipeFile recipe = new OperatorRecipeReader(OperatorRegistry.standard())
                 .read(
                         temp.resolve("r.yaml").toString(),
                         "process:\n  - language_id_score_filter: {lang: [en, ru, fi], min_score: 0.5,"
                                 + " fasttext_model: own.bin}");
-        InputSet set = new InputSet("texts", List.of(input), RawFormat.AUTO, recipe.recipe(), recipe.digest());
-        return PrepareSpec.of(List.of(set), temp.resolve(out), 2)
+        InputSet inputSet = new InputSet("texts", List.of(input), RawFormat.AUTO, recipe.recipe(), recipe.digest());
+        return PrepareSpec.of(List.of(inputSet), temp.resolve(out), 2)
                 .withTrace(true)
                 .withUnitBytes(1000);
     }
 
     @Test
-    void shouldTryAUnitAgainWhenTheDiskFailsOnce() throws Exception {
+    void shouldRetryAUnitAfterATransientDiskFailure() throws Exception {
         run(spec("whole", 1, 2000));
         AtomicBoolean failed = new AtomicBoolean();
         UnitStore disk = new DurableStore();
-        UnitStore hiccup = new UnitStore() {
+        UnitStore failOnceStore = new UnitStore() {
             @Override
             public OutputStream create(Path file) throws IOException {
                 if (file.toString().contains("unit-00000001") && failed.compareAndSet(false, true)) {
@@ -623,10 +630,10 @@ class PrepareRunActorTest {
             }
         };
 
-        run(spec("out", 1, 2000), hiccup);
+        run(spec("out", 1, 2000), failOnceStore);
 
         assertThat(failed).isTrue();
-        assertThat(result("out")).isEqualTo(result("whole"));
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("whole"));
     }
 
     @Test
@@ -634,24 +641,24 @@ class PrepareRunActorTest {
         run(spec("whole", 1, 50));
         AtomicInteger units = new AtomicInteger();
         PrepareRun[] run = new PrepareRun[1];
-        Object started = new Object();
-        synchronized (started) {
+        Object startLock = new Object();
+        synchronized (startLock) {
             run[0] = PrepareRun.start(spec("out", 1, 50), KIT.system(), progress -> {
-                synchronized (started) {
+                synchronized (startLock) {
                     if (units.getAndSet(progress.unitsDone()) < 5 && progress.unitsDone() >= 5) {
                         run[0].stop();
                     }
                 }
             });
         }
-        assertThatThrownBy(() -> PrepareResults.of(run[0]))
+        assertThatThrownBy(() -> PrepareResults.awaitReport(run[0]))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("was stopped");
         assertThat(units.get()).isLessThan(50);
 
         run(spec("out", 1, 50));
 
-        assertThat(result("out")).isEqualTo(result("whole"));
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("whole"));
     }
 
     @Test
@@ -662,7 +669,8 @@ class PrepareRunActorTest {
         assertThat(report.total().documents()).isEqualTo(3 + 1);
         // Batches after the bad record may have been cleaned, but are not counted.
         assertThat(report.sets().stream()
-                        .mapToLong(set -> set.tally().operators().get(0).in())
+                        .mapToLong(
+                                inputSet -> inputSet.tally().operators().get(0).in())
                         .sum())
                 .isEqualTo(3 + 1);
         assertThat(Files.readString(temp.resolve("out/quarantine.jsonl"))).contains("gives up the rest of the file");
@@ -670,12 +678,12 @@ class PrepareRunActorTest {
 
     @Test
     void shouldRefuseInputsThatAreMissingOrEmpty() throws IOException {
-        Path nothing = Files.createDirectories(temp.resolve("nothing"));
+        Path emptyFolder = Files.createDirectories(temp.resolve("nothing"));
         Path prose = temp.resolve("prose.jsonl");
         Files.writeString(prose, "once upon a time\n");
 
         assertFails(temp.resolve("absent"), RawFormat.AUTO, "absent does not exist; check the path");
-        assertFails(nothing, RawFormat.AUTO, "files that end in .json, .jsonl");
+        assertFails(emptyFolder, RawFormat.AUTO, "files that end in .json, .jsonl");
         assertFails(prose, RawFormat.AUTO, "none of the first 1 records is a JSON object with \"text\"");
         assertFails(prose, RawFormat.JSONL, "hold no document: 1: the record is not one JSON object");
     }
@@ -700,7 +708,7 @@ class PrepareRunActorTest {
     @Test
     void shouldRefuseASecondRunIntoTheSameFolder() throws Exception {
         AtomicBoolean refused = new AtomicBoolean();
-        PrepareResults.of(PrepareRun.start(spec("out", 1, 2000), KIT.system(), progress -> {
+        PrepareResults.awaitReport(PrepareRun.start(spec("out", 1, 2000), KIT.system(), progress -> {
             if (!refused.get()) {
                 assertThatThrownBy(() -> run(spec("out", 1, 2000)))
                         .isInstanceOf(PrepareFailure.class)
@@ -713,9 +721,9 @@ class PrepareRunActorTest {
     }
 
     @Test
-    void shouldNoticeThatAnInputChangesWhileItIsCleaned() {
+    void shouldFailIfAnInputChangesDuringTheJob() {
         UnitStore disk = new DurableStore();
-        UnitStore meddling = new UnitStore() {
+        UnitStore inputModifyingStore = new UnitStore() {
             @Override
             public OutputStream create(Path file) throws IOException {
                 Files.writeString(raw.resolve("a.jsonl"), "{\"text\": \"other\"}\n");
@@ -733,7 +741,7 @@ class PrepareRunActorTest {
             }
         };
 
-        assertThatThrownBy(() -> run(spec("out", 1, 2000), meddling))
+        assertThatThrownBy(() -> run(spec("out", 1, 2000), inputModifyingStore))
                 .isInstanceOf(PrepareFailure.class)
                 .hasMessageContaining("a.jsonl has changed since cleaning began");
     }
@@ -743,20 +751,20 @@ class PrepareRunActorTest {
      * resumable.
      */
     @Test
-    void shouldPublishInPartsAndDeleteWhatItNoLongerNeeds() throws Exception {
-        PrepareReport whole = run(withDuplicates("whole", 1, 1 << 20));
-        PrepareSpec spec = withDuplicates("out", 1, 12);
+    void shouldPublishIncrementallyAndDeleteConsumedTempFiles() throws Exception {
+        PrepareReport baseline = run(specWithDuplicates("whole", 1, 1 << 20));
+        PrepareSpec spec = specWithDuplicates("out", 1, 12);
         Path work = UnitFolder.of(spec.out(), PreparePlan.of(spec).digest()).folder();
-        DyingStore store = new DyingStore(Integer.MAX_VALUE);
-        ProgressListener limiting = progress -> {
+        FailingStore store = new FailingStore(Integer.MAX_VALUE);
+        ProgressListener faultInjector = progress -> {
             if (progress.finalizationStatus().is(ReasonCode.PREPARE_SEARCHING)) {
                 // Enough operations for the quarantine file, the trace, the HTML report, the summary and one output
                 // part.
                 store.remainingOperations.set(10);
             }
         };
-        assertThatThrownBy(() ->
-                        PrepareResults.of(PrepareRun.start(spec, KIT.system(), limiting, store, System::nanoTime)))
+        assertThatThrownBy(() -> PrepareResults.awaitReport(
+                        PrepareRun.start(spec, KIT.system(), faultInjector, store, System::nanoTime)))
                 .hasMessageContaining("cannot be published");
         assertThat(work.toFile().list())
                 .noneMatch(name -> name.contains("signatures"))
@@ -764,13 +772,13 @@ class PrepareRunActorTest {
                 .contains("unit-00000030.documents.jsonl");
 
         int failures = 0;
-        while (catchThrowable(() -> run(spec, new DyingStore(4))) != null) {
+        while (catchThrowable(() -> run(spec, new FailingStore(4))) != null) {
             assertThat(++failures).isLessThan(20);
         }
 
         assertThat(failures).isGreaterThan(5);
-        assertThat(result("out")).isEqualTo(result("whole"));
-        assertThat(run(spec).outputs()).isEqualTo(whole.outputs());
-        assertThat(run(spec).text()).isEqualTo(whole.text());
+        assertThat(outputFiles("out")).isEqualTo(outputFiles("whole"));
+        assertThat(run(spec).outputs()).isEqualTo(baseline.outputs());
+        assertThat(run(spec).text()).isEqualTo(baseline.text());
     }
 }

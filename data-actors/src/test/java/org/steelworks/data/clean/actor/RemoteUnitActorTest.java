@@ -25,7 +25,7 @@ class RemoteUnitActorTest {
     private TestProbe<UnitHost.Command> host;
     private TestProbe<UnitReport> reports;
     private ActorRef<RemoteUnit.Command> unit;
-    private UnitHost.Do order;
+    private UnitHost.Do request;
 
     @AfterAll
     static void stop() {
@@ -44,21 +44,21 @@ class RemoteUnitActorTest {
                 new UnitOrder.Piece(0, 0, 1, "a", "/in/a", 1, 2, RawFormat.JSONL, Container.LINES, Encoding.UTF_8),
                 null);
         unit = KIT.spawn(RemoteUnit.create(host.getRef(), unitOrder, reports.getRef()));
-        order = host.expectMessageClass(UnitHost.Do.class);
+        request = host.expectMessageClass(UnitHost.Do.class);
     }
 
     @Test
-    void shouldResendTheOrderUntilAResultArrives() {
+    void shouldResendTheRequestUntilAResultArrives() {
         host.expectNoMessage(Duration.ofMillis(50));
         time.timePasses(RemoteUnit.RESEND_INTERVAL);
-        host.expectMessage(order);
-        order.replyTo().tell(new UnitReport.Read(ATTEMPT, 5));
+        host.expectMessage(request);
+        request.replyTo().tell(new UnitReport.Read(ATTEMPT, 5));
         reports.expectMessage(new UnitReport.Read(ATTEMPT, 5));
         time.timePasses(RemoteUnit.RESEND_INTERVAL);
-        host.expectMessage(order);
+        host.expectMessage(request);
 
         UnitReport done = new UnitReport.Done(ATTEMPT, UnitTally.NONE);
-        order.replyTo().tell(done);
+        request.replyTo().tell(done);
 
         reports.expectMessage(done);
         reports.expectTerminated(unit);
@@ -67,7 +67,7 @@ class RemoteUnitActorTest {
     }
 
     @Test
-    void shouldReturnTheUnitWhenTheNodeIsGone() {
+    void shouldReportTheUnitAsLostWhenItsHostStops() {
         host.stop();
 
         reports.expectMessage(new UnitReport.Returned(ATTEMPT, UnitReport.Why.LOST, "it left the cluster"));
@@ -77,8 +77,8 @@ class RemoteUnitActorTest {
     @Test
     void shouldForwardARefusal() {
         UnitReport refused = new UnitReport.Returned(ATTEMPT, UnitReport.Why.UNFIT, "a file is missing");
-        order.replyTo().tell(new UnitReport.Failed("another-1", "not mine"));
-        order.replyTo().tell(refused);
+        request.replyTo().tell(new UnitReport.Failed("another-1", "not mine"));
+        request.replyTo().tell(refused);
 
         reports.expectMessage(refused);
         reports.expectTerminated(unit);

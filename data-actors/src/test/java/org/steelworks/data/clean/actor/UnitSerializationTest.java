@@ -39,13 +39,13 @@ class UnitSerializationTest {
     private List<WireMessage> messages() {
         List<WireMessage> messages = new ArrayList<>();
         for (RawFormat format : RawFormat.values()) {
-            messages.add(order(format, Container.LINES, ReadingRules.CORRECTED));
+            messages.add(workRequest(format, Container.LINES, ReadingRules.CORRECTED));
         }
         for (Container container : Container.values()) {
-            messages.add(order(RawFormat.JSONL, container, ReadingRules.COMPAT));
+            messages.add(workRequest(RawFormat.JSONL, container, ReadingRules.COMPAT));
         }
-        for (UnitReport.Why why : UnitReport.Why.values()) {
-            messages.add(new UnitReport.Returned("a-1", why, "because"));
+        for (UnitReport.Why cause : UnitReport.Why.values()) {
+            messages.add(new UnitReport.Returned("a-1", cause, "because"));
         }
         messages.add(new UnitReport.Read("a-1", 1L << 40));
         messages.add(new UnitReport.Done(
@@ -61,14 +61,14 @@ class UnitSerializationTest {
                         Map.of("input", 8L),
                         List.of(new OperatorTally("x", 1, 2, 3, 4)))));
         messages.add(new UnitReport.Failed("a-1", "磁盘已满"));
-        UnitHost.Do unit = order(RawFormat.JSONL, Container.LINES, ReadingRules.CORRECTED);
+        UnitHost.Do unit = workRequest(RawFormat.JSONL, Container.LINES, ReadingRules.CORRECTED);
         SearchTask task = new SearchTask(new SearchStage(0, 1, SearchStage.Step.SORT, 17), 3);
         messages.add(
                 new UnitHost.Do(new UnitOrder("a-2", "a", "/out", unit.order().rules(), null, task), unit.replyTo()));
         return messages;
     }
 
-    private UnitHost.Do order(RawFormat format, Container container, ReadingRules rules) {
+    private UnitHost.Do workRequest(RawFormat format, Container container, ReadingRules rules) {
         return new UnitHost.Do(
                 new UnitOrder(
                         "a-1",
@@ -104,11 +104,12 @@ class UnitSerializationTest {
 
     @Test
     void shouldHaveAnExampleOfEveryMessage() {
-        List<Class<?>> wire = Stream.of(UnitHost.Command.class, UnitReport.class)
+        List<Class<?>> wireMessageTypes = Stream.of(UnitHost.Command.class, UnitReport.class)
                 .flatMap(type -> Stream.<Class<?>>of(type.getPermittedSubclasses()))
                 .filter(WireMessage.class::isAssignableFrom)
                 .<Class<?>>map(type -> type)
                 .toList();
-        assertThat(messages().stream().map(Object::getClass).distinct()).containsExactlyInAnyOrderElementsOf(wire);
+        assertThat(messages().stream().map(Object::getClass).distinct())
+                .containsExactlyInAnyOrderElementsOf(wireMessageTypes);
     }
 }

@@ -10,14 +10,14 @@ import org.steelworks.text.PerplexityCases;
 import org.steelworks.text.piece.SentencePieces;
 
 final class MinHashDeduplicatorTest {
-    private final TextNormalizer comparison = new TextNormalizer(true, "");
+    private final TextNormalizer normalizer = new TextNormalizer(true, "");
     private final MinHashBands bands = new MinHashBands(6, 2, 3);
 
     @Test
-    void shouldTakeThePiecesOfAModelAsTokens() throws IOException {
-        SentencePieces pieces = SentencePieces.of(Files.readAllBytes(PerplexityCases.file("unigram.model")));
-        MinHashDeduplicator deduplicator =
-                new MinHashDeduplicator(MinHashDeduplicator.SENTENCEPIECE, pieces::forEachPiece, 3, comparison, bands);
+    void shouldTokenizeWithASentencePieceModel() throws IOException {
+        SentencePieces tokenizer = SentencePieces.of(Files.readAllBytes(PerplexityCases.file("unigram.model")));
+        MinHashDeduplicator deduplicator = new MinHashDeduplicator(
+                MinHashDeduplicator.SENTENCEPIECE, tokenizer::forEachPiece, 3, normalizer, bands);
 
         // MD5 of the bands that Data-Juicer's formulas give with NumPy and SentencePiece
         assertThat(deduplicator.signature("Steel  钢铁很热 rail, 铁路桥 and harbour of steel"))
@@ -26,10 +26,10 @@ final class MinHashDeduplicatorTest {
     }
 
     @Test
-    void shouldNotMixAModelWithOtherTokens() {
-        assertThatThrownBy(() -> new MinHashDeduplicator("space", (text, word) -> {}, 3, comparison, bands))
+    void shouldRequireATokenizerModelExactlyInSentencePieceMode() {
+        assertThatThrownBy(() -> new MinHashDeduplicator("space", (text, word) -> {}, 3, normalizer, bands))
                 .hasMessageContaining("belong together");
-        assertThatThrownBy(() -> new MinHashDeduplicator("sentencepiece", 3, comparison, bands))
+        assertThatThrownBy(() -> new MinHashDeduplicator("sentencepiece", 3, normalizer, bands))
                 .hasMessageContaining("belong together");
     }
 }

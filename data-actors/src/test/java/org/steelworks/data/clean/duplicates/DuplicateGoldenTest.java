@@ -36,15 +36,17 @@ final class DuplicateGoldenTest {
         "code/ops/14_document_simhash_deduplicator.jsonl, false, \\p{P}",
         "code/ops/14_document_simhash_deduplicator.dj-1.4.3.jsonl, true, \\p{P}",
     })
-    void shouldHashAndKeepAsDataJuicer(String file, boolean lastShingle, String ignored) throws Exception {
-        Path open = goldens.resolve("data/step2/open");
+    void shouldMatchDataJuicerHashesAndKeepDecisions(String file, boolean includeLastShingle, String ignorePattern)
+            throws Exception {
+        Path casesDir = goldens.resolve("data/step2/open");
         Map<String, String> texts = new HashMap<>();
-        for (JsonNode input : lines(open.resolve(file.substring(0, 4)).resolve("inputs.jsonl"))) {
+        for (JsonNode input :
+                readJsonLines(casesDir.resolve(file.substring(0, 4)).resolve("inputs.jsonl"))) {
             texts.put(input.get("id").asText(), input.get("text").asText());
         }
-        SimHashDeduplicator deduplicator = simHash("space", lastShingle, ignored);
+        SimHashDeduplicator deduplicator = simHash("space", includeLastShingle, ignorePattern);
         List<String> documents = new ArrayList<>();
-        List<JsonNode> expected = lines(open.resolve(file));
+        List<JsonNode> expected = readJsonLines(casesDir.resolve(file));
         for (JsonNode line : expected) {
             String text = texts.get(line.get("id").asText());
             documents.add(text);
@@ -52,7 +54,7 @@ final class DuplicateGoldenTest {
                     .as(line.get("id").asText())
                     .isEqualTo(line.get("simhash").asText());
         }
-        List<Boolean> kept = Searches.kept(documents, List.of(deduplicator), folder, 64);
+        List<Boolean> kept = DuplicateSearchFixtures.keepFlags(documents, List.of(deduplicator), folder, 64);
         for (int i = 0; i < kept.size(); i++) {
             assertThat(kept.get(i))
                     .as(expected.get(i).get("id").asText())
@@ -67,40 +69,40 @@ final class DuplicateGoldenTest {
         int passed = 0;
         for (JsonNode testCase : file.get("cases")) {
             JsonNode arguments = testCase.get("op_args");
-            String tokens = arguments.get("tokenization").asText();
-            if (tokens.equals("unimplemented")) {
+            String tokenization = arguments.get("tokenization").asText();
+            if (tokenization.equals("unimplemented")) {
                 continue;
             }
-            String ignored = arguments.get("ignore_pattern").asText().replace("regex:", "");
+            String ignorePattern = arguments.get("ignore_pattern").asText().replace("regex:", "");
             List<String> documents = new ArrayList<>();
             testCase.get("input").forEach(n -> documents.add(n.get("text").asText()));
             List<String> expected = new ArrayList<>();
             testCase.get("expected").forEach(n -> expected.add(n.get("text").asText()));
             Path caseFolder = Files.createDirectory(folder.resolve("case-" + passed));
-            List<Boolean> keeps =
-                    Searches.kept(documents, List.of(simHash(tokens, true, ignored)), caseFolder, 1 << 10);
+            List<Boolean> keepMask = DuplicateSearchFixtures.keepFlags(
+                    documents, List.of(simHash(tokenization, true, ignorePattern)), caseFolder, 1 << 10);
             List<String> kept = new ArrayList<>();
             for (int i = 0; i < documents.size(); i++) {
-                if (keeps.get(i)) {
+                if (keepMask.get(i)) {
                     kept.add(documents.get(i));
                 }
             }
-            assertThat(kept).as(tokens).isEqualTo(expected);
+            assertThat(kept).as(tokenization).isEqualTo(expected);
             passed++;
         }
         assertThat(passed).isEqualTo(4);
     }
 
-    private static SimHashDeduplicator simHash(String tokens, boolean lastShingle, String ignored) {
+    private static SimHashDeduplicator simHash(String tokenization, boolean includeLastShingle, String ignorePattern) {
         return new SimHashDeduplicator(
-                tokens,
+                tokenization,
                 6,
-                lastShingle,
-                new TextNormalizer(true, ignored),
+                includeLastShingle,
+                new TextNormalizer(true, ignorePattern),
                 new MatchCriterion.WithinHammingDistance(6, 4));
     }
 
-    private static List<JsonNode> lines(Path file) throws Exception {
+    private static List<JsonNode> readJsonLines(Path file) throws Exception {
         List<JsonNode> nodes = new ArrayList<>();
         for (String line : Files.readAllLines(file)) {
             nodes.add(JSON.readTree(line));

@@ -14,22 +14,22 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests out-of-core deduplication: five million documents with 80 MB of signatures, in a 32 MB heap. */
 @Timeout(300)
 final class DuplicateMemoryTest {
-    private static final int DOCUMENTS = 5_000_000;
-    private static final int DISTINCT = 4_200_000;
+    private static final int DOCUMENT_COUNT = 5_000_000;
+    private static final int DISTINCT_COUNT = 4_200_000;
 
     @TempDir
     private Path folder;
 
     @Test
-    void findsDuplicatesInMoreThanTheHeapHolds() throws Exception {
+    void findsDuplicatesWhenSignaturesExceedTheHeap() throws Exception {
         Path signatures = folder.resolve("signatures");
         try (DataOutputStream out =
                 new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(signatures), 1 << 16))) {
-            for (int i = 0; i < DOCUMENTS; i++) {
-                long text = i % DISTINCT;
+            for (int i = 0; i < DOCUMENT_COUNT; i++) {
+                long textId = i % DISTINCT_COUNT;
                 out.writeLong(i);
-                out.writeLong(text * 0x9E3779B97F4A7C15L);
-                out.writeLong(~text * 0xC2B2AE3D27D4EB4FL);
+                out.writeLong(textId * 0x9E3779B97F4A7C15L);
+                out.writeLong(~textId * 0xC2B2AE3D27D4EB4FL);
             }
         }
         Path log = folder.resolve("log");
@@ -44,9 +44,9 @@ final class DuplicateMemoryTest {
                         "-Xmx32m",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        SmallHeap.class.getName(),
+                        DuplicateCountProcess.class.getName(),
                         signatures.toString(),
-                        Integer.toString(DOCUMENTS),
+                        Integer.toString(DOCUMENT_COUNT),
                         Files.createDirectory(folder.resolve("work")).toString()))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
@@ -56,6 +56,6 @@ final class DuplicateMemoryTest {
         } finally {
             process.destroyForcibly();
         }
-        assertThat(Files.readString(log).strip()).endsWith(Integer.toString(DOCUMENTS - DISTINCT));
+        assertThat(Files.readString(log).strip()).endsWith(Integer.toString(DOCUMENT_COUNT - DISTINCT_COUNT));
     }
 }

@@ -35,7 +35,7 @@ final class DuplicateSearchTest {
     private Path folder;
 
     /** A fake deduplicator whose signature is the text itself, parsed as hexadecimal longs. */
-    private record Literal(int longs, MatchCriterion similarity) implements Deduplicator {
+    private record HexDeduplicator(int longs, MatchCriterion similarity) implements Deduplicator {
         @Override
         public int signatureLongs(long first) {
             return longs;
@@ -58,7 +58,7 @@ final class DuplicateSearchTest {
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void shouldFindTheSameNearHashesAsBruteForce(long seed) throws Exception {
         Random random = new Random(seed);
-        MatchCriterion.WithinHammingDistance near =
+        MatchCriterion.WithinHammingDistance hammingCriterion =
                 new MatchCriterion.WithinHammingDistance(4 + random.nextInt(4), 1 + random.nextInt(3));
         List<Long> hashes = new ArrayList<>();
         for (int i = 0; i < 400; i++) {
@@ -72,32 +72,34 @@ final class DuplicateSearchTest {
         }
         List<String> texts = hashes.stream().map(Long::toHexString).toList();
         // A buffer of ten records forces a merge of many runs.
-        List<Boolean> kept = Searches.kept(texts, List.of(new Literal(1, near)), folder, 20);
-        assertThat(kept).isEqualTo(firstOfEach(hashes, near.distance()));
+        List<Boolean> kept =
+                DuplicateSearchFixtures.keepFlags(texts, List.of(new HexDeduplicator(1, hammingCriterion)), folder, 20);
+        assertThat(kept).isEqualTo(bruteForceKeepFlags(hashes, hammingCriterion.distance()));
         assertThat(kept).contains(true, false);
     }
 
     /** Marks the first hash of each connected component, by brute force. */
-    private static List<Boolean> firstOfEach(List<Long> hashes, int distance) {
-        int[] set = new int[hashes.size()];
+    private static List<Boolean> bruteForceKeepFlags(List<Long> hashes, int distance) {
+        int[] componentIds = new int[hashes.size()];
         List<Boolean> kept = new ArrayList<>();
-        for (int i = 0; i < set.length; i++) {
-            set[i] = i;
+        for (int i = 0; i < componentIds.length; i++) {
+            componentIds[i] = i;
         }
         for (boolean changed = true; changed; ) {
             changed = false;
-            for (int i = 0; i < set.length; i++) {
+            for (int i = 0; i < componentIds.length; i++) {
                 for (int j = 0; j < i; j++) {
-                    if (set[i] != set[j] && Long.bitCount(hashes.get(i) ^ hashes.get(j)) <= distance) {
-                        set[i] = Math.min(set[i], set[j]);
-                        set[j] = set[i];
+                    if (componentIds[i] != componentIds[j]
+                            && Long.bitCount(hashes.get(i) ^ hashes.get(j)) <= distance) {
+                        componentIds[i] = Math.min(componentIds[i], componentIds[j]);
+                        componentIds[j] = componentIds[i];
                         changed = true;
                     }
                 }
             }
         }
-        for (int i = 0; i < set.length; i++) {
-            kept.add(set[i] == i);
+        for (int i = 0; i < componentIds.length; i++) {
+            kept.add(componentIds[i] == i);
         }
         return kept;
     }
@@ -120,13 +122,13 @@ final class DuplicateSearchTest {
             }
             texts.add(i > 0 && random.nextInt(3) == 0 ? texts.get(random.nextInt(i)) : text.toString());
         }
-        Literal literal = new Literal(longs, similarity);
-        Path file = Searches.write(folder.resolve("a"), texts, List.of(literal));
-        int[] representatives = representatives(texts, literal);
+        HexDeduplicator deduplicator = new HexDeduplicator(longs, similarity);
+        Path file = DuplicateSearchFixtures.writeSignatures(folder.resolve("a"), texts, List.of(deduplicator));
+        int[] representatives = representatives(texts, deduplicator);
 
         long[] partEnds = {0, 25, 25, 90, 120};
         try (Duplicates duplicates =
-                Searches.run(List.of(file), partEnds, List.of(literal), folder, 40, 2, UNRELATED)) {
+                DuplicateSearchFixtures.run(List.of(file), partEnds, List.of(deduplicator), folder, 40, 2, UNRELATED)) {
             for (int part = 0; part < partEnds.length; part++) {
                 Map<Long, Long> expected = new TreeMap<>();
                 for (int i = part == 0 ? 0 : (int) partEnds[part - 1]; i < partEnds[part]; i++) {
@@ -138,7 +140,7 @@ final class DuplicateSearchTest {
             }
             assertThat(duplicates.pairs(1, 3)).hasSize(Duplicates.MAX_PAIRS);
         }
-        try (Signatures.Reader reader = new Signatures.Reader(file, List.of(literal))) {
+        try (Signatures.Reader reader = new Signatures.Reader(file, List.of(deduplicator))) {
             for (int i = 0; i < texts.size(); i++) {
                 assertThat(reader.nextIndex()).isEqualTo(i);
             }
@@ -147,7 +149,7 @@ final class DuplicateSearchTest {
     }
 
     /** Returns the first member of each document's connected component. */
-    private static int[] representatives(List<String> texts, Literal literal) {
+    private static int[] representatives(List<String> texts, HexDeduplicator deduplicator) {
         int[] first = new int[texts.size()];
         for (int i = 0; i < first.length; i++) {
             first[i] = i;
@@ -157,7 +159,10 @@ final class DuplicateSearchTest {
             for (int i = 0; i < first.length; i++) {
                 for (int j = 0; j < i; j++) {
                     if (first[i] != first[j]
-                            && matches(literal.signature(texts.get(i)), literal.signature(texts.get(j)), literal)) {
+                            && matches(
+                                    deduplicator.signature(texts.get(i)),
+                                    deduplicator.signature(texts.get(j)),
+                                    deduplicator)) {
                         first[i] = Math.min(first[i], first[j]);
                         first[j] = first[i];
                         changed = true;
@@ -168,36 +173,37 @@ final class DuplicateSearchTest {
         return first;
     }
 
-    private static boolean matches(long[] a, long[] b, Literal literal) {
-        if (literal.similarity() instanceof MatchCriterion.WithinHammingDistance near) {
-            return Long.bitCount(a[0] ^ b[0]) <= near.distance();
+    private static boolean matches(long[] a, long[] b, HexDeduplicator deduplicator) {
+        if (deduplicator.similarity() instanceof MatchCriterion.WithinHammingDistance hammingCriterion) {
+            return Long.bitCount(a[0] ^ b[0]) <= hammingCriterion.distance();
         }
-        if (literal.similarity() instanceof MatchCriterion.Equal) {
+        if (deduplicator.similarity() instanceof MatchCriterion.Equal) {
             return Arrays.equals(a, b);
         }
         return (a[0] == b[0] && a[1] == b[1]) || (a[2] == b[2] && a[3] == b[3]);
     }
 
     @Test
-    void shouldKeepTheFirstOfEqualOnes() throws Exception {
+    void shouldKeepTheFirstOfExactDuplicates() throws Exception {
         List<String> texts = List.of("b", "a", "b ", "A", "a", "c");
         ExactDeduplicator exact = new ExactDeduplicator(false, false);
-        assertThat(Searches.kept(texts, List.of(exact), folder, 6))
+        assertThat(DuplicateSearchFixtures.keepFlags(texts, List.of(exact), folder, 6))
                 .containsExactly(true, true, false, true, false, true);
-        assertThat(Searches.kept(texts, List.of(new ExactDeduplicator(true, false)), folder, 6))
+        assertThat(DuplicateSearchFixtures.keepFlags(texts, List.of(new ExactDeduplicator(true, false)), folder, 6))
                 .containsExactly(true, true, false, false, false, true);
     }
 
     @Test
-    void shouldJoinDocumentsOverSharedBands() throws Exception {
+    void shouldClusterDocumentsThatShareAnLshBand() throws Exception {
         // Documents 0 and 2 share the first band, and 2 and 3 the second, so all three form a cluster.
         List<String> texts = List.of("1 1 2 2", "3 3 1 1", "1 1 5 5", "7 7 5 5", "2 2 1 9");
-        List<Deduplicator> bands = List.of(new Literal(4, new MatchCriterion.AnyPairEqual()));
-        assertThat(Searches.kept(texts, bands, folder, 8)).containsExactly(true, true, false, false, true);
+        List<Deduplicator> bands = List.of(new HexDeduplicator(4, new MatchCriterion.AnyPairEqual()));
+        assertThat(DuplicateSearchFixtures.keepFlags(texts, bands, folder, 8))
+                .containsExactly(true, true, false, false, true);
     }
 
     @Test
-    void shouldKeepRelatedPartsButDropTheirCopies() throws Exception {
+    void shouldKeepChunksOfOneDocumentButDropTheirCopies() throws Exception {
         List<Path> files = List.of(folder.resolve("signatures"));
         // The first two documents are chunks of one book. The last two are a copy of that book.
         for (MatchCriterion similarity :
@@ -210,10 +216,10 @@ final class DuplicateSearchTest {
             }
             Path caseFolder =
                     Files.createDirectories(folder.resolve(similarity.getClass().getSimpleName()));
-            try (Duplicates duplicates = Searches.run(
+            try (Duplicates duplicates = DuplicateSearchFixtures.run(
                     files,
                     new long[] {4},
-                    List.of(new Literal(1, similarity)),
+                    List.of(new HexDeduplicator(1, similarity)),
                     caseFolder,
                     100,
                     1,
@@ -225,10 +231,10 @@ final class DuplicateSearchTest {
     }
 
     @Test
-    void shouldLetLaterDeduplicatorsSeeWhatEarlierOnesLeft() throws Exception {
-        List<Deduplicator> both = List.of(
-                new Literal(1, new MatchCriterion.Equal()),
-                new Literal(1, new MatchCriterion.WithinHammingDistance(2, 1)));
+    void shouldHideDroppedDocumentsFromLaterDeduplicators() throws Exception {
+        List<Deduplicator> deduplicators = List.of(
+                new HexDeduplicator(1, new MatchCriterion.Equal()),
+                new HexDeduplicator(1, new MatchCriterion.WithinHammingDistance(2, 1)));
         List<Path> files = List.of(folder.resolve("signatures"));
         try (OutputStream out = Files.newOutputStream(files.get(0))) {
             // The first deduplicator drops the second document, which would otherwise link the other two.
@@ -236,18 +242,20 @@ final class DuplicateSearchTest {
                 out.write(Signatures.record(0, List.of(parts)));
             }
         }
-        try (Duplicates duplicates = Searches.run(files, new long[] {3}, both, folder, 100, 1, UNRELATED)) {
+        try (Duplicates duplicates =
+                DuplicateSearchFixtures.run(files, new long[] {3}, deduplicators, folder, 100, 1, UNRELATED)) {
             assertThat(duplicates.droppedBy(0)).isZero();
             assertThat(duplicates.droppedBy(1)).isEqualTo(1);
             assertThat(duplicates.droppedBy(2)).isZero();
         }
-        assertThatThrownBy(() -> Searches.run(files, new long[] {4}, both, folder, 100, 1, UNRELATED))
+        assertThatThrownBy(() ->
+                        DuplicateSearchFixtures.run(files, new long[] {4}, deduplicators, folder, 100, 1, UNRELATED))
                 .isInstanceOf(EOFException.class)
                 .hasMessageContaining("4 documents were expected");
     }
 
     @Test
-    void shouldFindTextsThatAreMostlyTheSame() throws Exception {
+    void shouldFindNearDuplicatesWithMinHash() throws Exception {
         Random random = new Random(4);
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
@@ -265,7 +273,7 @@ final class DuplicateSearchTest {
         texts.add("too small");
         MinHashDeduplicator minHash =
                 new MinHashDeduplicator("space", 5, new TextNormalizer(true, ""), MinHashBands.forThreshold(256, 0.7));
-        List<Boolean> kept = Searches.kept(texts, List.of(minHash), folder, 1 << 12);
+        List<Boolean> kept = DuplicateSearchFixtures.keepFlags(texts, List.of(minHash), folder, 1 << 12);
         assertThat(kept.subList(0, 60)).containsOnly(true);
         assertThat(kept.subList(60, 80)).containsOnly(false);
         assertThat(kept.subList(80, 83)).containsExactly(true, false, true);
@@ -276,29 +284,30 @@ final class DuplicateSearchTest {
      * mask.
      */
     @Test
-    void shouldJoinAChainWhoseLinksDifferentTasksFind() throws Exception {
-        MatchCriterion.WithinHammingDistance near = new MatchCriterion.WithinHammingDistance(6, 4);
+    void shouldClusterTransitiveMatchesAcrossTasks() throws Exception {
+        MatchCriterion.WithinHammingDistance hammingCriterion = new MatchCriterion.WithinHammingDistance(6, 4);
         SplittableRandom random = new SplittableRandom(1);
-        List<Long> masks = HashBlocks.masks(near);
+        List<Long> masks = HashBlocks.masks(hammingCriterion);
         List<String> texts = new ArrayList<>();
         long hash = random.nextLong();
         for (int i = 0; i < 5000; i++) {
             texts.add(Long.toHexString(hash));
-            long same = masks.get(random.nextInt(masks.size()));
+            long sharedMask = masks.get(random.nextInt(masks.size()));
             for (int block = 0; block < 6; block++) {
                 long bit = 1L << (block * 64 / 6 + random.nextInt(10));
-                hash ^= (same & bit) == 0 ? bit : 0;
+                hash ^= (sharedMask & bit) == 0 ? bit : 0;
             }
         }
 
-        assertThat(Searches.kept(texts, List.of(new Literal(1, near)), folder, 1000))
+        assertThat(DuplicateSearchFixtures.keepFlags(
+                        texts, List.of(new HexDeduplicator(1, hammingCriterion)), folder, 1000))
                 .startsWith(true)
                 .containsOnlyOnce(true);
     }
 
     @Test
-    void shouldResumeAfterEveryTaskAndKeepOnlyTheMarks() throws Exception {
-        List<Deduplicator> both = List.of(new ExactDeduplicator(false, false), new JaccardDeduplicator(0.75));
+    void shouldResumeAfterEveryTaskAndDeleteIntermediateFiles() throws Exception {
+        List<Deduplicator> deduplicators = List.of(new ExactDeduplicator(false, false), new JaccardDeduplicator(0.75));
         List<String> pages = IntStream.range(0, 10)
                 .mapToObj(page -> new SplittableRandom(page)
                         .ints(100, 0, 9999)
@@ -306,32 +315,33 @@ final class DuplicateSearchTest {
                         .collect(Collectors.joining(" ")))
                 .toList();
         List<Path> files = List.of(
-                Searches.write(folder.resolve("a"), pages, both),
-                Searches.write(folder.resolve("empty"), List.of(), both),
-                Searches.write(folder.resolve("b"), pages, both),
-                Searches.write(
+                DuplicateSearchFixtures.writeSignatures(folder.resolve("a"), pages, deduplicators),
+                DuplicateSearchFixtures.writeSignatures(folder.resolve("empty"), List.of(), deduplicators),
+                DuplicateSearchFixtures.writeSignatures(folder.resolve("b"), pages, deduplicators),
+                DuplicateSearchFixtures.writeSignatures(
                         folder.resolve("c"),
                         pages.stream().map(page -> page + " end").toList(),
-                        both));
-        DuplicateSearch search = Searches.search(files, new long[] {30}, both, folder, 4, UNRELATED);
-        List<SearchTask> ran = new ArrayList<>();
+                        deduplicators));
+        DuplicateSearch search =
+                DuplicateSearchFixtures.search(files, new long[] {30}, deduplicators, folder, 4, UNRELATED);
+        List<SearchTask> executedTasks = new ArrayList<>();
 
         for (List<SearchTask> missing = search.folder().advance(search.stages());
                 !missing.isEmpty();
                 missing = search.folder().advance(search.stages())) {
             SearchTask task = missing.get(missing.size() - 1);
-            assertThat(ran).doesNotContain(task);
-            ran.add(task);
+            assertThat(executedTasks).doesNotContain(task);
+            executedTasks.add(task);
             Files.createDirectory(search.folder().root().resolve(task.name() + ".killed"));
             search.run(task, "first", 16);
             search.run(task, "late", 64);
         }
 
-        assertThat(ran).hasSize((4 + 1 + 1) + (4 + 4 + 1 + 4 + 1));
+        assertThat(executedTasks).hasSize((4 + 1 + 1) + (4 + 4 + 1 + 4 + 1));
         assertThat(search.folder().root().toFile().list()).containsExactlyInAnyOrder("0-0-mark-0", "0-1-mark-0");
-        try (Duplicates found = search.result()) {
+        try (Duplicates duplicates = search.result()) {
             for (int document = 0; document < 30; document++) {
-                assertThat(found.droppedBy(document)).isEqualTo(document / 10);
+                assertThat(duplicates.droppedBy(document)).isEqualTo(document / 10);
             }
         }
     }

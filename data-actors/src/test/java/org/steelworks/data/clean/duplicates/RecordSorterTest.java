@@ -34,10 +34,10 @@ class RecordSorterTest {
         "50000, 3, 300",
         "300, 3, 1"
     })
-    void shouldSortRecords(int records, int longs, int memoryLongs) throws IOException {
+    void shouldSortRecords(int records, int longsPerRecord, int memoryLongs) throws IOException {
         SplittableRandom random = new SplittableRandom(records);
-        assertSorts(longs, memoryLongs, records, i -> {
-            long[] record = random.longs(longs).toArray();
+        assertSorts(longsPerRecord, memoryLongs, records, i -> {
+            long[] record = random.longs(longsPerRecord).toArray();
             record[0] = random.nextInt(-500, 500);
             return record;
         });
@@ -67,15 +67,15 @@ class RecordSorterTest {
     /** One record out of order must disable the shortcut for a presorted last column. */
     @ParameterizedTest
     @ValueSource(ints = {1, 500, 999})
-    void oneRecordOutOfOrderIsPutInPlace(int at) throws IOException {
-        assertSorts(2, 1 << 20, 1000, i -> new long[] {7, i == at ? 0 : i + 1});
-        assertSorts(1, 1 << 20, 1000, i -> new long[] {i == at ? -1 : i + 1});
+    void shouldSortInputWithOneRecordOutOfOrder(int outOfOrderIndex) throws IOException {
+        assertSorts(2, 1 << 20, 1000, i -> new long[] {7, i == outOfOrderIndex ? 0 : i + 1});
+        assertSorts(1, 1 << 20, 1000, i -> new long[] {i == outOfOrderIndex ? -1 : i + 1});
     }
 
-    private void assertSorts(int longs, int memoryLongs, int records, IntFunction<long[]> generator)
+    private void assertSorts(int longsPerRecord, int memoryLongs, int records, IntFunction<long[]> generator)
             throws IOException {
         List<long[]> expected = new ArrayList<>();
-        try (RecordSorter sorter = new RecordSorter(folder, longs, memoryLongs)) {
+        try (RecordSorter sorter = new RecordSorter(folder, longsPerRecord, memoryLongs)) {
             for (int i = 0; i < records; i++) {
                 long[] record = generator.apply(i);
                 // Add every tenth record twice.
@@ -87,15 +87,15 @@ class RecordSorterTest {
             expected.sort(Arrays::compareUnsigned);
             RecordSorter.SortedCursor sorted = sorter.sorted();
             assertThat(folder.toFile().list()).as("all runs share one file").hasSizeLessThan(2);
-            long[] next = new long[longs];
+            long[] next = new long[longsPerRecord];
             for (long[] record : expected) {
                 assertThat(sorted.next(next)).isTrue();
                 assertThat(next).isEqualTo(record);
             }
             assertThat(sorted.next(next)).isFalse();
         }
-        try (Stream<Path> left = Files.list(folder)) {
-            assertThat(left).isEmpty();
+        try (Stream<Path> remainingFiles = Files.list(folder)) {
+            assertThat(remainingFiles).isEmpty();
         }
     }
 }

@@ -65,19 +65,19 @@ final class VerifiedSearchTest {
         return String.join("", copy);
     }
 
-    private List<Integer> dropped(List<String> texts, int memoryLongs, Deduplicator... deduplicators)
+    private List<Integer> droppedIndices(List<String> texts, int memoryLongs, Deduplicator... deduplicators)
             throws IOException {
-        return dropped(texts, memoryLongs, DuplicateSearchTest.UNRELATED, List.of(deduplicators));
+        return droppedIndices(texts, memoryLongs, DuplicateSearchTest.UNRELATED, List.of(deduplicators));
     }
 
-    private List<Integer> dropped(
+    private List<Integer> droppedIndices(
             List<String> texts, int memoryLongs, DuplicateSearch.Related related, List<Deduplicator> deduplicators)
             throws IOException {
-        Path file = Searches.write(folder.resolve("signatures"), texts, deduplicators);
-        try (Duplicates found = Searches.run(
+        Path file = DuplicateSearchFixtures.writeSignatures(folder.resolve("signatures"), texts, deduplicators);
+        try (Duplicates duplicates = DuplicateSearchFixtures.run(
                 List.of(file), new long[] {texts.size()}, deduplicators, folder, memoryLongs, 5, related)) {
             return IntStream.range(0, texts.size())
-                    .filter(i -> found.droppedBy(i) != 0)
+                    .filter(i -> duplicates.droppedBy(i) != 0)
                     .boxed()
                     .toList();
         }
@@ -98,20 +98,22 @@ final class VerifiedSearchTest {
             copies.add(nearCopy(words, script));
         }
         texts.addAll(copies);
-        assertThat(dropped(texts, 1 << 16, JACCARD)).isEqualTo(range(30, 60));
-        assertThat(dropped(texts, 64, JACCARD)).as("with sorts that spill").isEqualTo(range(30, 60));
-        try (Stream<Path> left = Files.walk(folder)) {
-            assertThat(left.filter(Files::isRegularFile)
-                            .map(file -> file.getFileName().toString()))
+        assertThat(droppedIndices(texts, 1 << 16, JACCARD)).isEqualTo(range(30, 60));
+        assertThat(droppedIndices(texts, 64, JACCARD))
+                .as("with sorts that spill")
+                .isEqualTo(range(30, 60));
+        try (Stream<Path> remainingFiles = Files.walk(folder)) {
+            assertThat(remainingFiles.filter(Files::isRegularFile).map(file -> file.getFileName()
+                            .toString()))
                     .containsOnly("signatures", "dropped", "pairs");
         }
     }
 
     @Test
-    void shouldFindACopyOfATextThatRepeatsItsListings() throws IOException {
+    void shouldFindANearDuplicateWithRepeatedCodeBlocks() throws IOException {
         List<String> words = words("english", 300);
         Collections.nCopies(4, words("code", 200)).forEach(words::addAll);
-        assertThat(dropped(List.of(String.join("", words), nearCopy(words, "english")), 64, JACCARD))
+        assertThat(droppedIndices(List.of(String.join("", words), nearCopy(words, "english")), 64, JACCARD))
                 .containsExactly(1);
     }
 
@@ -123,7 +125,7 @@ final class VerifiedSearchTest {
         List<String> chain = IntStream.range(0, 7)
                 .mapToObj(i -> String.join("", words.subList(100 * i, 100 * i + 1000)))
                 .toList();
-        assertThat(dropped(chain, 1 << 16, JACCARD)).containsExactly(1, 3, 5);
+        assertThat(droppedIndices(chain, 1 << 16, JACCARD)).containsExactly(1, 3, 5);
     }
 
     @Test
@@ -137,21 +139,21 @@ final class VerifiedSearchTest {
         for (int i = 0; i < 20; i++) {
             texts.add(texts.get(i) + "printed again");
         }
-        Counting counting = new Counting(new AtomicLong());
-        assertThat(dropped(texts, 1 << 16, counting)).isEqualTo(range(1000, 1020));
+        CountingDeduplicator counting = new CountingDeduplicator(new AtomicLong());
+        assertThat(droppedIndices(texts, 1 << 16, counting)).isEqualTo(range(1000, 1020));
         assertThat(counting.comparisons.get()).isLessThan(50L * texts.size());
     }
 
     @Test
     void shouldCompareEachOfManyCopiesOnce() throws IOException {
-        Counting counting = new Counting(new AtomicLong());
-        assertThat(dropped(Collections.nCopies(3000, text(20)), 1 << 12, counting))
+        CountingDeduplicator counting = new CountingDeduplicator(new AtomicLong());
+        assertThat(droppedIndices(Collections.nCopies(3000, text(20)), 1 << 12, counting))
                 .isEqualTo(range(1, 3000));
         assertThat(counting.comparisons).hasValue(2999);
     }
 
     @Test
-    void shouldTellShortTextsAndTablesOfDigitsApart() throws IOException {
+    void shouldKeepDistinctShortTextsAndDigitTables() throws IOException {
         List<String> texts = new ArrayList<>(List.of(
                 "Good morning",
                 "Good evening",
@@ -167,21 +169,21 @@ final class VerifiedSearchTest {
         for (int i = 0; i < 3; i++) {
             texts.add(random.ints(30_000, 0, 2).mapToObj(Integer::toString).collect(Collectors.joining(" | ")));
         }
-        assertThat(dropped(texts, 1 << 16, JACCARD)).containsExactly(9, 10);
+        assertThat(droppedIndices(texts, 1 << 16, JACCARD)).containsExactly(9, 10);
     }
 
     @Test
-    void shouldKeepRelatedDocumentsAndWorkBesideOtherDeduplicators() throws IOException {
+    void shouldKeepRelatedDocumentsAndCombineWithOtherDeduplicators() throws IOException {
         String text = text(100);
         List<String> texts = List.of(text, text + "one", text + "one", text + "two", text(100));
         Deduplicator exact = new ExactDeduplicator(false, false);
         DuplicateSearch.Related firstTwo = (document, other) -> document < 2 && other < 2;
-        assertThat(dropped(texts, 64, firstTwo, List.of(exact, JACCARD))).containsExactly(2, 3);
-        assertThat(dropped(texts, 64, JACCARD, exact)).containsExactly(1, 2, 3);
+        assertThat(droppedIndices(texts, 64, firstTwo, List.of(exact, JACCARD))).containsExactly(2, 3);
+        assertThat(droppedIndices(texts, 64, JACCARD, exact)).containsExactly(1, 2, 3);
     }
 
     /** Counts how often two documents are compared. */
-    private record Counting(AtomicLong comparisons) implements Deduplicator {
+    private record CountingDeduplicator(AtomicLong comparisons) implements Deduplicator {
         @Override
         public String name() {
             return JACCARD.name();

@@ -18,7 +18,7 @@ final class EvidenceTest {
     private final OperatorRecipe recipe = new OperatorRecipe(
             "r", List.of(new CleanEmailMapper("<email>"), new TextLengthFilter(10, 20), new TextLengthFilter(5, 15)));
 
-    private Evidence of(List<Document> documents) {
+    private Evidence collectEvidence(List<Document> documents) {
         EvidenceCollector collector = new EvidenceCollector(recipe);
         documents.forEach(document -> recipe.run(document, collector, false));
         return collector.evidence();
@@ -36,25 +36,25 @@ final class EvidenceTest {
     @ValueSource(longs = {1, 2, 3})
     void shouldNotDependOnBatching(long seed) throws Exception {
         List<Document> documents = documents(seed);
-        Evidence whole = Evidence.none(recipe).merge(of(documents), recipe);
+        Evidence singleBatch = Evidence.none(recipe).merge(collectEvidence(documents), recipe);
 
         Random random = new Random(seed + 100);
-        Evidence parts = Evidence.none(recipe);
+        Evidence merged = Evidence.none(recipe);
         for (int from = 0; from < documents.size(); ) {
             int to = Math.min(documents.size(), from + 1 + random.nextInt(40));
-            parts = parts.merge(of(documents.subList(from, to)), recipe);
+            merged = merged.merge(collectEvidence(documents.subList(from, to)), recipe);
             from = to;
         }
 
-        assertThat(parts).isEqualTo(whole);
+        assertThat(merged).isEqualTo(singleBatch);
         ObjectMapper json = new ObjectMapper();
-        assertThat(json.readValue(json.writeValueAsString(whole), Evidence.class))
-                .isEqualTo(whole);
+        assertThat(json.readValue(json.writeValueAsString(singleBatch), Evidence.class))
+                .isEqualTo(singleBatch);
     }
 
     @Test
-    void showsTheFirstExamplesAndTheNearestTexts() {
-        Evidence evidence = of(List.of(
+    void collectsTheFirstExamplesAndThoseNearestTheThresholds() {
+        Evidence evidence = collectEvidence(List.of(
                 new Document("f", 0, "to a@b.cn today"),
                 new Document("f", 1, "123456789"),
                 new Document("f", 2, "1234567890"),
@@ -88,7 +88,7 @@ final class EvidenceTest {
     }
 
     @Test
-    void countsValuesInBinsThatHoldThem() {
+    void histogramBinContainsItsValue() {
         for (double value : new double[] {0, 1e-9, 0.1, 0.25, 1, 1.1, 7, 8, 1000, 1e15}) {
             int bin = Bins.of(value);
             assertThat(value).isBetween(Bins.lower(bin), Bins.lower(bin + 1));
@@ -97,7 +97,7 @@ final class EvidenceTest {
     }
 
     @Test
-    void cutsLongTextsAroundTheChangeAndNotThroughCharacters() {
+    void truncatesAroundTheChangeWithoutSplittingSurrogatePairs() {
         DropExample example =
                 DropExample.changed("f", 0, "😀".repeat(500) + "a" + "y".repeat(500), "😀".repeat(500) + "b");
 

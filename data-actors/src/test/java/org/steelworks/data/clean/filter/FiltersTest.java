@@ -41,7 +41,7 @@ final class FiltersTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 10})
-    void shouldAgreeWithCountingStrings(int n) {
+    void shouldMatchNaiveNgramCounting(int n) {
         Random random = new Random(n);
         CharacterRepetitionFilter filter = new CharacterRepetitionFilter(n, 0.0, 1.0);
         int[] alphabet = {'a', 'b', 0x4E2D, 0x1F600};
@@ -54,11 +54,11 @@ final class FiltersTest {
             }
             assertThat(filter.evaluate(text.toString()).value())
                     .as("n %d, text %s", n, text)
-                    .isEqualTo(ratioByStrings(text.toString(), n));
+                    .isEqualTo(referenceRepetitionRatio(text.toString(), n));
         }
     }
 
-    private static double ratioByStrings(String text, int n) {
+    private static double referenceRepetitionRatio(String text, int n) {
         List<Integer> codePoints = text.codePoints().boxed().toList();
         Map<List<Integer>, Integer> counts = new HashMap<>();
         for (int i = 0; i + n <= codePoints.size(); i++) {
@@ -76,7 +76,7 @@ final class FiltersTest {
     }
 
     @Test
-    void shouldRefuseBoundsThatNothingCanMeet() {
+    void shouldRejectInvalidParameters() {
         assertThatThrownBy(() -> new TextLengthFilter(10, 5)).hasMessageContaining("min_len 10 is above max_len 5");
         assertThatThrownBy(() -> new CharacterRepetitionFilter(0, 0, 1)).hasMessageContaining("rep_len 0");
     }

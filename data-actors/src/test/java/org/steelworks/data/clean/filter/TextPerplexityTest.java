@@ -27,7 +27,7 @@ final class TextPerplexityTest {
     }
 
     @Test
-    void shouldBeLinearInHostileTexts() throws IOException {
+    void shouldRunInLinearTimeOnPathologicalInput() throws IOException {
         PerplexityFilter filter = filter("order4.trie-array.bin");
         for (String fragment : new String[] {"\u0085", "\u2028a", "steel 钢铁", " ", "\u0000x", "\uD800"}) {
             assertTimeoutPreemptively(

@@ -18,19 +18,19 @@ import org.steelworks.text.piece.SentencePieces;
 final class TokenizerWordsTest {
     @ParameterizedTest
     @ValueSource(strings = {"unigram", "unigram-bytes", "unigram-plain", "bpe", "bpe-suffix"})
-    void shouldCountAsDataJuicer(String name) throws Exception {
-        SentencePieces pieces = SentencePieces.of(Files.readAllBytes(PerplexityCases.file(name + ".model")));
-        WordsNumFilter count = new WordsNumFilter(pieces::forEachPiece, 10, 30);
+    void shouldMatchDataJuicerWordStatistics(String name) throws Exception {
+        SentencePieces tokenizer = SentencePieces.of(Files.readAllBytes(PerplexityCases.file(name + ".model")));
+        WordsNumFilter wordCountFilter = new WordsNumFilter(tokenizer::forEachPiece, 10, 30);
         List<JsonNode> cases = cases(name);
 
         assertThat(cases).hasSizeGreaterThan(80);
         for (JsonNode testCase : cases) {
             String text = testCase.get("text").asText();
             int words = testCase.get("words").asInt();
-            assertThat(count.measure(text)).as(text).isEqualTo(words);
-            assertThat(count.evaluate(text).keep()).isEqualTo(words >= 10 && words <= 30);
+            assertThat(wordCountFilter.measure(text)).as(text).isEqualTo(words);
+            assertThat(wordCountFilter.evaluate(text).keep()).isEqualTo(words >= 10 && words <= 30);
             for (int n = 1; n <= 3; n++) {
-                assertThat(new WordRepetitionFilter(pieces::forEachPiece, n, 0, 1).measure(text))
+                assertThat(new WordRepetitionFilter(tokenizer::forEachPiece, n, 0, 1).measure(text))
                         .as("%d-grams of %s", n, text)
                         .isEqualTo(testCase.get("repetition")
                                 .get(Integer.toString(n))

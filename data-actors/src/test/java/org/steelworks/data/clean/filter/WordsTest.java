@@ -13,7 +13,7 @@ import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
 
 final class WordsTest {
-    private static final String[] PARTS = {
+    private static final String[] FRAGMENTS = {
         " ", " ", "\n", "\t", "a", "B", "word", "Word", "ÄÖ", "äö", "ΣΑΣ", "σας", "İ", "中文", "上", "😀", "𐐀", "𐐨",
         "\uD83D", "\uDE00", ".", "1", "\u3000", "、", "Ω", "K", "\uA7DC"
     };
@@ -25,7 +25,7 @@ final class WordsTest {
         for (int round = 0; round < 3000; round++) {
             StringBuilder text = new StringBuilder();
             for (int i = random.nextInt(40); i > 0; i--) {
-                text.append(PARTS[random.nextInt(PARTS.length)]);
+                text.append(FRAGMENTS[random.nextInt(FRAGMENTS.length)]);
             }
             List<Integer> expected = referenceWordIds(text.toString());
             assertThat(Words.wordIds(text.toString()))
@@ -37,7 +37,7 @@ final class WordsTest {
     }
 
     private static List<Integer> referenceWordIds(String text) {
-        Map<String, Integer> numbers = new HashMap<>();
+        Map<String, Integer> idByWord = new HashMap<>();
         List<Integer> words = new ArrayList<>();
         for (String word : text.split("[ \n\t]")) {
             int[] lower = PythonText.lower(word).codePoints().toArray();
@@ -51,8 +51,8 @@ final class WordsTest {
             }
             if (end > start) {
                 String normalized = new String(lower, start, end - start);
-                numbers.putIfAbsent(normalized, numbers.size());
-                words.add(numbers.get(normalized));
+                idByWord.putIfAbsent(normalized, idByWord.size());
+                words.add(idByWord.get(normalized));
             }
         }
         return words;

@@ -42,12 +42,13 @@ final class PrepareGoldenTest {
         "text, text_no_ppl, chain_no_ppl, 8",
         "code, code_full, chain_full, 2",
     })
-    void shouldDecideAsDataJuicer(String kind, String recipe, String chain, int parallelism) throws Exception {
+    void shouldMatchDataJuicerOutput(String kind, String recipe, String expectedFile, int parallelism)
+            throws Exception {
         Path yaml = goldens.resolve("recipes").resolve(recipe + ".yaml");
-        Path open = goldens.resolve("open").resolve(kind);
+        Path goldenFolder = goldens.resolve("open").resolve(kind);
         InputSet set = new InputSet(
                 "out",
-                List.of(open.resolve("inputs.jsonl")),
+                List.of(goldenFolder.resolve("inputs.jsonl")),
                 RawFormat.JSONL,
                 new OperatorRecipeReader(OperatorRegistry.standard())
                         .read(yaml.toString(), Files.readString(yaml))
@@ -62,44 +63,44 @@ final class PrepareGoldenTest {
                 .toCompletableFuture()
                 .get();
 
-        List<JsonNode> inputs = lines(open.resolve("inputs.jsonl"));
-        List<JsonNode> expected = lines(open.resolve(chain + ".jsonl"));
-        List<JsonNode> traces = lines(folder.resolve("trace.jsonl"));
+        List<JsonNode> inputs = readJsonl(goldenFolder.resolve("inputs.jsonl"));
+        List<JsonNode> expected = readJsonl(goldenFolder.resolve(expectedFile + ".jsonl"));
+        List<JsonNode> traces = readJsonl(folder.resolve("trace.jsonl"));
         assertThat(traces).hasSameSizeAs(expected);
         List<String> kept = new ArrayList<>();
         for (int i = 0; i < expected.size(); i++) {
-            JsonNode wanted = expected.get(i);
+            JsonNode expectedRow = expected.get(i);
             JsonNode trace = traces.get(i);
-            String id = wanted.get("id").asText();
+            String id = expectedRow.get("id").asText();
             assertThat(trace.get("kept").asBoolean())
                     .as(id)
-                    .isEqualTo(wanted.get("keep").asBoolean());
+                    .isEqualTo(expectedRow.get("keep").asBoolean());
             trace.get("stats").fields().forEachRemaining(stat -> assertThat(
                             stat.getValue().asDouble())
                     .as("%s %s", id, stat.getKey())
                     // Both sides compute one ratio of integers. The tolerance covers only decimal formatting.
                     .isCloseTo(
-                            wanted.get("stats").get(stat.getKey()).asDouble(),
+                            expectedRow.get("stats").get(stat.getKey()).asDouble(),
                             within(1e-9 * Math.abs(stat.getValue().asDouble()))));
-            if (wanted.get("keep").asBoolean()) {
-                String text = wanted.has("text")
-                        ? wanted.get("text").asText()
+            if (expectedRow.get("keep").asBoolean()) {
+                String text = expectedRow.has("text")
+                        ? expectedRow.get("text").asText()
                         : inputs.get(i).get("text").asText();
                 assertThat(trace.get("text").asText()).as(id).isEqualTo(text);
                 kept.add(text);
             } else {
                 assertThat(trace.get("dropped_by").asText())
                         .as(id)
-                        .isEqualTo(wanted.get("dropped_by").get(0).asText());
+                        .isEqualTo(expectedRow.get("dropped_by").get(0).asText());
             }
         }
-        assertThat(lines(folder.resolve("out.jsonl")))
+        assertThat(readJsonl(folder.resolve("out.jsonl")))
                 .extracting(line -> line.get("text").asText())
                 .isEqualTo(kept);
         assertThat(report.total().kept()).isEqualTo(kept.size());
     }
 
-    private static List<JsonNode> lines(Path file) throws Exception {
+    private static List<JsonNode> readJsonl(Path file) throws Exception {
         List<JsonNode> nodes = new ArrayList<>();
         for (String line : Files.readAllLines(file)) {
             nodes.add(JSON.readTree(line));

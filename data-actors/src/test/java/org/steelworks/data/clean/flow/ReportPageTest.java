@@ -12,7 +12,7 @@ import org.steelworks.data.read.unit.UnitTally;
 
 class ReportPageTest {
     @Test
-    void shouldMarkWhatAnOperatorChanged() {
+    void shouldHighlightTheDiff() {
         String before = "a <b>bold</b> word";
         String after = "a bold word";
 
@@ -22,7 +22,7 @@ class ReportPageTest {
     }
 
     @Test
-    void shouldNotCutACharacterInTwo() {
+    void shouldNotSplitSurrogatePairs() {
         // Same high surrogate.
         assertThat(HtmlDiff.after("\uD83D\uDE00", "\uD83D\uDE01")).isEqualTo("<ins>\uD83D\uDE01</ins>");
         // Same low surrogate.

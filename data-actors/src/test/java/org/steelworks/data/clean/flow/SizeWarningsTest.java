@@ -39,16 +39,16 @@ class SizeWarningsTest {
     }
 
     @Test
-    void shouldWarnIfTheRemainingUnitsAndTheirSignaturesDoNotFit() throws IOException {
+    void shouldWarnIfRemainingOutputAndSignaturesExceedFreeSpace() throws IOException {
         PreparePlan plain = plan("a.jsonl");
-        PreparePlan signed = plan("b.jsonl", new JaccardDeduplicator(0.75));
+        PreparePlan withDedup = plan("b.jsonl", new JaccardDeduplicator(0.75));
 
         assertThat(SizeWarnings.of(plain, plain.units(), 6 * GIB)).isEmpty();
-        assertThat(SizeWarnings.of(signed, signed.units(), 6 * GIB))
+        assertThat(SizeWarnings.of(withDedup, withDedup.units(), 6 * GIB))
                 .singleElement()
                 .asString()
                 .contains(temp.resolve("out").toString(), "about 10.74 GB", "6.44 GB is free");
-        assertThat(SizeWarnings.of(signed, signed.units().subList(128, 256), 6 * GIB))
+        assertThat(SizeWarnings.of(withDedup, withDedup.units().subList(128, 256), 6 * GIB))
                 .isEmpty();
     }
 

@@ -11,7 +11,7 @@ final class CleanHtmlMapperTest {
     private final Mapper mapper = new CleanHtmlMapper();
 
     @Test
-    void shouldMarkItems() {
+    void shouldConvertListItemsToBullets() {
         assertThat(mapper.map("<ul><li>one</li><li>two</li></ul>")).isEqualTo("\n*one\n*two");
         assertThat(mapper.map("<ol><li>one</li></ol>")).isEqualTo("*\n*one");
         assertThat(mapper.map("x<LI>one</LI><li class=a>two")).isEqualTo("xonetwo");

@@ -18,12 +18,12 @@ final class NormalizationMapperTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "plain, text.", "中文"})
-    void shouldReturnTheSameObjectWithoutSuchPunctuation(String text) {
+    void shouldReturnTheSameObjectIfNoPunctuationChanges(String text) {
         assertThat(punctuation.map(text)).isSameAs(text);
     }
 
     @Test
-    void shouldStripAndReplaceBlanksOneForOne() {
+    void shouldStripAndNormalizeWhitespaceWithoutCollapsing() {
         assertThat(whitespace.map("\u3000 a\tb\u00A0c\u200Bd\u1680e\u0085f\nx\r\n "))
                 .isEqualTo("a b c d\u1680e\u0085f\nx");
         assertThat(whitespace.map("\u001C\u0085 \n")).isEmpty();

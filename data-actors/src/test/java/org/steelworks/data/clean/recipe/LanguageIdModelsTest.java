@@ -25,7 +25,7 @@ final class LanguageIdModelsTest {
     private Path folder;
 
     @Test
-    void shouldMeasureAsDataJuicer() throws IOException {
+    void shouldMatchDataJuicerLabelsAndScores() throws IOException {
         copy("parts.bin", "own.bin");
         Filter filter = filter("{fasttext_model: own.bin, min_score: 0.6}");
         List<FastTextCases.Case> cases = FastTextCases.of("filter");
@@ -41,24 +41,24 @@ final class LanguageIdModelsTest {
     }
 
     @Test
-    void shouldKeepTheLanguagesOfTheRecipe() throws IOException {
+    void shouldKeepOnlyTheConfiguredLanguages() throws IOException {
         copy("parts.bin", "models/lid.176.bin");
-        Filter all = filter("{min_score: 0.0}");
-        Filter one = filter("{lang: en, min_score: 0.0}");
-        Filter two = filter("{lang: [en, \u4E2D\u6587], min_score: 0.0}");
+        Filter anyLanguage = filter("{min_score: 0.0}");
+        Filter englishOnly = filter("{lang: en, min_score: 0.0}");
+        Filter englishOrChinese = filter("{lang: [en, \u4E2D\u6587], min_score: 0.0}");
 
         for (FastTextCases.Case testCase : FastTextCases.of("filter")) {
-            assertThat(all.evaluate(testCase.text()).keep()).isTrue();
-            assertThat(one.evaluate(testCase.text()).keep())
+            assertThat(anyLanguage.evaluate(testCase.text()).keep()).isTrue();
+            assertThat(englishOnly.evaluate(testCase.text()).keep())
                     .isEqualTo(testCase.label().equals("en"));
-            assertThat(two.evaluate(testCase.text()).keep())
+            assertThat(englishOrChinese.evaluate(testCase.text()).keep())
                     .isEqualTo(List.of("en", "\u4E2D\u6587").contains(testCase.label()));
         }
-        assertThat(two.evaluate(text("ru")).reason()).isEqualTo("lang ru is not en or \u4E2D\u6587");
+        assertThat(englishOrChinese.evaluate(text("ru")).reason()).isEqualTo("lang ru is not en or \u4E2D\u6587");
     }
 
     @Test
-    void shouldGiveTheLanguageAmongTheStatistics() throws IOException {
+    void shouldReportTheLanguageLabelAndScore() throws IOException {
         copy("parts.bin", "models/lid.176.bin");
         OperatorRecipe recipe = read("{lang: ru, min_score: 0.0}").recipe();
 
@@ -79,7 +79,7 @@ final class LanguageIdModelsTest {
     }
 
     @Test
-    void shouldNotStartWithoutAModelAndSayWhatIsNeeded() throws IOException {
+    void shouldExplainAMissingOrInvalidModelAndAnUnknownLabel() throws IOException {
         assertThatThrownBy(() -> filter("{lang: en}"))
                 .isInstanceOf(OperatorRecipeException.class)
                 .hasMessageContaining("needs a fastText language identification model")
@@ -105,7 +105,7 @@ final class LanguageIdModelsTest {
     }
 
     @Test
-    void shouldTellRecipesWithAnotherModelApart() throws IOException {
+    void shouldIncludeTheModelInTheRecipeDigest() throws IOException {
         copy("parts.bin", "own.bin");
         String first = read("{fasttext_model: own.bin}").digest();
         assertThat(read("{fasttext_model: own.bin}").digest()).isEqualTo(first);

@@ -48,7 +48,7 @@ class LoadedModelFileTest {
     }
 
     @Test
-    void shouldSayWhatChangedAndWhatToDo() throws Exception {
+    void shouldReportAModifiedOrDeletedFile() throws Exception {
         LoadedModelFile model = read();
 
         // File timestamps are coarse, so the first write may go undetected.

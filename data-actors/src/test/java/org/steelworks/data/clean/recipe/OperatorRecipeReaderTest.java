@@ -107,20 +107,20 @@ final class OperatorRecipeReaderTest {
                 "- clean_email_mapper: | 1 | expected keys such as \"process:\"",
                 "process:\\n  - clean_email_mapper:\\n---\\nx: 1 | 4 | a second YAML document",
             })
-    void shouldRefuseWithLineAndRemedy(String yaml, int line, String message) {
+    void shouldRejectInvalidRecipesWithLineNumberAndHint(String yaml, int line, String message) {
         String text = yaml.replace("\\n", "\n").replace("\\\\", "\\");
 
-        OperatorRecipeException refused =
+        OperatorRecipeException error =
                 catchThrowableOfType(OperatorRecipeException.class, () -> reader.read("r.yaml", text));
 
-        assertThat(refused).as(text).isNotNull().hasMessageContaining(message);
-        assertThat(refused).hasMessageStartingWith(line == 0 ? "r.yaml: " : "r.yaml line " + line + ": ");
-        assertThat(refused.line()).isEqualTo(line);
-        assertThat(refused.file()).isEqualTo("r.yaml");
+        assertThat(error).as(text).isNotNull().hasMessageContaining(message);
+        assertThat(error).hasMessageStartingWith(line == 0 ? "r.yaml: " : "r.yaml line " + line + ": ");
+        assertThat(error.line()).isEqualTo(line);
+        assertThat(error.file()).isEqualTo("r.yaml");
     }
 
     @Test
-    void shouldShipThePublishedOrder() {
+    void shouldBundleRecipesInSteelLlmOperatorOrder() {
         OperatorRecipe text = reader.bundled("steel-text");
         OperatorRecipe code = reader.bundled("steel-code");
 
@@ -164,14 +164,14 @@ final class OperatorRecipeReaderTest {
                         "words_num_filter",
                         "word_repetition_filter",
                         "document_simhash_deduplicator");
-        assertThat(judge(text, 17, "x".repeat(100_001))).isFalse();
-        assertThat(judge(text, 17, "x".repeat(100_000))).isTrue();
-        assertThat(judge(code, 11, "x".repeat(96_715))).isFalse();
-        assertThat(judge(code, 11, "x".repeat(96_714))).isTrue();
+        assertThat(filterKeeps(text, 17, "x".repeat(100_001))).isFalse();
+        assertThat(filterKeeps(text, 17, "x".repeat(100_000))).isTrue();
+        assertThat(filterKeeps(code, 11, "x".repeat(96_715))).isFalse();
+        assertThat(filterKeeps(code, 11, "x".repeat(96_714))).isTrue();
     }
 
     @Test
-    void shouldKeepChatMarkersAndTextWithoutSpacesWhenCorrected() {
+    void shouldKeepChatMarkersAndUnspacedTextInTheCorrectedRecipe() {
         String chat = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n<|im_start|>user\n什么是黑洞?<|im_end|>\n"
                 + "<|im_start|>assistant\n黑洞是一种天体.它的引力很强,连光也不能离开它的周围.<|im_end|>\n<|im_start|>user\n谢谢.<|im_end|>";
         String paragraph = "长江发源于青藏高原,流经十一个省级行政区,在上海附近注入东海,全长六千三百多公里,是亚洲最长的河流.";
@@ -188,25 +188,25 @@ final class OperatorRecipeReaderTest {
 
     @Test
     void shouldRejectOperatorsAfterADeduplicator() {
-        OperatorRecipeException refused = catchThrowableOfType(
+        OperatorRecipeException error = catchThrowableOfType(
                 OperatorRecipeException.class,
                 () -> reader.read(
                         "r.yaml",
                         "process:\n  - document_deduplicator:\n  - document_simhash_deduplicator:\n  - text_length_filter:"));
 
-        assertThat(refused).hasMessageContaining("put deduplicators at the end");
+        assertThat(error).hasMessageContaining("put deduplicators at the end");
     }
 
     private static List<String> names(OperatorRecipe recipe) {
         return recipe.operators().stream().map(Operator::name).toList();
     }
 
-    private static boolean judge(OperatorRecipe recipe, int operator, String text) {
+    private static boolean filterKeeps(OperatorRecipe recipe, int operator, String text) {
         return ((Filter) recipe.operators().get(operator)).evaluate(text).keep();
     }
 
     @Test
-    void shouldConvertWithTheShippedDictionaries() {
+    void shouldConvertTraditionalToSimplifiedChinese() {
         Mapper convert = (Mapper) reader.bundled("steel-text").operators().get(0);
 
         assertThat(convert.map("乾坤 乾燥 頭髮 發展 著作 看著 後天 皇后 臺灣 隻身 裡面 麵包 甚麼 什麼"))
@@ -228,10 +228,10 @@ final class OperatorRecipeReaderTest {
     }
 
     @Test
-    void shouldNameTheNearestBundledRecipe() {
-        IllegalArgumentException refused =
+    void shouldSuggestTheClosestRecipeName() {
+        IllegalArgumentException error =
                 catchThrowableOfType(IllegalArgumentException.class, () -> reader.bundled("steel-txt"));
 
-        assertThat(refused).hasMessageContaining("nearest is steel-text");
+        assertThat(error).hasMessageContaining("nearest is steel-text");
     }
 }

@@ -19,7 +19,7 @@ final class PerplexityModelsTest {
     private Path folder;
 
     @Test
-    void shouldTakePathsFromTheRecipesFolder() throws IOException {
+    void shouldResolveModelPathsRelativeToTheRecipe() throws IOException {
         copy("unigram.model", "pieces/own.model");
         copy("order4.trie.bin", "own.bin");
 
@@ -33,14 +33,16 @@ final class PerplexityModelsTest {
     void shouldFindModelsByLanguageBesideTheRecipe() throws IOException {
         copy("unigram.model", "models/zh.sp.model");
         copy("order4.arpa", "models/zh.arpa");
-        double slow = read("{lang: zh}").evaluate("钢铁很热").value();
+        double arpaPerplexity = read("{lang: zh}").evaluate("钢铁很热").value();
         copy("order4.probing.bin", "models/zh.arpa.bin");
 
-        assertThat(read("{lang: zh}").evaluate("钢铁很热").value()).isEqualTo(slow).isPositive();
+        assertThat(read("{lang: zh}").evaluate("钢铁很热").value())
+                .isEqualTo(arpaPerplexity)
+                .isPositive();
     }
 
     @Test
-    void shouldNotStartWithoutAModelAndSayWhereItLooked() throws IOException {
+    void shouldListTheSearchedPathsIfAModelIsMissing() throws IOException {
         copy("unigram.model", "models/zz.sp.model");
 
         assertThatThrownBy(() -> read("{lang: zz}"))
@@ -68,7 +70,7 @@ final class PerplexityModelsTest {
     }
 
     @Test
-    void shouldLookWhereDataJuicerKeepsModels() throws IOException {
+    void shouldSearchDataJuicerCacheFolders() throws IOException {
         copy("unigram.model", "cache/zh.sp.model");
         copy("unigram.model", "own/models/zh.sp.model");
         copy("unigram.model", "home/.cache/data_juicer/models/zh.sp.model");

@@ -21,18 +21,18 @@ final class WordModelsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"words_num_filter", "word_repetition_filter"})
-    void shouldTakeTheModelOfTheRecipe(String name) throws IOException {
+    void shouldUseTheConfiguredTokenizer(String name) throws IOException {
         copy("unigram.model", "own.model");
         copy("bpe.model", "models/zh.sp.model");
         String text = "钢铁钢铁钢铁钢铁 steel steel steel, rail. ".repeat(3);
 
-        double blanks = filter(name, "{lang: zh}").measure(text);
+        double whitespaceSplit = filter(name, "{lang: zh}").measure(text);
         double unigram = filter(name, "{lang: zh, tokenization: true, sp_model: own.model}")
                 .measure(text);
         double bpe = filter(name, "{lang: zh, tokenization: true}").measure(text);
 
-        assertThat(unigram).isNotEqualTo(blanks);
-        assertThat(bpe).isNotEqualTo(blanks);
+        assertThat(unigram).isNotEqualTo(whitespaceSplit);
+        assertThat(bpe).isNotEqualTo(whitespaceSplit);
         assertThat(read(name, "{lang: zh, tokenization: true}").recipe().models())
                 .extracting(ModelFile::path)
                 .containsExactly(folder.resolve("models/zh.sp.model").toString());
@@ -41,7 +41,7 @@ final class WordModelsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"words_num_filter", "word_repetition_filter"})
-    void shouldNotStartWithoutAModelAndSayWhatIsNeeded(String name) {
+    void shouldExplainAMissingTokenizerModel(String name) {
         assertThatThrownBy(() -> filter(name, "{lang: zz, tokenization: true}"))
                 .isInstanceOf(OperatorRecipeException.class)
                 .hasMessageContaining(name + ": needs a SentencePiece model of language zz")

@@ -25,7 +25,7 @@ import org.steelworks.text.encoding.Encoding;
  * Steel-LLM's rules.
  */
 class DatasetConverterTest {
-    private static final String CHOICE =
+    private static final String MULTIPLE_CHOICE_PROMPT =
             "The following is a multiple-choice question. Please choose the most suitable one"
                     + " among A, B, C and D as the answer to this question.\\n\\n";
 
@@ -40,15 +40,15 @@ class DatasetConverterTest {
         Files.writeString(file.normalize(), String.join("\n", lines) + "\n");
     }
 
-    private TuningReport convert(FineTuningDataset set, Path in) throws IOException {
+    private TuningReport convert(FineTuningDataset dataset, Path in) throws IOException {
         return DatasetConverter.run(
-                new DatasetConverter.Request(set, List.of(in), folder.resolve("out"), rules, Encoding.UTF_8),
+                new DatasetConverter.Request(dataset, List.of(in), folder.resolve("out"), rules, Encoding.UTF_8),
                 String::length,
                 (done, total, records, examples) -> {});
     }
 
-    private TuningReport convert(FineTuningDataset set) throws IOException {
-        return convert(set, folder.resolve("in"));
+    private TuningReport convert(FineTuningDataset dataset) throws IOException {
+        return convert(dataset, folder.resolve("in"));
     }
 
     private List<String> lines(String name) throws IOException {
@@ -65,7 +65,7 @@ class DatasetConverterTest {
     }
 
     @Test
-    void infinityKeepsShortChineseConversations() throws IOException {
+    void shouldKeepOnlyShortChineseConversationsFromInfinity() throws IOException {
         TuningReport report = convert(FineTuningDataset.INFINITY, resource("infinity.parquet"));
 
         assertThat(lines("infinity_chinese.jsonl"))
@@ -87,10 +87,10 @@ class DatasetConverterTest {
     void shouldIncludeExamExplanationsIfPresent() throws IOException {
         write(
                 "part-003756-a894b46e.jsonl",
-                exam("水的沸点？", "A", "标准大气压下是一百度。故选：A。\\n故选A"),
-                exam("短解析？", "B", "九个字不算是解析"),
-                exam("略过？", "C", "本题解析从略，答案见书。"),
-                exam("没有答案？", "", "标准大气压下是一百度。"));
+                examRecord("水的沸点？", "A", "标准大气压下是一百度。故选：A。\\n故选A"),
+                examRecord("短解析？", "B", "九个字不算是解析"),
+                examRecord("略过？", "C", "本题解析从略，答案见书。"),
+                examRecord("没有答案？", "", "标准大气压下是一百度。"));
 
         TuningReport report = convert(FineTuningDataset.EXAM);
 
@@ -110,14 +110,14 @@ class DatasetConverterTest {
                         + " \"\", \"output\": \"A。标准大气压下是一百度。故选：A。\\n故选A\"}");
     }
 
-    private static String exam(String question, String answer, String detail) {
+    private static String examRecord(String question, String answer, String detail) {
         return "{\"id\":\"x\",\"q_type\":\"选择题\",\"q_main\":\"" + question + "\",\"option_a\":\"一\",\"option_b\":\"二\","
                 + "\"option_c\":\"\",\"option_d\":\"四\",\"option_e\":\"五\",\"std_ans\":\"" + answer
                 + "\",\"answer_detail\":\"" + detail + "\"}";
     }
 
     @Test
-    void ruozhibaGetsAnEmptyInput() throws IOException {
+    void shouldAddAnEmptyInputFieldToRuozhiba() throws IOException {
         write(
                 "ruozhiba_qa.json",
                 "[",
@@ -140,7 +140,7 @@ class DatasetConverterTest {
      * random.sample(range(10), 2)} gives 7, 6.
      */
     @Test
-    void codeFeedbackIsSampled() throws IOException {
+    void shouldSubsampleCodeFeedback() throws IOException {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             lines.add("{\"id\":" + i + ",\"messages\":[{\"role\":\"user\",\"content\":\"q" + i
@@ -214,7 +214,7 @@ class DatasetConverterTest {
 
         List<String> lines = lines("openbookqa.jsonl");
         assertThat(lines.get(0))
-                .isEqualTo("{\"instruction\": \"" + CHOICE
+                .isEqualTo("{\"instruction\": \"" + MULTIPLE_CHOICE_PROMPT
                         + "main train\\nA. red\\nB. green\\nC. blue\\nD. grey\\n\", \"input\":"
                         + " \"\", \"output\": \"C. blue\"}");
         assertThat(lines)
@@ -230,39 +230,39 @@ class DatasetConverterTest {
 
     @Test
     void shouldRepeatThePreviousArcRowOnlyInCompatMode() throws IOException {
-        write("ARC-Easy/ARC-Easy-Train.jsonl", arc("easy", "B", "ABCD"));
+        write("ARC-Easy/ARC-Easy-Train.jsonl", arcRecord("easy", "B", "ABCD"));
         write(
                 "ARC-Challenge/ARC-Challenge-Train.jsonl",
-                arc("letters", "A", "ABCD"),
-                arc("numbers", "2", "1234"),
-                arc("three", "C", "ABC"),
-                arc("five", "E", "ABCDE"));
+                arcRecord("letters", "A", "ABCD"),
+                arcRecord("numbers", "2", "1234"),
+                arcRecord("three", "C", "ABC"),
+                arcRecord("five", "E", "ABCDE"));
         write("ARC_Corpus.json", "{\"question\": \"none of the splits\"}");
 
         TuningReport report = convert(FineTuningDataset.ARC);
 
         assertThat(lines("ai2_arc.jsonl"))
                 .containsExactly(
-                        choice("letters", "A. tA\\nB. tB\\nC. tC\\nD. tD", "A. tA"),
-                        choice("numbers", "A. t1\\nB. t2\\nC. t3\\nD. t4", "B. t2"),
-                        choice("three", "A. tA\\nB. tB\\nC. tC", "C. tC"),
-                        choice("easy", "A. tA\\nB. tB\\nC. tC\\nD. tD", "B. tB"));
+                        expectedChoiceLine("letters", "A. tA\\nB. tB\\nC. tC\\nD. tD", "A. tA"),
+                        expectedChoiceLine("numbers", "A. t1\\nB. t2\\nC. t3\\nD. t4", "B. t2"),
+                        expectedChoiceLine("three", "A. tA\\nB. tB\\nC. tC", "C. tC"),
+                        expectedChoiceLine("easy", "A. tA\\nB. tB\\nC. tC\\nD. tD", "B. tB"));
         assertThat(report.skipped()).containsEntry("the answer is behind option D", 1L);
         assertThat(report.notes()).singleElement().asString().contains("ARC_Corpus.json was skipped");
 
         rules = ReadingRules.COMPAT;
         convert(FineTuningDataset.ARC);
-        String letters = choice("letters", "A. tA\\nB. tB\\nC. tC\\nD. tD", "A. tA");
+        String letters = expectedChoiceLine("letters", "A. tA\\nB. tB\\nC. tC\\nD. tD", "A. tA");
         assertThat(lines("ai2_arc.jsonl"))
                 .containsExactly(
                         letters,
                         letters,
                         letters,
-                        choice("five", "A. tA\\nB. tB\\nC. tC\\nD. tD", "E. tE"),
-                        choice("easy", "A. tA\\nB. tB\\nC. tC\\nD. tD", "B. tB"));
+                        expectedChoiceLine("five", "A. tA\\nB. tB\\nC. tC\\nD. tD", "E. tE"),
+                        expectedChoiceLine("easy", "A. tA\\nB. tB\\nC. tC\\nD. tD", "B. tB"));
     }
 
-    private static String arc(String stem, String key, String labels) {
+    private static String arcRecord(String stem, String key, String labels) {
         List<String> choices = labels.chars()
                 .mapToObj(label -> "{\"text\":\"t" + (char) label + "\",\"label\":\"" + (char) label + "\"}")
                 .toList();
@@ -270,13 +270,13 @@ class DatasetConverterTest {
                 + "]},\"answerKey\":\"" + key + "\"}";
     }
 
-    private static String choice(String question, String options, String answer) {
-        return "{\"instruction\": \"" + CHOICE + question + "\\n" + options + "\\n\", \"input\": \"\", \"output\": \""
-                + answer + "\"}";
+    private static String expectedChoiceLine(String question, String options, String answer) {
+        return "{\"instruction\": \"" + MULTIPLE_CHOICE_PROMPT + question + "\\n" + options
+                + "\\n\", \"input\": \"\", \"output\": \"" + answer + "\"}";
     }
 
     @Test
-    void logiQaHasAContext() throws IOException {
+    void shouldIncludeTheContextInLogiQaPrompts() throws IOException {
         String options = "\"options\":[\"w\",\"x\",\"y\",\"z\"]";
         write(
                 "LOGIQA/dev.txt",
@@ -290,8 +290,8 @@ class DatasetConverterTest {
         String lines = "A. w\\nB. x\\nC. y\\nD. z";
         assertThat(lines("logiqa.jsonl"))
                 .containsExactly(
-                        choice("context:c0\\n question:q0", lines, "A. w"),
-                        choice("context:c1\\n question:q1", lines, "D. z"));
+                        expectedChoiceLine("context:c0\\n question:q0", lines, "A. w"),
+                        expectedChoiceLine("context:c1\\n question:q1", lines, "D. z"));
         assertThat(report.causes()).singleElement().satisfies(cause -> {
             assertThat(cause.source()).isEqualTo("LOGIQA/test.txt");
             assertThat(cause.reason()).isEqualTo("key \"answer\" is 4, expected the place of one of 4 options");
@@ -299,7 +299,7 @@ class DatasetConverterTest {
     }
 
     @Test
-    void ultraFeedbackGivesPairs() throws IOException {
+    void shouldConvertUltraFeedbackToPreferencePairs() throws IOException {
         write(
                 "zh.jsonl",
                 "{\"instruction\":\"问\",\"chosen_response\":\"好\",\"rejected_response\":\"差\",\"chosen_rating\":5}");
@@ -332,7 +332,7 @@ class DatasetConverterTest {
     }
 
     @Test
-    void gsm8kIsLearntFromItsTrainingSplit() throws IOException {
+    void shouldUseOnlyTheGsm8kTrainSplitForSft() throws IOException {
         writeGsm8k();
 
         TuningReport report = convert(FineTuningDataset.GSM8K);
@@ -347,26 +347,28 @@ class DatasetConverterTest {
     }
 
     @Test
-    void gsm8kPromptsKeepTheirSplits() throws IOException {
+    void shouldPreserveTheSplitsOfGsm8kPrompts() throws IOException {
         writeGsm8k();
 
         convert(FineTuningDataset.GSM8K_PROMPTS);
 
         assertThat(lines("gsm8k_prompts_train.jsonl"))
-                .containsExactly(gsm8k("How many?", "1200", "train", 0), gsm8k("How cold?", "-3.5", "train", 1));
-        assertThat(lines("gsm8k_prompts_test.jsonl")).containsExactly(gsm8k("Held out?", "7", "test", 0));
+                .containsExactly(
+                        expectedGsm8kLine("How many?", "1200", "train", 0),
+                        expectedGsm8kLine("How cold?", "-3.5", "train", 1));
+        assertThat(lines("gsm8k_prompts_test.jsonl")).containsExactly(expectedGsm8kLine("Held out?", "7", "test", 0));
     }
 
-    private static String gsm8k(String question, String truth, String split, int index) {
+    private static String expectedGsm8kLine(String question, String groundTruth, String split, int index) {
         return "{\"data_source\": \"openai/gsm8k\", \"prompt\": [{\"role\": \"user\", \"content\": \"" + question
                 + " Let's think step by step and output the final answer after \\\"####\\\".\"}], \"ability\": \"math\","
-                + " \"reward_model\": {\"style\": \"rule\", \"ground_truth\": \"" + truth
+                + " \"reward_model\": {\"style\": \"rule\", \"ground_truth\": \"" + groundTruth
                 + "\"}, \"extra_info\": {\"split\": \""
                 + split + "\", \"index\": " + index + "}}";
     }
 
     @Test
-    void limoEndsAsGsm8kDoes() throws IOException {
+    void shouldUseTheGsm8kFinalAnswerFormatForLimo() throws IOException {
         write(
                 "limo.jsonl",
                 "{\"question\":\"Q\",\"solution\":\"\\u3000So it is.\\n\\n**Final Answer**\\n\\\\boxed{4}\",\"answer\":\"4\"}",
@@ -382,13 +384,13 @@ class DatasetConverterTest {
 
     /** Python 3.11: {@code random.seed(42); l = list(range(12)); random.shuffle(l)} gives 7, 5, 2, 8, … */
     @Test
-    void choicePromptsAreShuffled() throws IOException {
+    void shouldShuffleMultipleChoicePrompts() throws IOException {
         List<String> lines = new ArrayList<>();
-        lines.add(exam("three options", "A", ""));
+        lines.add(examRecord("three options", "A", ""));
         for (int i = 0; i < 12; i++) {
-            lines.add(exam("题" + i, "AB", "").replace("\"option_c\":\"\"", "\"option_c\":\"三\""));
+            lines.add(examRecord("题" + i, "AB", "").replace("\"option_c\":\"\"", "\"option_c\":\"三\""));
         }
-        lines.add(exam("no answer", "", ""));
+        lines.add(examRecord("no answer", "", ""));
         write("part-003756-a894b46e.jsonl", lines.toArray(String[]::new));
 
         TuningReport report = convert(FineTuningDataset.EXAM_PROMPTS);
@@ -409,7 +411,7 @@ class DatasetConverterTest {
     }
 
     @Test
-    void openBookQaPromptsAskForSteps() throws IOException {
+    void shouldAddAChainOfThoughtInstructionToOpenBookQaPrompts() throws IOException {
         convert(FineTuningDataset.OPENBOOKQA_PROMPTS, resource("openbookqa-main-train.parquet"));
 
         assertThat(lines("openbookqa_prompts_train.jsonl"))
@@ -433,7 +435,7 @@ class DatasetConverterTest {
     }
 
     @Test
-    void refusesFilesOfAnotherSet() throws IOException {
+    void shouldRejectFilesFromADifferentDataset() throws IOException {
         write("other.jsonl", "{\"text\":\"t\"}", "{\"text\":\"u\"}");
 
         assertThatThrownBy(() -> convert(FineTuningDataset.LIMO))

@@ -10,19 +10,19 @@ import org.junit.jupiter.api.Test;
  * 3.11.
  */
 class SamplingStrategyTest {
-    private static List<SamplingStrategy.OutputFile> parts(SamplingStrategy draw, int examples) {
-        return draw.outputFiles(List.of(new SamplingStrategy.SplitRange("", 0, examples)));
+    private static List<SamplingStrategy.OutputFile> outputFiles(SamplingStrategy strategy, int examples) {
+        return strategy.outputFiles(List.of(new SamplingStrategy.SplitRange("", 0, examples)));
     }
 
     @Test
-    void shouldSampleSteelLlmsShareOfEnglish() {
-        assertThat(parts(SamplingStrategy.ENGLISH_SHARE, 66_383).get(0).examples())
+    void shouldMatchSteelLlmsEnglishSampleSizes() {
+        assertThat(outputFiles(SamplingStrategy.ENGLISH_SHARE, 66_383).get(0).examples())
                 .hasSize(13_667);
-        assertThat(parts(SamplingStrategy.ENGLISH_SHARE, 1_001_551).get(0).examples())
+        assertThat(outputFiles(SamplingStrategy.ENGLISH_SHARE, 1_001_551).get(0).examples())
                 .hasSize(206_201);
-        assertThat(parts(SamplingStrategy.ENGLISH_SHARE, 2_335_220).get(0).examples())
+        assertThat(outputFiles(SamplingStrategy.ENGLISH_SHARE, 2_335_220).get(0).examples())
                 .hasSize(480_780);
-        assertThat(parts(SamplingStrategy.ENGLISH_PAIRS, 60_917).get(0).examples())
+        assertThat(outputFiles(SamplingStrategy.ENGLISH_PAIRS, 60_917).get(0).examples())
                 .hasSize(13_600)
                 .startsWith(29_892, 59_200, 24_708);
     }
@@ -33,11 +33,11 @@ class SamplingStrategyTest {
      */
     @Test
     void shouldSplitShuffledQuestions() {
-        List<SamplingStrategy.OutputFile> parts = parts(SamplingStrategy.SHUFFLED_SPLITS, 11_914);
+        List<SamplingStrategy.OutputFile> outputFiles = outputFiles(SamplingStrategy.SHUFFLED_SPLITS, 11_914);
 
-        assertThat(parts).extracting(SamplingStrategy.OutputFile::split).containsExactly("train", "test", "");
-        assertThat(parts.get(0).examples()).hasSize(8_000).startsWith(11_117, 11_047, 5_926);
-        assertThat(parts.get(1).examples()).hasSize(1_000).startsWith(3_414);
-        assertThat(parts.get(2).examples()).hasSize(50).startsWith(9_799).endsWith(6_899);
+        assertThat(outputFiles).extracting(SamplingStrategy.OutputFile::split).containsExactly("train", "test", "");
+        assertThat(outputFiles.get(0).examples()).hasSize(8_000).startsWith(11_117, 11_047, 5_926);
+        assertThat(outputFiles.get(1).examples()).hasSize(1_000).startsWith(3_414);
+        assertThat(outputFiles.get(2).examples()).hasSize(50).startsWith(9_799).endsWith(6_899);
     }
 }

@@ -20,10 +20,10 @@ class SourceOrderTest {
         "GSM8K_PROMPTS, main/test-00000-of-00001.parquet, test, 1",
         "WEBINSTRUCT, data/train-00000-of-00013.parquet, '', 0"
     })
-    void shouldDetectSplitsAndSubsets(FineTuningDataset set, Path file, String split, int rank) {
-        assertThat(set.order().includes(file)).isTrue();
-        assertThat(set.order().split(file)).isEqualTo(split);
-        assertThat(set.order().rank(file)).isEqualTo(rank);
+    void shouldDetectSplitsAndSubsets(FineTuningDataset dataset, Path file, String split, int rank) {
+        assertThat(dataset.order().includes(file)).isTrue();
+        assertThat(dataset.order().split(file)).isEqualTo(split);
+        assertThat(dataset.order().rank(file)).isEqualTo(rank);
     }
 
     @ParameterizedTest
@@ -36,7 +36,7 @@ class SourceOrderTest {
         "LOGIQA, LOGIQA/test_zh.txt",
         "ARC, dataset_infos.json"
     })
-    void shouldSkipFilesOutsideTheSplits(FineTuningDataset set, Path file) {
-        assertThat(set.order().includes(file)).isFalse();
+    void shouldSkipFilesOutsideTheSplits(FineTuningDataset dataset, Path file) {
+        assertThat(dataset.order().includes(file)).isFalse();
     }
 }

@@ -21,15 +21,15 @@ class ExampleGoldenTest {
 
     @Test
     void shouldGiveTheSameIdsAndLabels() throws IOException {
-        compare("qwen", "labels");
+        assertMatchesGolden("qwen", "labels");
     }
 
     @Test
-    void shouldLearnNoNewlineInTheOlderConvention() throws IOException {
-        compare("qwen-2024", "labels_without_final_newline");
+    void shouldMaskTheFinalNewlineWithTheQwen2024Template() throws IOException {
+        assertMatchesGolden("qwen-2024", "labels_without_final_newline");
     }
 
-    private void compare(String template, String labels) throws IOException {
+    private void assertMatchesGolden(String template, String labelsKey) throws IOException {
         JsonNode conversations = Goldens.json("model/sft/sft.json").path("conversations");
         String[] lines = new String[conversations.size()];
         for (int i = 0; i < lines.length; i++) {
@@ -38,19 +38,20 @@ class ExampleGoldenTest {
                     .set("messages", conversations.get(i).path("messages"))
                     .toString();
         }
-        Requests requests = new Requests();
+        RowsRequestBuilder requests = new RowsRequestBuilder();
         requests.tokenizer = Goldens.path("tokenizer");
         requests.template = template;
 
-        List<ExamplePreview.Sample> shown = requests.samples(Requests.file(folder, "chat.jsonl", lines));
+        List<ExamplePreview.Sample> samples =
+                requests.samples(RowsRequestBuilder.writeFile(folder, "chat.jsonl", lines));
 
-        assertThat(shown).hasSameSizeAs(lines);
+        assertThat(samples).hasSameSizeAs(lines);
         for (int i = 0; i < lines.length; i++) {
-            int[] row = shown.get(i).rows().get(0);
+            int[] row = samples.get(i).rows().get(0);
             assertThat(Arrays.stream(row).map(MarkedToken::id))
                     .containsExactly(box(Goldens.ints(conversations.get(i).path("qwen_ids"))));
             assertThat(Arrays.stream(row).map(token -> MarkedToken.isTarget(token) ? MarkedToken.id(token) : -100))
-                    .containsExactly(box(Goldens.ints(conversations.get(i).path(labels))));
+                    .containsExactly(box(Goldens.ints(conversations.get(i).path(labelsKey))));
         }
     }
 

@@ -29,13 +29,13 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.Goldens;
 
 class ExampleRowsTest {
-    private static final String GOOD = "{\"instruction\": \"One?\", \"output\": \"Two.\"}";
-    private static final int HEADER = ShardHeader.BYTES;
+    private static final String VALID_ROW = "{\"instruction\": \"One?\", \"output\": \"Two.\"}";
+    private static final int HEADER_BYTES = ShardHeader.BYTES;
 
     @TempDir
     private Path folder;
 
-    private final Requests requests = new Requests();
+    private final RowsRequestBuilder requests = new RowsRequestBuilder();
 
     @ParameterizedTest
     @CsvSource(
@@ -56,23 +56,24 @@ class ExampleRowsTest {
                 "{'instruction': 'One? | the record is not one JSON object at column 22: Unexpected end-of-input"
             })
     void shouldQuarantineInvalidRowsWithAReason(String row, String problem) throws IOException {
-        requests.maxBad = 0.5;
-        Path file = Requests.file(folder, "chat.jsonl", GOOD, row.replace('\'', '"'));
+        requests.maxInvalidFraction = 0.5;
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", VALID_ROW, row.replace('\'', '"'));
 
         RowsReport report = write(file);
 
         assertThat(report.examples().used()).isEqualTo(1);
         assertThat(report.examples().invalidCount()).isEqualTo(1);
-        String set = Files.readString(folder.resolve("out/quarantine.jsonl"));
-        assertThat(Goldens.JSON.readTree(set).path("problem").asText()).isEqualTo(problem);
-        assertThat(Goldens.JSON.readTree(set).path("file").asText()).isEqualTo(file.toString());
-        assertThat(Goldens.JSON.readTree(set).path("line").asInt()).isEqualTo(2);
+        String quarantineJson = Files.readString(folder.resolve("out/quarantine.jsonl"));
+        assertThat(Goldens.JSON.readTree(quarantineJson).path("problem").asText())
+                .isEqualTo(problem);
+        assertThat(Goldens.JSON.readTree(quarantineJson).path("file").asText()).isEqualTo(file.toString());
+        assertThat(Goldens.JSON.readTree(quarantineJson).path("line").asInt()).isEqualTo(2);
     }
 
     @Test
     void shouldRejectFilesWithTooManyInvalidRows() throws IOException {
-        Path file =
-                Requests.file(folder, "chat.jsonl", GOOD, GOOD, "{\"instruction\": \"One?\", \"output\": {}}", GOOD);
+        Path file = RowsRequestBuilder.writeFile(
+                folder, "chat.jsonl", VALID_ROW, VALID_ROW, "{\"instruction\": \"One?\", \"output\": {}}", VALID_ROW);
 
         assertThatThrownBy(() -> write(file))
                 .isInstanceOf(IOException.class)
@@ -85,8 +86,8 @@ class ExampleRowsTest {
 
     @Test
     void shouldRejectFilesWithoutUsableExamples() throws IOException {
-        requests.length = 8;
-        Path file = Requests.file(folder, "chat.jsonl", GOOD);
+        requests.maxLength = 8;
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", VALID_ROW);
 
         assertThatThrownBy(() -> write(file))
                 .hasMessageStartingWith(file + ": no example is left of it. ")
@@ -94,8 +95,8 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldLearnTheAnswersThatHaveAQuestion() throws IOException {
-        Path file = Requests.file(
+    void shouldTrainOnlyOnAssistantTurnsThatFollowAUserTurn() throws IOException {
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "chat.jsonl",
                 "{\"messages\": [{\"role\": \"assistant\", \"content\": \"Hello.\"}, {\"role\": \"user\", \"content\": \"One?\"},"
@@ -103,7 +104,7 @@ class ExampleRowsTest {
 
         RowsReport report = write(file);
 
-        assertThat(requests.text(rows("train-1", requests.length + 1).get(0)))
+        assertThat(requests.text(rows("train-1", requests.maxLength + 1).get(0)))
                 .endsWith("<|im_start|>assistant\nHello.<|im_end|>\n<|im_start|>user\nOne?<|im_end|>\n"
                         + "<|im_start|>assistant\n[Two.<|im_end|>\n]");
         assertThat(report.examples().notes())
@@ -112,11 +113,12 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldCutAndCountWhatHasNoAnswerLeft() throws IOException {
-        requests.tooLong = OverlengthPolicy.LLAMA_FACTORY;
-        requests.length = 6;
+    void shouldTruncateLongExamplesAndDropThoseWithNoTargetTokens() throws IOException {
+        requests.overlengthPolicy = OverlengthPolicy.LLAMA_FACTORY;
+        requests.maxLength = 6;
         String longer = "{\"instruction\": \"One?\", \"output\": \"" + "two ".repeat(90) + "\"}";
-        Path file = Requests.file(folder, "chat.jsonl", "{\"instruction\": \"One?\", \"output\": \"2\"}", longer);
+        Path file = RowsRequestBuilder.writeFile(
+                folder, "chat.jsonl", "{\"instruction\": \"One?\", \"output\": \"2\"}", longer);
 
         RowsReport report = write(file);
 
@@ -126,10 +128,10 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldLeaveOutEqualAnswersAndSetAsideDifferentPrompts() throws IOException {
+    void shouldDropIdenticalPairsAndQuarantineMismatchedPrompts() throws IOException {
         requests.kind = RunKind.DPO;
-        requests.maxBad = 0.5;
-        Path file = Requests.file(
+        requests.maxInvalidFraction = 0.5;
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "pairs.jsonl",
                 "{\"prompt\": \"One?\", \"chosen\": \"Two.\", \"rejected\": \"Three.\"}",
@@ -148,32 +150,32 @@ class ExampleRowsTest {
     @Test
     void shouldScorePairsInFixedSizeBatches() throws IOException {
         requests.kind = RunKind.DPO;
-        Path file = Requests.file(
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "pairs.jsonl",
                 IntStream.range(0, 19)
                         .mapToObj(i -> "{\"prompt\": \"" + i + "?\", \"chosen\": \"a\", \"rejected\": \"b\"}")
                         .toArray(String[]::new));
-        List<Integer> counts = new ArrayList<>();
+        List<Integer> batchSizes = new ArrayList<>();
         Path out = Files.createDirectory(folder.resolve("out"));
         ExampleRows.write(
-                requests.of(file),
+                requests.build(file),
                 DataSpec.Order.PERMUTED,
                 out,
                 (rows, count) -> {
-                    counts.add(count);
+                    batchSizes.add(count);
                     return new double[count];
                 },
                 RowsProgress.NONE);
-        assertThat(counts).containsExactly(16, 16, 6);
+        assertThat(batchSizes).containsExactly(16, 16, 6);
     }
 
     @Test
-    void shouldRefuseARightAnswerThatNoRewardCanRead() throws IOException {
+    void shouldRejectGroundTruthThatTheRewardCannotParse() throws IOException {
         requests.kind = RunKind.GRPO;
-        requests.answers =
+        requests.answerKeyRule =
                 row -> row.path("answer").asText().equals("many") ? "answer is \"many\"; expected a number" : "";
-        Path file = Requests.file(
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "prompts.jsonl",
                 "{\"prompt\": \"One?\", \"answer\": \"1\"}",
@@ -183,10 +185,10 @@ class ExampleRowsTest {
     }
 
     @Test
-    void shouldLeaveOutPromptsThatAreTooLongAndKeepWhatTheRewardNeeds() throws IOException {
+    void shouldDropOverlongPromptsAndKeepRowFieldsForTheReward() throws IOException {
         requests.kind = RunKind.GRPO;
-        requests.length = 40;
-        Path file = Requests.file(
+        requests.maxLength = 40;
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "prompts.jsonl",
                 "{\"prompt\": \"One?\", \"answer\": \"1\", \"level\": 3}",
@@ -206,7 +208,7 @@ class ExampleRowsTest {
     @Test
     void shouldRefuseATokenizerWithoutTheTemplatesTokens() throws IOException {
         requests.tokenizer = tokenizer("<|im_end|>", "<|over|>");
-        Path file = Requests.file(folder, "chat.jsonl", "no example at all");
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", "no example at all");
 
         assertThatThrownBy(() -> write(file))
                 .hasMessageContaining("has no token <|im_end|>, which data.template qwen needs");
@@ -215,11 +217,12 @@ class ExampleRowsTest {
     @Test
     void shouldTrainOnTheEndTokenEvenIfItIsThePadToken() throws IOException {
         requests.tokenizer = tokenizer("\"pad_token\": \"<|endoftext|>\"", "\"pad_token\": \"<|im_end|>\"");
-        Path file = Requests.file(folder, "chat.jsonl", GOOD);
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", VALID_ROW);
 
         write(file);
 
-        assertThat(requests.text(rows("train-1", requests.length + 1).get(0))).endsWith("[Two.<|im_end|>\n]");
+        assertThat(requests.text(rows("train-1", requests.maxLength + 1).get(0)))
+                .endsWith("[Two.<|im_end|>\n]");
     }
 
     /** Copies the project's tokenizer, replacing a string in its files. */
@@ -227,7 +230,7 @@ class ExampleRowsTest {
         Path copy = Files.createDirectory(folder.resolve("tokenizer"));
         boolean changed = false;
         for (String name : List.of("tokenizer.json", "tokenizer_config.json")) {
-            String text = Files.readString(Requests.TOKENIZER.resolve(name));
+            String text = Files.readString(RowsRequestBuilder.TOKENIZER.resolve(name));
             changed |= text.contains(target);
             Files.writeString(copy.resolve(name), text.replace(target, replacement));
         }
@@ -237,13 +240,13 @@ class ExampleRowsTest {
 
     @Test
     void shouldNeverPutAQuestionInBothSplits() throws IOException {
-        requests.share = 0.3;
+        requests.validationFraction = 0.3;
         String[] rows = IntStream.range(0, 200)
                 .mapToObj(i -> "{\"instruction\": \"" + (i % 2 == 0 ? "What is " : "what  is ") + i / 4
                         + "?\", \"output\": \"" + i + "\"}")
                 .toArray(String[]::new);
 
-        RowsReport report = write(Requests.file(folder, "chat.jsonl", rows));
+        RowsReport report = write(RowsRequestBuilder.writeFile(folder, "chat.jsonl", rows));
 
         Set<String> train = questions("train-1");
         Set<String> heldOut = questions("validation-1");
@@ -253,9 +256,9 @@ class ExampleRowsTest {
         assertThat(report.examples().used()).isEqualTo(200);
     }
 
-    private Set<String> questions(String set) throws IOException {
+    private Set<String> questions(String split) throws IOException {
         Set<String> questions = new HashSet<>();
-        for (int[] row : rows(set, requests.length + 1)) {
+        for (int[] row : rows(split, requests.maxLength + 1)) {
             questions.add(requests.text(row).replaceAll("(?s).*is (\\d+)\\?.*", "$1"));
         }
         return questions;
@@ -269,7 +272,7 @@ class ExampleRowsTest {
         for (int i = 0; i < 300; i++) {
             answers.add(i + " x".repeat(random.nextInt(40)));
         }
-        Path file = Requests.file(
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "chat.jsonl",
                 answers.stream()
@@ -278,19 +281,20 @@ class ExampleRowsTest {
 
         RowsReport report = write(file);
 
-        List<String> found = new ArrayList<>();
-        for (int[] row : rows("train-1", requests.length + 1)) {
+        List<String> unpackedAnswers = new ArrayList<>();
+        for (int[] row : rows("train-1", requests.maxLength + 1)) {
             for (int from = 0; from < row.length && !MarkedToken.isPadding(row[from]); ) {
                 assertThat(MarkedToken.isExampleStart(row[from])).isTrue();
                 int to = from + 1;
                 while (to < row.length && !MarkedToken.isExampleStart(row[to])) {
                     to++;
                 }
-                found.add(requests.text(Arrays.copyOfRange(row, from, to)).replaceAll("(?s).*\\[(.*)<.im_end.*", "$1"));
+                unpackedAnswers.add(
+                        requests.text(Arrays.copyOfRange(row, from, to)).replaceAll("(?s).*\\[(.*)<.im_end.*", "$1"));
                 from = to;
             }
         }
-        assertThat(found).containsExactlyInAnyOrderElementsOf(answers);
+        assertThat(unpackedAnswers).containsExactlyInAnyOrderElementsOf(answers);
         assertThat(report.train().get(0).examples()).isEqualTo(300);
         assertThat(report.train().get(0).samples()).isLessThan(160);
     }
@@ -298,7 +302,7 @@ class ExampleRowsTest {
     @Test
     void shouldGiveTheSameRowsForAnyNumberOfThreads() throws IOException {
         requests.packed = true;
-        Path file = Requests.file(
+        Path file = RowsRequestBuilder.writeFile(
                 folder,
                 "chat.jsonl",
                 IntStream.range(0, 2000)
@@ -308,16 +312,16 @@ class ExampleRowsTest {
         List<byte[]> shards = new ArrayList<>();
         for (int threads : new int[] {1, 3}) {
             Path out = Files.createDirectory(folder.resolve("out" + threads));
-            ExampleRows.write(requests.of(file), DataSpec.Order.PERMUTED, out, null, RowsProgress.NONE, threads);
+            ExampleRows.write(requests.build(file), DataSpec.Order.PERMUTED, out, null, RowsProgress.NONE, threads);
             shards.add(Files.readAllBytes(out.resolve("train-1/rows_0000000000.bin")));
         }
         assertThat(shards.get(0)).isEqualTo(shards.get(1));
     }
 
     @Test
-    void shouldNotLearnFromTheRestOfADamagedFile() throws IOException {
+    void shouldRejectAJsonFileWithTrailingGarbage() throws IOException {
         Path file = folder.resolve("chat.json");
-        Files.writeString(file, "[" + GOOD + ", " + GOOD + "] and more");
+        Files.writeString(file, "[" + VALID_ROW + ", " + VALID_ROW + "] and more");
         assertThatThrownBy(() -> write(file))
                 .hasMessageStartingWith(file + ", element 3: something follows the end of the array");
     }
@@ -325,17 +329,17 @@ class ExampleRowsTest {
     private RowsReport write(Path file) throws IOException {
         Path out = Files.createDirectory(folder.resolve("out"));
         return ExampleRows.write(
-                requests.of(file),
+                requests.build(file),
                 DataSpec.Order.PERMUTED,
                 out,
                 (rows, count) -> new double[] {0, 1},
                 RowsProgress.NONE);
     }
 
-    private List<int[]> rows(String set, int length) throws IOException {
-        byte[] shard = Files.readAllBytes(folder.resolve("out").resolve(set).resolve("rows_0000000000.bin"));
-        int[] all = new int[(shard.length - HEADER) / Integer.BYTES];
-        ByteBuffer.wrap(shard, HEADER, shard.length - HEADER)
+    private List<int[]> rows(String split, int length) throws IOException {
+        byte[] shard = Files.readAllBytes(folder.resolve("out").resolve(split).resolve("rows_0000000000.bin"));
+        int[] all = new int[(shard.length - HEADER_BYTES) / Integer.BYTES];
+        ByteBuffer.wrap(shard, HEADER_BYTES, shard.length - HEADER_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .asIntBuffer()
                 .get(all);

@@ -47,8 +47,8 @@ class ExampleSplitTest {
                 "passage,question,answer | Box # is %,Which colour has #?,%  | QUESTIONS | passage: {passage}~question: {question} | answer",
                 "url,title,text      | u#,Story #,Once there were # frogs    | DOCUMENTS | text |"
             })
-    void shouldFindTheColumns(String header, String row, DataLayout.Content content, String prompt, String answer)
-            throws IOException {
+    void shouldDetectPromptAndAnswerColumns(
+            String header, String row, DataLayout.Content content, String prompt, String answer) throws IOException {
         DataLayout layout = layout("rows.csv", header, row);
 
         assertThat(layout.content()).isEqualTo(content);
@@ -57,21 +57,23 @@ class ExampleSplitTest {
     }
 
     @Test
-    void shouldTakeProseWithCommasAsDocuments() throws IOException {
+    void shouldDetectProseWithCommasAsDocuments() throws IOException {
         assertThat(layout("story.txt", null, "On day #, the sky was %, and nobody minded.")
                         .content())
                 .isEqualTo(DataLayout.Content.DOCUMENTS);
     }
 
     @Test
-    void shouldKeepEveryFormOfAQuestionOnOneSideAndDropDuplicates() throws IOException {
+    void shouldKeepVariantsOfAQuestionInOneSplitAndDropDuplicates() throws IOException {
         DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,%\nIS  # EVEN?,maybe");
 
         ExampleSplit split = ExampleSplit.write(layout, RunKind.SFT, folder);
 
         assertThat(split.report()).contains("30 left out: duplicate of another row");
-        assertThat(numbers(ExampleSplit.HELD_OUT)).hasSize(10).doesNotContainAnyElementsOf(numbers(ExampleSplit.TRAIN));
-        assertThat(numbers(ExampleSplit.TRAIN)).hasSize(50);
+        assertThat(digitsPerRow(ExampleSplit.HELD_OUT))
+                .hasSize(10)
+                .doesNotContainAnyElementsOf(digitsPerRow(ExampleSplit.TRAIN));
+        assertThat(digitsPerRow(ExampleSplit.TRAIN)).hasSize(50);
     }
 
     @Test
@@ -79,17 +81,18 @@ class ExampleSplitTest {
         Path many =
                 layout("many.csv", "question,answer", "Is # even?,%").paths().get(0);
         String row = "{\"instruction\": \"Is 77 even?\", \"output\": \"no\", \"tools\": [{\"name\": \"%s\"}]}";
-        Path few = Requests.file(folder, "few.jsonl", row.replace("%s", "f1"), row.replace("%s", "f2"));
+        Path few = RowsRequestBuilder.writeFile(folder, "few.jsonl", row.replace("%s", "f1"), row.replace("%s", "f2"));
 
         ExampleSplit.write(DataLayout.of(List.of(many, few), Map.of(), false), RunKind.SFT, folder);
 
-        assertThat(Stream.concat(numbers(ExampleSplit.TRAIN).stream(), numbers(ExampleSplit.HELD_OUT).stream()))
+        assertThat(Stream.concat(
+                        digitsPerRow(ExampleSplit.TRAIN).stream(), digitsPerRow(ExampleSplit.HELD_OUT).stream()))
                 .hasSize(32)
                 .doesNotHaveDuplicates()
                 .contains("771", "772");
     }
 
-    private List<String> numbers(String file) throws IOException {
+    private List<String> digitsPerRow(String file) throws IOException {
         return Files.readAllLines(folder.resolve(file)).stream()
                 .map(line -> line.replaceAll("\\D", ""))
                 .toList();

@@ -15,27 +15,27 @@ import org.steelworks.core.spec.DataSpec;
  * tools/make_table_cases.py and has two rows per split.
  */
 class ExampleSplitsTest {
-    private static final Path SAVED = Path.of("src/test/resources/raw/tables/saved");
+    private static final Path SAVED_DATASET = Path.of("src/test/resources/raw/tables/saved");
 
     @TempDir
     private Path folder;
 
-    private final Requests requests = new Requests();
+    private final RowsRequestBuilder requests = new RowsRequestBuilder();
 
-    private List<String> origins(Path train) throws IOException {
+    private List<String> splitUsage(Path train) throws IOException {
         return requests.samples(train).stream()
-                .map(shown -> (shown.isTrain() ? "trains on " : "validates on ")
-                        + shown.file().getParent().getFileName())
+                .map(sample -> (sample.isTrain() ? "trains on " : "validates on ")
+                        + sample.file().getParent().getFileName())
                 .distinct()
                 .toList();
     }
 
     @Test
     void shouldTrainOnTheTrainSplitAndValidateOnTheValidationSplit() throws IOException {
-        RowsReport report =
-                ExampleRows.write(requests.of(SAVED), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE);
+        RowsReport report = ExampleRows.write(
+                requests.build(SAVED_DATASET), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE);
 
-        assertThat(origins(SAVED)).containsExactly("trains on train", "validates on validation");
+        assertThat(splitUsage(SAVED_DATASET)).containsExactly("trains on train", "validates on validation");
         assertThat(report.train()).extracting(RowsReport.RowSet::examples).containsExactly(2L);
         assertThat(report.validation()).extracting(RowsReport.RowSet::examples).containsExactly(2L);
         assertThat(String.join("\n", report.examples().input().lines()))
@@ -45,14 +45,15 @@ class ExampleSplitsTest {
 
     @Test
     void shouldPreferTheRecipesValidationData() throws IOException {
-        requests.validation.add(SAVED.resolve("test"));
+        requests.validation.add(SAVED_DATASET.resolve("test"));
 
-        assertThat(origins(SAVED)).containsExactly("trains on train", "validates on test");
+        assertThat(splitUsage(SAVED_DATASET)).containsExactly("trains on train", "validates on test");
     }
 
     @Test
-    void shouldTrainOnATestFileOnlyIfItIsNamed() throws IOException {
-        Path test = Requests.file(folder, "test.jsonl", "{\"question\": \"Who?\", \"answer\": \"Ann.\"}");
+    void shouldTrainOnATestFileOnlyIfPassedExplicitly() throws IOException {
+        Path test =
+                RowsRequestBuilder.writeFile(folder, "test.jsonl", "{\"question\": \"Who?\", \"answer\": \"Ann.\"}");
 
         assertThat(requests.samples(test)).hasSize(1);
         assertThatThrownBy(() -> requests.samples(folder)).hasMessageContainingAll("has no train split", "test.jsonl");

@@ -12,58 +12,59 @@ class RowLengthsTest {
     private static final String SHORT = "{\"instruction\": \"One?\", \"output\": \"Two.\"}";
     private static final String LONG = "{\"instruction\": \"One?\", \"output\": \"" + "Two. ".repeat(10) + "\"}";
     /** The tolerance for floating-point rounding in short sums. */
-    private static final double ROUNDING = 1e-9;
+    private static final double TOLERANCE = 1e-9;
 
     @TempDir
     private Path folder;
 
-    private final Requests requests = new Requests();
+    private final RowsRequestBuilder requests = new RowsRequestBuilder();
 
     private int length(Path file) throws IOException {
         return requests.samples(file).get(0).rows().get(0).length;
     }
 
     @Test
-    void sourcesCountByTheirWeightAndAMicroBatchByItsLongestRow() throws IOException {
-        Path many = Requests.file(folder, "many.jsonl", SHORT, SHORT, SHORT);
-        Path few = Requests.file(folder, "few.jsonl", LONG);
-        int shorter = length(many);
-        int longer = length(few);
-        requests.validation.add(few);
+    void shouldEstimateAMicroBatchsLongestRowFromSourceWeights() throws IOException {
+        Path shortRowsFile = RowsRequestBuilder.writeFile(folder, "many.jsonl", SHORT, SHORT, SHORT);
+        Path longRowFile = RowsRequestBuilder.writeFile(folder, "few.jsonl", LONG);
+        int shortLength = length(shortRowsFile);
+        int longLength = length(longRowFile);
+        requests.validation.add(longRowFile);
 
-        RowLengths.Splits sides = RowLengths.sample(requests.of(many, few));
+        RowLengths.Splits splits = RowLengths.sample(requests.build(shortRowsFile, longRowFile));
 
-        assertThat(sides.train().count()).hasValue(4);
-        assertThat(sides.train().expectedMaxLength(1)).isCloseTo((shorter + longer) / 2.0, within(ROUNDING));
+        assertThat(splits.train().count()).hasValue(4);
+        assertThat(splits.train().expectedMaxLength(1)).isCloseTo((shortLength + longLength) / 2.0, within(TOLERANCE));
         // Both rows of a micro-batch of two are short with probability 1/4.
-        assertThat(sides.train().expectedMaxLength(2)).isCloseTo((shorter + 3 * longer) / 4.0, within(ROUNDING));
-        assertThat(sides.train().expectedMaxLength(1e9)).isEqualTo(longer);
-        assertThat(sides.validation().count()).hasValue(1);
-        assertThat(sides.validation().expectedMaxLength(4)).isEqualTo(longer);
+        assertThat(splits.train().expectedMaxLength(2))
+                .isCloseTo((shortLength + 3 * longLength) / 4.0, within(TOLERANCE));
+        assertThat(splits.train().expectedMaxLength(1e9)).isEqualTo(longLength);
+        assertThat(splits.validation().count()).hasValue(1);
+        assertThat(splits.validation().expectedMaxLength(4)).isEqualTo(longLength);
     }
 
     @Test
     void packedExamplesShareRows() throws IOException {
-        Path file = Requests.file(folder, "chat.jsonl", SHORT, SHORT, SHORT, SHORT);
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", SHORT, SHORT, SHORT, SHORT);
         int length = length(file);
-        requests.length = 2 * length + 1;
+        requests.maxLength = 2 * length + 1;
         requests.packed = true;
 
-        RowLengths train = RowLengths.sample(requests.of(file)).train();
+        RowLengths train = RowLengths.sample(requests.build(file)).train();
 
         assertThat(train.count()).hasValue(2);
         assertThat(train.expectedMaxLength(1)).isEqualTo(2 * length);
     }
 
     @Test
-    void aLargeSourceIsReadInPartAndItsRowsAreNotCounted() throws IOException {
-        Path file = Requests.file(folder, "chat.jsonl", SHORT, SHORT, LONG);
+    void shouldSampleALargeSourceAndLeaveTheCountUnknown() throws IOException {
+        Path file = RowsRequestBuilder.writeFile(folder, "chat.jsonl", SHORT, SHORT, LONG);
 
-        RowLengths.Splits sides = RowLengths.sample(requests.of(file), 2);
+        RowLengths.Splits splits = RowLengths.sample(requests.build(file), 2);
 
-        assertThat(sides.train().count()).isEmpty();
-        assertThat(sides.train().sourceRows()).containsExactly(3L);
-        assertThat(sides.train().expectedMaxLength(100)).isEqualTo(length(file));
-        assertThat(sides.validation().count()).hasValue(0);
+        assertThat(splits.train().count()).isEmpty();
+        assertThat(splits.train().sourceRows()).containsExactly(3L);
+        assertThat(splits.train().expectedMaxLength(100)).isEqualTo(length(file));
+        assertThat(splits.validation().count()).hasValue(0);
     }
 }

@@ -28,7 +28,7 @@ class TemplateEncoderTest {
     @TempDir
     private Path folder;
 
-    private final Requests requests = new Requests();
+    private final RowsRequestBuilder requests = new RowsRequestBuilder();
 
     /** A Mistral-style format, which trims the content and has no token before an answer. */
     @Test
@@ -40,7 +40,7 @@ class TemplateEncoderTest {
 
     /** The model generates the reasoning block itself, and earlier answers are rendered without one. */
     @Test
-    void shouldLearnWhatTheTemplatePutsInFrontOfAnAnswer() throws IOException {
+    void shouldTrainOnTheTemplatesAnswerPrefix() throws IOException {
         assertThat(text("{% for m in messages %}<|im_start|>{{ m.role }}\n"
                         + "{% if m.role == 'assistant' and loop.last %}<think></think>{% endif %}{{ m.content }}<|im_end|>"
                         + "{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}"))
@@ -52,10 +52,11 @@ class TemplateEncoderTest {
      * prompt.
      */
     @Test
-    void shouldGiveTheIdsOfTheWholeText() throws IOException {
+    void shouldMatchTheTokenizationOfTheFullText() throws IOException {
         text("{% for m in messages %}{% if m.role == 'user' %}Q: {{ m.content }} A:"
                 + "{% else %} {{ m.content }}<|im_end|>{% endif %}{% endfor %}");
-        Path rows = Requests.file(folder, "one.jsonl", "{\"instruction\": \"Where?\", \"output\": \"the sea\"}");
+        Path rows = RowsRequestBuilder.writeFile(
+                folder, "one.jsonl", "{\"instruction\": \"Where?\", \"output\": \"the sea\"}");
 
         int[] row = requests.samples(rows).get(0).rows().get(0);
 
@@ -68,7 +69,7 @@ class TemplateEncoderTest {
 
     /** The format of Zephyr and TinyLlama. */
     @Test
-    void shouldTakeRoleLinesThatArePlainText() throws IOException {
+    void shouldAcceptPlainTextRoleHeaders() throws IOException {
         assertThat(text("{% for m in messages %}<|{{ m.role }}|>\n{{ m.content }}<|im_end|>{% endfor %}"))
                 .endsWith("{<|assistant|>\nThree.<|im_end|>}");
     }
@@ -78,10 +79,10 @@ class TemplateEncoderTest {
      * must agree.
      */
     @Test
-    void shouldExportATemplateThatWritesToolsAsQwenDoes() throws IOException {
+    void shouldRenderToolsIdenticallyInTrainingAndInTheExportedTemplate() throws IOException {
         JsonNode tools = new ObjectMapper().readTree("[{\"name\": \"潮\", \"parameters\": {\"n\": [1, 2.5]}}]");
         ToolCall call = new ToolCall("潮", tools.get(0).get("parameters"));
-        ParsedConversation talk = new ParsedConversation(
+        ParsedConversation conversation = new ParsedConversation(
                 List.of(
                         new ChatMessage("user", "When?"),
                         new ChatMessage("assistant", "", List.of(call, call)),
@@ -94,13 +95,16 @@ class TemplateEncoderTest {
                 .text();
 
         try (Tokenizer tokenizer = Tokenizer.open(requests.tokenizer)) {
-            int[] trained = EncodedTurn.concatenate(ChatEncoders.of(requests.of(), tokenizer)
-                    .encodeConversation(talk, List.of(true, true), false, Integer.MAX_VALUE)
+            int[] trainingIds = EncodedTurn.concatenate(ChatEncoders.of(requests.build(), tokenizer)
+                    .encodeConversation(conversation, List.of(true, true), false, Integer.MAX_VALUE)
                     .samples()
                     .get(0));
             assertThat(ModelTemplate.of(exported, Map.of())
-                            .render(new ChatRequest(talk.messages(), tools, Map.of()), false, ModelTemplate.FIXED_DATE))
-                    .hasToString(tokenizer.decode(trained, false));
+                            .render(
+                                    new ChatRequest(conversation.messages(), tools, Map.of()),
+                                    false,
+                                    ModelTemplate.FIXED_DATE))
+                    .hasToString(tokenizer.decode(trainingIds, false));
         }
     }
 
@@ -115,7 +119,7 @@ class TemplateEncoderTest {
 
     private String text(String template) throws IOException {
         requests.useTemplate(folder, template);
-        Path rows = Requests.file(folder, "rows.jsonl", ROW);
+        Path rows = RowsRequestBuilder.writeFile(folder, "rows.jsonl", ROW);
         String text = requests.text(requests.samples(rows).get(0).rows().get(0));
         return text.replace("[INST]", "(INST)")
                 .replace("[/INST]", "(/INST)")

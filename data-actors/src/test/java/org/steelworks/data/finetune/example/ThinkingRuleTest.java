@@ -21,20 +21,19 @@ import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.tokens.ChatTemplateText;
 
 class ThinkingRuleTest {
-    private static final String EMPTY = "<think>\n\n</think>\n\n";
+    private static final String EMPTY_THINK_BLOCK = "<think>\n\n</think>\n\n";
 
     static Stream<Arguments> generationPrompts() {
         return Stream.of(
                 Arguments.of("'<think></think>' if enable_thinking is false else ''", "", "<think></think>"),
                 Arguments.of("'<think>' if thinking else '</think>'", "<think>", "</think>"),
-                Arguments.of("'<think>\\n'", "<think>\n", EMPTY),
-                Arguments.of("''.split('</think>')[-1]", "", EMPTY));
+                Arguments.of("'<think>\\n'", "<think>\n", EMPTY_THINK_BLOCK),
+                Arguments.of("''.split('</think>')[-1]", "", EMPTY_THINK_BLOCK));
     }
 
     @ParameterizedTest
     @MethodSource("generationPrompts")
-    void shouldSetADefaultThatRequestsAndLaterChoicesOverride(String expression, String whenOn, String whenOff)
-            throws IOException {
+    void shouldSetAnOverridableThinkingDefault(String expression, String whenOn, String whenOff) throws IOException {
         ChatTemplateText on = apply(template(expression), Thinking.ON);
         ChatTemplateText off = apply(template(expression), Thinking.OFF);
 
@@ -53,7 +52,7 @@ class ThinkingRuleTest {
     }
 
     @Test
-    void shouldRefuseOnlyOnForATemplateWithoutThinking() throws IOException {
+    void shouldRejectEnablingThinkingIfTheTemplateLacksIt() throws IOException {
         for (ChatTemplateText plain : List.of(template("''"), template("'<think></think>'"))) {
             assertThat(apply(plain, Thinking.OFF)).isEqualTo(plain);
             assertThatThrownBy(() -> apply(plain, Thinking.ON))
@@ -71,10 +70,11 @@ class ThinkingRuleTest {
         return ThinkingRule.apply(template, thinking, "data.thinking");
     }
 
-    private static String render(ChatTemplateText template, Map<String, JsonNode> options, boolean isPrompt) {
+    private static String render(
+            ChatTemplateText template, Map<String, JsonNode> options, boolean addGenerationPrompt) {
         ChatRequest request = new ChatRequest(List.of(new ChatMessage("user", "Hi")), null, options);
         return ModelTemplate.of(template.text(), Map.of())
-                .render(request, isPrompt, LocalDateTime.of(2000, 1, 1, 0, 0))
+                .render(request, addGenerationPrompt, LocalDateTime.of(2000, 1, 1, 0, 0))
                 .toString();
     }
 }

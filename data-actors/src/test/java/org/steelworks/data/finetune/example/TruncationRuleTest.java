@@ -25,9 +25,9 @@ class TruncationRuleTest {
         "114, 122, 118, 58, 60"
     })
     void shouldTruncateLikeLlamaFactory(int source, int target, int budget, int expectedSource, int expectedTarget) {
-        int kept = TruncationRule.target(source, target, budget);
-        assertThat(kept).isEqualTo(expectedTarget);
-        assertThat(TruncationRule.source(source, kept, budget)).isEqualTo(expectedSource);
+        int targetLength = TruncationRule.target(source, target, budget);
+        assertThat(targetLength).isEqualTo(expectedTarget);
+        assertThat(TruncationRule.source(source, targetLength, budget)).isEqualTo(expectedSource);
     }
 
     @Test

@@ -40,9 +40,9 @@ class FieldRuleTest {
                 "WANJUAN | {\"q_main\": \"a\"} | false",
                 "WANJUAN | {\"q_main\": null} | false"
             })
-    void shouldSayWhyARowIsUnusable(FieldRule rule, String row, boolean stops) {
+    void shouldReportWhyARowIsUnusable(FieldRule rule, String row, boolean fatalInSteelLlm) {
         assertThat(rule.read(row)).isInstanceOfSatisfying(FieldRule.Unusable.class, unusable -> {
-            assertThat(unusable.fatalInSteelLlm()).isEqualTo(stops);
+            assertThat(unusable.fatalInSteelLlm()).isEqualTo(fatalInSteelLlm);
             assertThat(unusable.reason()).isNotBlank();
         });
     }

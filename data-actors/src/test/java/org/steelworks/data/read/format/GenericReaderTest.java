@@ -63,7 +63,7 @@ class GenericReaderTest {
                 "{'问题': 'Q', '回答': 'A'}",
                 "{'title': 'Q', 'answer': 'A'}"
             })
-    void shouldReadTheUsualFormsOfAQuestionWithItsAnswer(String json) {
+    void shouldReadCommonChatAndQaSchemas(String json) {
         assertThat(read(json)).isEqualTo(chat("user:Q", "assistant:A"));
     }
 
@@ -82,7 +82,7 @@ class GenericReaderTest {
     }
 
     @Test
-    void shouldMakeNoDocumentWithoutText() {
+    void shouldSkipOrRejectRecordsWithoutText() {
         assertThat(read("{'conversations': []}")).isEqualTo(new RawRecord.Skipped("no turn has text"));
         assertThat(read("{'instruction': '', 'output': ' '}")).isEqualTo(new RawRecord.Skipped("no turn has text"));
         assertThat(read("{'text': ' '}")).isEqualTo(new RawRecord.Skipped("text is blank"));
@@ -93,7 +93,7 @@ class GenericReaderTest {
     }
 
     @Test
-    void shouldChooseTheFirstNamedFieldThatARecordHas() {
+    void shouldUseTheFirstConfiguredTextFieldPresent() {
         TextField field = new TextField("body, data.words");
 
         assertThat(read("{'body': 'B', 'text': 'T'}", field)).isEqualTo(new RawRecord.Text("B"));

@@ -20,7 +20,7 @@ class DatasetFolderTest {
 
     private final SkippedFiles skipped = new SkippedFiles();
 
-    private void create(String names) throws IOException {
+    private void createFiles(String names) throws IOException {
         for (String name : names.split(" ")) {
             Files.createDirectories(folder.resolve(name).getParent());
             Files.writeString(folder.resolve(name), "{}");
@@ -45,16 +45,16 @@ class DatasetFolderTest {
         "test.jsonl, '', ''"
     })
     void shouldFindSplitsByName(String files, String train, String validation) throws IOException {
-        create(files);
-        DatasetFolder set = DatasetFolder.of(folder, skipped);
+        createFiles(files);
+        DatasetFolder dataset = DatasetFolder.of(folder, skipped);
 
-        assertThat(names(set.forTraining(true))).isEqualTo(train);
-        assertThat(names(set.of(Split.VALIDATION))).isEqualTo(validation);
+        assertThat(names(dataset.forTraining(true))).isEqualTo(train);
+        assertThat(names(dataset.of(Split.VALIDATION))).isEqualTo(validation);
     }
 
     @Test
     void shouldFollowTheDefaultConfigOfTheReadme() throws IOException {
-        create("en/a1.csv en/deep/a2.csv en/b.csv en/c.csv zh/train.csv");
+        createFiles("en/a1.csv en/deep/a2.csv en/b.csv en/c.csv zh/train.csv");
         Files.writeString(
                 folder.resolve("README.md"),
                 """
@@ -70,10 +70,10 @@ class DatasetFolderTest {
                   - {split: test, path: "*/c.???"}
                 ---
                 """);
-        DatasetFolder set = DatasetFolder.of(folder, skipped);
+        DatasetFolder dataset = DatasetFolder.of(folder, skipped);
 
-        assertThat(names(set.forTraining(true))).isEqualTo("en/a1.csv en/deep/a2.csv");
-        assertThat(names(set.of(Split.VALIDATION))).isEqualTo("en/b.csv");
+        assertThat(names(dataset.forTraining(true))).isEqualTo("en/a1.csv en/deep/a2.csv");
+        assertThat(names(dataset.of(Split.VALIDATION))).isEqualTo("en/b.csv");
         assertThat(String.join("\n", skipped.summarize()))
                 .contains(
                         "c.csv was skipped: it is in the test split",
@@ -81,8 +81,8 @@ class DatasetFolderTest {
     }
 
     @Test
-    void shouldReadOnlyWhatASavedDataSetLists() throws IOException {
-        create("data-00000-of-00001.arrow cache-1f.arrow dataset_info.json");
+    void shouldReadOnlyTheFilesListedInStateJson() throws IOException {
+        createFiles("data-00000-of-00001.arrow cache-1f.arrow dataset_info.json");
         Files.writeString(
                 folder.resolve("state.json"), "{\"_data_files\": [{\"filename\": \"data-00000-of-00001.arrow\"}]}");
 
@@ -94,7 +94,7 @@ class DatasetFolderTest {
 
     @Test
     void shouldReadASplitFolderThatIsGivenDirectly() throws IOException {
-        create("test/test-0.jsonl");
+        createFiles("test/test-0.jsonl");
 
         assertThat(names(DatasetFolder.of(folder.resolve("test"), skipped).forTraining(true)))
                 .isEqualTo("test/test-0.jsonl");
@@ -102,7 +102,7 @@ class DatasetFolderTest {
 
     @Test
     void shouldHoldOutSplitsWhateverTheFolderIsCalled() throws IOException {
-        create("dev/train.jsonl dev/val.jsonl");
+        createFiles("dev/train.jsonl dev/val.jsonl");
         Path root = folder.resolve("dev");
         List<Path> all = FolderFiles.of(root, NameRule.ANY, skipped);
 
@@ -111,19 +111,19 @@ class DatasetFolderTest {
     }
 
     @Test
-    void shouldKeepDocumentsOfACorpusWhateverTheirNames() throws IOException {
-        create("evaluation.md test.jsonl test/a.txt train.md");
-        assertThat(corpus()).isEqualTo("evaluation.md test.jsonl test/a.txt train.md");
+    void shouldNotTreatTextDocumentsAsHeldOutSplits() throws IOException {
+        createFiles("evaluation.md test.jsonl test/a.txt train.md");
+        assertThat(corpusFileNames()).isEqualTo("evaluation.md test.jsonl test/a.txt train.md");
 
-        create("train.jsonl more.jsonl");
-        assertThat(corpus()).isEqualTo("evaluation.md more.jsonl test/a.txt train.jsonl train.md");
+        createFiles("train.jsonl more.jsonl");
+        assertThat(corpusFileNames()).isEqualTo("evaluation.md more.jsonl test/a.txt train.jsonl train.md");
         assertThat(skipped.summarize())
                 .singleElement()
                 .asString()
                 .contains("test.jsonl was skipped: it is in the test split");
     }
 
-    private String corpus() throws IOException {
+    private String corpusFileNames() throws IOException {
         return names(DatasetFolder.withoutHeldOut(folder, FolderFiles.of(folder, NameRule.ANY, skipped), skipped));
     }
 }

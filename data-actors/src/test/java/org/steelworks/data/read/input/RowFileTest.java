@@ -61,7 +61,7 @@ class RowFileTest {
     }
 
     @Test
-    void shouldReadTheCellsOfAWorkbookAndReportTheRest() throws IOException {
+    void shouldReadWorkbookCellsAndReportSkippedSheetsAndErrors() throws IOException {
         assertThat(rows(TABLES.resolve("cells.xlsx")))
                 .containsExactly(
                         "{'Question':'Which wheel turns?','Answer':'水车 & <gear>\\r\\n  _x0041_','System':'Be brief.'}",
@@ -93,7 +93,7 @@ class RowFileTest {
     }
 
     @Test
-    void shouldNameAFormulaWithoutAResult() throws IOException {
+    void shouldReportAFormulaWithoutACachedResult() throws IOException {
         assertThat(rows(TABLES.resolve("unsaved-formula.xlsx")))
                 .hasSize(2)
                 .last()
@@ -103,39 +103,40 @@ class RowFileTest {
 
     @ParameterizedTest
     @CsvSource({"old.xls,old Excel format", "encrypted.xlsx,encrypted with a password"})
-    void shouldRefuseOtherWorkbooksByName(String name, String cause) {
+    void shouldRejectLegacyAndEncryptedWorkbooks(String name, String cause) {
         assertThatThrownBy(() -> rows(TABLES.resolve(name))).hasMessageContainingAll(name, cause, "save it");
     }
 
     @Test
-    void shouldRefuseAWorkbookThatDeclaresMoreThanTheLimit() throws IOException {
-        byte[] book = Files.readAllBytes(TABLES.resolve("cells.xlsx"));
-        int entry = new String(book, StandardCharsets.ISO_8859_1).indexOf("PK\1\2");
-        ByteBuffer.wrap(book).order(ByteOrder.LITTLE_ENDIAN).putInt(entry + 24, 1 << 30);
+    void shouldRejectAWorkbookWhoseUncompressedSizeExceedsTheLimit() throws IOException {
+        byte[] workbook = Files.readAllBytes(TABLES.resolve("cells.xlsx"));
+        int entry = new String(workbook, StandardCharsets.ISO_8859_1).indexOf("PK\1\2");
+        ByteBuffer.wrap(workbook).order(ByteOrder.LITTLE_ENDIAN).putInt(entry + 24, 1 << 30);
 
-        assertThatThrownBy(() -> rows(Files.write(folder.resolve("large.xlsx"), book)))
+        assertThatThrownBy(() -> rows(Files.write(folder.resolve("large.xlsx"), workbook)))
                 .hasMessageContaining("large.xlsx: the workbook expands to more than 256 MiB plus 200 times its size");
     }
 
     @Test
-    void shouldNotLoadEntitiesOfAWorkbook() throws IOException {
+    void shouldNotResolveExternalXmlEntities() throws IOException {
         Path secret = Files.writeString(folder.resolve("secret"), "secret");
-        Path book = folder.resolve("entity.xlsx");
-        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(book))) {
+        Path workbook = folder.resolve("entity.xlsx");
+        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(workbook))) {
             zip.putNextEntry(new ZipEntry("xl/workbook.xml"));
             zip.write(("<!DOCTYPE w [<!ENTITY e SYSTEM '" + secret.toUri() + "'>]><w>&e;</w>").getBytes(UTF_8));
         }
 
-        assertThatThrownBy(() -> rows(book)).hasMessageContaining("its part xl/workbook.xml is invalid");
+        assertThatThrownBy(() -> rows(workbook)).hasMessageContaining("its part xl/workbook.xml is invalid");
     }
 
     @ParameterizedTest
     @CsvSource({"cells.xlsx,truncated", "calls.parquet,truncated", "saved/test/data-00000-of-00001.arrow,truncated"})
     void shouldRefuseATruncatedFile(String name, String cause) throws IOException {
-        byte[] whole = Files.readAllBytes(TABLES.resolve(name));
-        Path cut = Files.write(folder.resolve(Path.of(name).getFileName()), Arrays.copyOf(whole, whole.length - 30));
+        byte[] bytes = Files.readAllBytes(TABLES.resolve(name));
+        Path truncated =
+                Files.write(folder.resolve(Path.of(name).getFileName()), Arrays.copyOf(bytes, bytes.length - 30));
 
-        assertThatThrownBy(() -> rows(cut)).hasMessageContainingAll(cut.toString(), cause);
+        assertThatThrownBy(() -> rows(truncated)).hasMessageContainingAll(truncated.toString(), cause);
     }
 
     @ParameterizedTest
@@ -162,18 +163,18 @@ class RowFileTest {
     void shouldFindATextFieldInAParquetStruct() throws Exception {
         Path path = TABLES.resolve("struct.parquet");
         TextField field = new TextField("Page.body");
-        FormatDetector.Detection found =
+        FormatDetector.Detection detection =
                 new FormatDetector("struct.parquet", path, field, TextFileOptions.DEFAULT, 1000).detect();
-        ReadOptions reading = ReadOptions.whole(1000, ReadingRules.CORRECTED);
+        ReadOptions readOptions = ReadOptions.whole(1000, ReadingRules.CORRECTED);
 
         try (RecordSource records = OpenRecords.open(
                         path,
                         "struct.parquet",
-                        found.container(),
-                        found.format().columns(field),
-                        reading)
+                        detection.container(),
+                        detection.format().columns(field),
+                        readOptions)
                 .records()) {
-            assertThat(found.format().parser(ReadingRules.CORRECTED, field).parse(records.next()))
+            assertThat(detection.format().parser(ReadingRules.CORRECTED, field).parse(records.next()))
                     .isEqualTo(new RawRecord.Text("Oats."));
         }
         assertThat(rows(path))
@@ -189,7 +190,7 @@ class RowFileTest {
                 "User,Ann\nquestion,answer\n\"Why, then?\",5\" nails\nquestion,answer\n",
                 "```csv\nquestion\tanswer\nWhy, then?\t5\" nails\n```\n"
             })
-    void shouldReadCsvAsProgramsSaveIt(String text) throws IOException {
+    void shouldReadCommonCsvDialects(String text) throws IOException {
         assertThat(csv(text)).containsExactly("{'question':'Why, then?','answer':'5\\' nails'}");
     }
 
@@ -200,7 +201,7 @@ class RowFileTest {
     }
 
     @Test
-    void shouldNotMoveOrReplaceCells() throws IOException {
+    void shouldNotMisalignOrOverwriteCellsOfMalformedCsv() throws IOException {
         assertThat(csv("question,answer\nWhy, then?,Because.\n"))
                 .containsExactly(", row 2: has 3 fields, the first row names 2; quote fields that hold separators");
         assertThat(csv("question,answer,answer\nWhy?,So.,Thus.\n"))
@@ -214,7 +215,7 @@ class RowFileTest {
             delimiter = '|',
             quoteCharacter = '~',
             value = {"```json|code fence", "// rows|comment", "{\"a\": 1},|trailing comma", "{'a': 1}|double quotes"})
-    void shouldNameMistakesInTypedJson(String line, String cause) {
+    void shouldExplainMistakesInHandwrittenJson(String line, String cause) {
         RawLine row = new RawLine(1, 0, line.getBytes(UTF_8), "", false);
 
         assertThat(JsonRow.of(row, ReadingRules.CORRECTED).problem()).contains(cause);
@@ -222,7 +223,7 @@ class RowFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{\"a\": 1}{\"a\": 2}", "{\"a\": [1", "{\"a\": [1}", "{\"a\": 1}}", "{\"a\": +1}", "deep"})
-    void shouldNotNameTheParsersClasses(String line) {
+    void shouldHideParserInternalsInErrorMessages(String line) {
         RawLine row = new RawLine(1, 0, line.replace("deep", "[".repeat(300)).getBytes(UTF_8), "", false);
 
         assertThat(JsonRow.of(row, ReadingRules.CORRECTED).problem())
@@ -231,31 +232,31 @@ class RowFileTest {
     }
 
     @Test
-    void shouldNotTakeARowOfLabelsForTheHeader() throws IOException {
+    void shouldNotMistakeADataRowForTheHeader() throws IOException {
         assertThat(csv("text,by,kind\nThe mill stood still.,human,story\n"))
                 .containsExactly("{'text':'The mill stood still.','by':'human','kind':'story'}");
     }
 
     @Test
-    void shouldNameNulBytes() {
+    void shouldReportNulBytes() {
         assertThatThrownBy(() -> csv("question,answer\nWho?\0,Ann\n")).hasMessageContaining("NUL bytes");
     }
 
     @Test
-    void shouldNameAGitLfsPointer() {
+    void shouldReportAGitLfsPointer() {
         assertThatThrownBy(() -> csv("version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 9\n"))
                 .hasMessageContaining("git lfs pull");
     }
 
     @ParameterizedTest
     @CsvSource({"<w><!--,--></w>", "<w a=\",\"/>", "<w><![CDATA[,]]></w>"})
-    void shouldRefuseXmlThatTheParserWouldHoldInMemory(String before, String after) throws IOException {
-        Path book = folder.resolve("long.xlsx");
-        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(book))) {
+    void shouldRejectOversizedXmlTokens(String before, String after) throws IOException {
+        Path workbook = folder.resolve("long.xlsx");
+        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(workbook))) {
             zip.putNextEntry(new ZipEntry("xl/workbook.xml"));
             zip.write((before + "a".repeat(17 << 20) + after).getBytes(UTF_8));
         }
-        assertThatThrownBy(() -> rows(book))
+        assertThatThrownBy(() -> rows(workbook))
                 .hasMessageContainingAll("long.xlsx", "xl/workbook.xml", "more than 16 MiB");
     }
 }

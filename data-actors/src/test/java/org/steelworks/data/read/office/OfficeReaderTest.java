@@ -30,7 +30,7 @@ class OfficeReaderTest {
     @TempDir
     Path folder;
 
-    private Path word(String... paragraphs) throws IOException {
+    private Path writeDocx(String... paragraphs) throws IOException {
         Path file = folder.resolve("letter.docx");
         try (XWPFDocument document = new XWPFDocument();
                 OutputStream out = Files.newOutputStream(file)) {
@@ -42,17 +42,17 @@ class OfficeReaderTest {
         return file;
     }
 
-    private Path pdf(String text, String password) throws IOException {
+    private Path writePdf(String text, String password) throws IOException {
         Path file = folder.resolve("page.pdf");
         try (PDDocument document = new PDDocument()) {
             PDPage page = new PDPage();
             document.addPage(page);
-            try (PDPageContentStream words = new PDPageContentStream(document, page)) {
-                words.beginText();
-                words.setFont(new PDType1Font(Standard14Fonts.FontName.HELVETICA), 12);
-                words.newLineAtOffset(50, 700);
-                words.showText(text);
-                words.endText();
+            try (PDPageContentStream contentStream = new PDPageContentStream(document, page)) {
+                contentStream.beginText();
+                contentStream.setFont(new PDType1Font(Standard14Fonts.FontName.HELVETICA), 12);
+                contentStream.newLineAtOffset(50, 700);
+                contentStream.showText(text);
+                contentStream.endText();
             }
             if (!password.isEmpty()) {
                 document.protect(new StandardProtectionPolicy("owner", password, new AccessPermission()));
@@ -62,26 +62,26 @@ class OfficeReaderTest {
         return file;
     }
 
-    private Path book() throws IOException {
+    private Path writeEpub() throws IOException {
         Path file = folder.resolve("book.epub");
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(file))) {
-            entry(zip, "mimetype", "application/epub+zip");
-            entry(
+            addZipEntry(zip, "mimetype", "application/epub+zip");
+            addZipEntry(
                     zip,
                     "META-INF/container.xml",
                     "<container xmlns=\"urn:oasis:names:tc:opendocument:xmlns:container\" version=\"1.0\"><rootfiles>"
                             + "<rootfile full-path=\"b.opf\" media-type=\"application/oebps-package+xml\"/></rootfiles></container>");
-            entry(
+            addZipEntry(
                     zip,
                     "b.opf",
                     "<package xmlns=\"http://www.idpf.org/2007/opf\" version=\"2.0\"><manifest><item id=\"a\" href=\"a.xhtml\""
                             + " media-type=\"application/xhtml+xml\"/></manifest><spine><itemref idref=\"a\"/></spine></package>");
-            entry(zip, "a.xhtml", CHAPTER);
+            addZipEntry(zip, "a.xhtml", CHAPTER);
         }
         return file;
     }
 
-    private static void entry(ZipOutputStream zip, String name, String content) throws IOException {
+    private static void addZipEntry(ZipOutputStream zip, String name, String content) throws IOException {
         zip.putNextEntry(new ZipEntry(name));
         zip.write(content.getBytes(UTF_8));
         zip.closeEntry();
@@ -91,13 +91,13 @@ class OfficeReaderTest {
     void shouldReadDocumentsInSequenceAndExplainFailures() throws Exception {
         OfficeReader reader = new OfficeReader(60);
 
-        assertThat(reader.read(word("春天来了。", "Birds sing.")).text().split("\\s+"))
+        assertThat(reader.read(writeDocx("春天来了。", "Birds sing.")).text().split("\\s+"))
                 .containsExactly("春天来了。", "Birds", "sing.");
-        assertThat(reader.read(pdf("Birds sing.", "")).text()).isEqualTo("Birds sing.");
-        assertThat(reader.read(book()).text()).contains("第一章，小鸟在唱歌。");
-        assertThatThrownBy(() -> reader.read(pdf("Birds sing.", "secret")))
+        assertThat(reader.read(writePdf("Birds sing.", "")).text()).isEqualTo("Birds sing.");
+        assertThat(reader.read(writeEpub()).text()).contains("第一章，小鸟在唱歌。");
+        assertThatThrownBy(() -> reader.read(writePdf("Birds sing.", "secret")))
                 .hasMessageContaining("protected by a password");
-        assertThatThrownBy(() -> reader.read(word())).hasMessageContaining("holds no text");
+        assertThatThrownBy(() -> reader.read(writeDocx())).hasMessageContaining("holds no text");
         Path broken = Files.write(folder.resolve("broken.pdf"), "%PDF-1.4 and nothing more".getBytes(UTF_8));
         assertThatThrownBy(() -> reader.read(broken)).isInstanceOf(OfficeReader.ExtractionFailed.class);
     }
@@ -105,7 +105,7 @@ class OfficeReaderTest {
     @Test
     void shouldTimeOutAndReadTheNextDocument() throws Exception {
         OfficeReader zeroTimeoutReader = new OfficeReader(0);
-        Path file = word("Birds sing.");
+        Path file = writeDocx("Birds sing.");
 
         assertThatThrownBy(() -> zeroTimeoutReader.read(file))
                 .hasMessage("reading it made no progress for 0 s; export it again or split it");

@@ -38,7 +38,7 @@ class OfficeTextTest {
         return file;
     }
 
-    private Path book(String name, String content) throws IOException {
+    private Path writeEpub(String name, String content) throws IOException {
         return zip(
                 "META-INF/container.xml",
                 CONTAINER,
@@ -56,9 +56,9 @@ class OfficeTextTest {
     }
 
     @Test
-    void shouldReadOnlyTheSpineInItsOrderWithNamedEntities() throws IOException {
+    void shouldReadEpubChaptersInSpineOrderAndDecodeEntities() throws IOException {
         OfficeText text =
-                OfficeText.extract(book("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
+                OfficeText.extract(writeEpub("t/a a.xhtml", "<p>5 m<sup>2</sup><span epub:type='pagebreak'>7</span>"));
 
         assertThat(text.text()).isEqualTo("Zoë paid £5…\n\nA tip\n\n5 m^2");
         assertThat(text.warnings()).isEmpty();
@@ -66,13 +66,13 @@ class OfficeTextTest {
 
     @Test
     void shouldReportAMissingChapterAndRefuseEncryptedOnes() throws IOException {
-        assertThat(OfficeText.extract(book("other", "")).warnings())
+        assertThat(OfficeText.extract(writeEpub("other", "")).warnings())
                 .containsExactly("its part t/a a.xhtml is missing; download or export the file again");
-        Path encrypted = book("META-INF/encryption.xml", "<e><c:CipherReference URI='b/b.xhtml'/></e>");
+        Path encrypted = writeEpub("META-INF/encryption.xml", "<e><c:CipherReference URI='b/b.xhtml'/></e>");
         assertThatThrownBy(() -> OfficeText.extract(encrypted)).hasMessageContaining("DRM");
     }
 
-    private static Path declaring(int size, Path zip) throws IOException {
+    private static Path withDeclaredSize(int size, Path zip) throws IOException {
         byte[] bytes = Files.readAllBytes(zip);
         int lastEntry = new String(bytes, ISO_8859_1).lastIndexOf("PK\u0001\u0002");
         ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(lastEntry + 24, size);
@@ -81,15 +81,15 @@ class OfficeTextTest {
 
     @Test
     void shouldRefusePartsThatExpandBeyondTheLimitOrTheirDeclaredSize() {
-        assertThatThrownBy(() -> OfficeText.extract(declaring(1 << 30, book("t/a a.xhtml", "a"))))
+        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(1 << 30, writeEpub("t/a a.xhtml", "a"))))
                 .hasMessage("its text expands to more than the limit of 256 MiB; split the document");
-        assertThatThrownBy(() -> OfficeText.extract(declaring(1 << 30, zip("word/document.xml", "<a/>"))))
+        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(1 << 30, zip("word/document.xml", "<a/>"))))
                 .hasMessageContaining("word/document.xml expands to more than the limit of 256 MiB");
-        assertThatThrownBy(() -> OfficeText.extract(declaring(10, zip("word/document.xml", " ".repeat(1000)))))
+        assertThatThrownBy(() -> OfficeText.extract(withDeclaredSize(10, zip("word/document.xml", " ".repeat(1000)))))
                 .hasMessageContaining("expands beyond its declared size");
     }
 
-    private static String word(String content) {
+    private static String wordXml(String content) {
         return "<w:part xmlns:w='w'>"
                 + content.replaceAll("<(/?)", "<$1w:")
                         .replace("[", "<w:r><w:t>")
@@ -98,10 +98,10 @@ class OfficeTextTest {
     }
 
     @Test
-    void shouldPutWordNotesAfterTheBodyWithoutCommentsAndDeletedText() throws IOException {
+    void shouldAppendDocxFootnotesAndOmitCommentsAndDeletedText() throws IOException {
         Path file = zip(
                 "word/document.xml",
-                word(
+                wordXml(
                         """
                         <p>[Bronze]<r><footnoteReference w:id='1'/></r>[ is ]<del><r><delText>soft</delText>
                         <footnoteReference w:id='2'/></r></del><ins>[hard]</ins><r><endnoteReference w:id='1'/></r>
@@ -113,26 +113,26 @@ class OfficeTextTest {
                 "word/_rels/document.xml.rels",
                 "<Relationships><Relationship Type='a/numbering' Target='n.xml'/></Relationships>",
                 "word/n.xml",
-                word(
+                wordXml(
                         "<abstractNum w:abstractNumId='0'><lvl w:ilvl='0'><start w:val='2'/><numFmt w:val='lowerLetter'/>"
                                 + "<lvlText w:val='%1)'/></lvl></abstractNum><num w:numId='4'><abstractNumId w:val='0'/></num>"),
                 "word/footnotes.xml",
-                word("<footnote w:id='1'><p><r><footnoteRef/></r>[ An alloy.]</p></footnote>"
+                wordXml("<footnote w:id='1'><p><r><footnoteRef/></r>[ An alloy.]</p></footnote>"
                         + "<footnote w:id='2'><p>[Deleted.]</p></footnote>"),
                 "word/endnotes.xml",
-                word("<endnote w:id='1'><p>[When cold.]</p></endnote>"),
+                wordXml("<endnote w:id='1'><p>[When cold.]</p></endnote>"),
                 "word/comments.xml",
-                word("<comment w:id='1'><p>[Really?]</p></comment>"));
+                wordXml("<comment w:id='1'><p>[Really?]</p></comment>"));
 
         assertThat(OfficeText.extract(file).text())
                 .isEqualTo("Bronze is hard.\n\nA box\n\nb) 10^3\n\nTin\t12\n\nAn alloy.\n\nWhen cold.");
     }
 
     @Test
-    void shouldKeepWordEmojiAndTheSignsOfSumsAndIntegrals() throws IOException {
+    void shouldKeepEmojiAndMathSymbolsInDocx() throws IOException {
         Path file = zip(
                 "word/document.xml",
-                word(
+                wordXml(
                         """
                         <p>[Hot ]<r><AlternateContent><Choice><symEx w:char='1F525'/></Choice>
                         <Fallback><t>🔥</t></Fallback></AlternateContent></r></p>
@@ -144,17 +144,17 @@ class OfficeTextTest {
 
     @Test
     void shouldPutOpenDocumentAndRtfNotesAfterTheBody() throws IOException {
-        Path open = zip(
+        Path odtFile = zip(
                 "content.xml",
                 "<text><tracked-changes><p>soft</p></tracked-changes><p>Bronze<note><note-citation>1</note-citation>"
                         + "<note-body><p>An alloy.</p></note-body></note> is<s/>hard<annotation><p>Really?</p></annotation>.</p></text>");
-        Path rich = Files.writeString(
+        Path rtfFile = Files.writeString(
                 folder.resolve("a.rtf"),
                 "{\\rtf1\\ansi{\\header Draft}\\pard Bronze{\\footnote\\pard An {\\i alloy}.} is {\\deleted soft}hard"
                         + "{\\*\\annotation Really?}.\\par}");
 
-        assertThat(OfficeText.extract(open).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
-        assertThat(OfficeText.extract(rich).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(odtFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+        assertThat(OfficeText.extract(rtfFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
     }
 
     @Test

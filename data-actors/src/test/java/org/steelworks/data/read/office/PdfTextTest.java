@@ -37,7 +37,7 @@ class PdfTextTest {
     @TempDir
     Path folder;
 
-    private static void print(PDPageContentStream page, String text, float size, float y) throws IOException {
+    private static void drawText(PDPageContentStream page, String text, float size, float y) throws IOException {
         page.beginText();
         page.setFont(new PDType1Font(Standard14Fonts.FontName.TIMES_ROMAN), size);
         page.newLineAtOffset(60, y);
@@ -47,10 +47,10 @@ class PdfTextTest {
 
     /** Builds a page with 12-point line spacing, in which each character is 10 points wide and high. */
     private static PdfLine.Page page(String... lines) {
-        List<PdfLine> placed = new ArrayList<>();
+        List<PdfLine> pdfLines = new ArrayList<>();
         for (String line : lines) {
             if (!line.isEmpty()) {
-                placed.add(new PdfLine(
+                pdfLines.add(new PdfLine(
                         line,
                         50,
                         50 + 10 * line.length(),
@@ -59,12 +59,12 @@ class PdfTextTest {
                         false));
             }
         }
-        return new PdfLine.Page(placed, 800);
+        return new PdfLine.Page(pdfLines, 800);
     }
 
     @ParameterizedTest
     @CsvSource({"Bells and Their Makers, Page # of 3", "Chapter @ #, Draft", "'', - # -", "#, Foundry Press | #"})
-    void shouldJoinSentencesAcrossPagesWithoutRunningLines(String header, String footer) throws IOException {
+    void shouldJoinSentencesAcrossPagesAndStripHeadersAndFooters(String header, String footer) throws IOException {
         Path file = folder.resolve("bells.pdf");
         try (PDDocument document = new PDDocument()) {
             for (int i = 0; i < 3; i++) {
@@ -72,12 +72,12 @@ class PdfTextTest {
                 document.addPage(page);
                 try (PDPageContentStream content = new PDPageContentStream(document, page)) {
                     String number = String.valueOf(i + 11);
-                    print(content, footer.replace("#", number), 9, 40);
-                    print(content, header.replace("#", number).replace('@', (char) ('A' + i)), 9, 760);
-                    print(content, LINES.get(2 * i), 11, 720);
-                    print(content, LINES.get(2 * i + 1), 11, 706);
+                    drawText(content, footer.replace("#", number), 9, 40);
+                    drawText(content, header.replace("#", number).replace('@', (char) ('A' + i)), 9, 760);
+                    drawText(content, LINES.get(2 * i), 11, 720);
+                    drawText(content, LINES.get(2 * i + 1), 11, 706);
                     if (i == 0) {
-                        print(content, "* It weighed a ton.", 8, 100);
+                        drawText(content, "* It weighed a ton.", 8, 100);
                     }
                 }
             }
@@ -103,7 +103,7 @@ class PdfTextTest {
         try (PDDocument document = new PDDocument()) {
             document.addPage(new PDPage());
             try (PDPageContentStream content = new PDPageContentStream(document, document.getPage(0))) {
-                print(content, "Order for a bell", 11, 720);
+                drawText(content, "Order for a bell", 11, 720);
             }
             PDAcroForm form = new PDAcroForm(document);
             PDTextField secret = field(form, "PIN", "1234");
@@ -150,8 +150,8 @@ class PdfTextTest {
         "high-, land, the highland, ''",
         "Eisen-, und Stahlwerk, '', '- '"
     })
-    void shouldKeepTheHyphenOfCompoundsOnly(String line, String next, String elsewhere, String joint) {
-        assertThat(new HyphenRule(Stream.of(elsewhere, line, next)).joiner(line, next))
-                .isEqualTo(joint);
+    void shouldKeepTheHyphenOfCompoundsOnly(String line, String next, String otherText, String expectedJoiner) {
+        assertThat(new HyphenRule(Stream.of(otherText, line, next)).joiner(line, next))
+                .isEqualTo(expectedJoiner);
     }
 }

@@ -37,7 +37,8 @@ class PageTextTest {
             <meta charset=iso-8859-1> | GBK | 我们在山下的小城里看见了一个很大的工厂，工人们正在工作。
             <meta charset=klingon> | windows-1252 | Le forgeron a déjà chauffé le métal à côté.
             """)
-    void shouldDecodeAsDeclaredUnlessTheBytesContradictIt(String head, String charset, String text) throws Exception {
+    void shouldUseTheDeclaredCharsetUnlessTheBytesContradictIt(String head, String charset, String text)
+            throws Exception {
         byte[] page = (head + "<p>" + text).getBytes(Charset.forName(charset));
 
         assertThat(PageText.of(page, PageEncoding.decide(page, "").encoding())).isEqualTo(text);
@@ -75,7 +76,7 @@ class PageTextTest {
                 "<div style='display:none'>@</div>",
                 "<div class='has-sidebar'><form>@<input type='submit'></form></div>"
             })
-    void shouldLeaveOutWhatSurroundsTheContent(String page) {
+    void shouldStripBoilerplate(String page) {
         assertThat(PageText.of(page.replace("@", BODY))).isEqualTo(TEXT);
     }
 
@@ -118,7 +119,7 @@ class PageTextTest {
             iron<sup><a href=#n1>[1]</a></sup> ore | iron ore
             <ruby>鉄<rp>(</rp><rt>てつ</rt><rp>)</rp></ruby>を打つ | 鉄を打つ
             """)
-    void shouldWriteFormulasOnceAndScriptsLegibly(String html, String expected) {
+    void shouldRenderFormulasOnceAndKeepSubscriptsAndSuperscriptsReadable(String html, String expected) {
         assertThat(PageText.of("<p>So " + html + " holds.")).isEqualTo("So " + expected + " holds.");
     }
 
@@ -133,14 +134,14 @@ class PageTextTest {
     }
 
     @Test
-    void shouldNotTakeTheTitleOfAnEmptyPageForItsText() {
+    void shouldExtractNothingFromAPageWithOnlyATitle() {
         assertThat(PageText.of("<title>Forge</title><div id='root'></div>")).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"\r", "\r\n"})
-    void shouldAcceptOtherLineEnds(String end) {
-        assertThat(PageText.of("<pre>heat\n  strike</pre><p>铁匠\n打铁".replace("\n", end)))
+    void shouldAcceptCrAndCrLfLineEndings(String lineEnding) {
+        assertThat(PageText.of("<pre>heat\n  strike</pre><p>铁匠\n打铁".replace("\n", lineEnding)))
                 .isEqualTo("heat\n  strike\n\n铁匠打铁");
     }
 

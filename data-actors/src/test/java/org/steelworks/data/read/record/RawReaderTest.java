@@ -16,7 +16,7 @@ import org.steelworks.data.read.format.StarcoderReader;
 import org.steelworks.data.read.format.ZhihuReader;
 
 class RawReaderTest {
-    private static final String HEAD = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n";
+    private static final String SYSTEM_TURN = "<|im_start|>system\nYou are a helpful assistant.<|im_end|>\n";
 
     private static RawRecord read(RawFormat format, ReadingRules rules, String json) {
         return read(format, rules, json.getBytes(UTF_8));
@@ -31,7 +31,7 @@ class RawReaderTest {
     }
 
     @Test
-    void shouldJoinAnEntryWithoutSeparatorsAfterNormalisation() {
+    void shouldNormalizeAndConcatenateBaikeFields() {
         RawRecord entry = read(
                 RawFormat.BAIKE,
                 "{\"title\":\"茶\",\"summary\":\"一种饮料，常温热饮皆可，历史悠久。\","
@@ -77,7 +77,7 @@ class RawReaderTest {
                 "jsonl | [1] | the record is an array, expected a JSON object",
                 "jsonl | {\"text\":\"\\ud800\"} | the text holds half of a surrogate pair, which UTF-8 cannot express",
             })
-    void shouldSayWhatIsWrongWithARecord(String format, String json, String reason) {
+    void shouldReportWhyARecordIsMalformed(String format, String json, String reason) {
         assertThat(read(RawFormat.of(format), json)).isEqualTo(new RawRecord.Malformed(reason));
     }
 
@@ -86,14 +86,14 @@ class RawReaderTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {"{\"text\":\"a\"", "{not json}", "{\"text\":\"a\"} {\"text\":\"b\"}", "{'text':'a'}"})
-    void shouldRefuseWhatIsNotOneJsonObject(String json) {
+    void shouldRequireExactlyOneJsonObject(String json) {
         assertThat(read(RawFormat.JSONL, json))
                 .isInstanceOfSatisfying(RawRecord.Malformed.class, m -> assertThat(m.reason())
                         .startsWith("the record is not one JSON object"));
     }
 
     @Test
-    void shouldRefuseZeroBytes() {
+    void shouldRejectNulBytes() {
         assertThat(read(RawFormat.JSONL, ReadingRules.CORRECTED, new byte[2]))
                 .isInstanceOfSatisfying(RawRecord.Malformed.class, m -> assertThat(m.reason())
                         .startsWith("the record is not one JSON object"));
@@ -121,19 +121,20 @@ class RawReaderTest {
                         + "{\"from\":\"human\",\"value\":\"x\"},{\"from\":\"human\",\"value\":\"y\"}]}";
 
         assertThat(read(RawFormat.BELLE_CONVERSATION, json))
-                .isEqualTo(new RawRecord.Text(HEAD + "<|im_start|>user\n1+1?<|im_end|>\n<|im_start|>assistant\n2。"));
+                .isEqualTo(new RawRecord.Text(
+                        SYSTEM_TURN + "<|im_start|>user\n1+1?<|im_end|>\n<|im_start|>assistant\n2。"));
     }
 
     @Test
     void shouldKeepAnswerEndingThatSteelLlmStrips() {
         String json = "{\"conversations\":[{\"from\":\"human\",\"value\":\"q\"},"
                 + "{\"from\":\"assistant\",\"value\":\"See you at the end\"}]}";
-        String start = HEAD + "<|im_start|>user\nq<|im_end|>\n<|im_start|>assistant\n";
+        String prompt = SYSTEM_TURN + "<|im_start|>user\nq<|im_end|>\n<|im_start|>assistant\n";
 
         assertThat(read(RawFormat.BELLE_CONVERSATION, ReadingRules.CORRECTED, json))
-                .isEqualTo(new RawRecord.Text(start + "See you at the end"));
+                .isEqualTo(new RawRecord.Text(prompt + "See you at the end"));
         assertThat(read(RawFormat.BELLE_CONVERSATION, ReadingRules.COMPAT, json))
-                .isEqualTo(new RawRecord.Text(start + "See you at the "));
+                .isEqualTo(new RawRecord.Text(prompt + "See you at the "));
     }
 
     @ParameterizedTest
@@ -146,10 +147,10 @@ class RawReaderTest {
                 "zhihu | {\"INSTRUCTION\":\"Q\",\"RESPONSE\":\"R\",\"SOURCE\":\"Zhihu\",\"METADATA\":\"{\\\"upvotes\\\": \\\"赞同 100\\\"}\"} | Q | R",
                 "moss | {\"category\":1,\"conversation\":[{\"human\":\"Ａ\",\"assistant\":\"fine\"}]} | A | fine",
             })
-    void shouldMakeAChatTextOfAQuestionAndItsAnswer(String format, String json, String question, String answer) {
+    void shouldRenderAQuestionAndAnswerAsChatMl(String format, String json, String question, String answer) {
         assertThat(read(RawFormat.of(format), json))
-                .isEqualTo(new RawRecord.Text(
-                        HEAD + "<|im_start|>user\n" + question + "<|im_end|>\n<|im_start|>assistant\n" + answer));
+                .isEqualTo(new RawRecord.Text(SYSTEM_TURN + "<|im_start|>user\n" + question
+                        + "<|im_end|>\n<|im_start|>assistant\n" + answer));
     }
 
     @Test
@@ -165,11 +166,11 @@ class RawReaderTest {
                 + "{\"human\":\"c\",\"assistant\":\"fine\"}]}";
 
         assertThat(read(RawFormat.MOSS, ReadingRules.COMPAT, json))
-                .isEqualTo(
-                        new RawRecord.Text(HEAD + "<|im_start|>user\na<|im_end|>\n<|im_start|>assistant\nb。<|im_end|>\n"
+                .isEqualTo(new RawRecord.Text(
+                        SYSTEM_TURN + "<|im_start|>user\na<|im_end|>\n<|im_start|>assistant\nb。<|im_end|>\n"
                                 + "<|im_start|>user\nc<|im_end|>\n<|im_start|>assistant\nf"));
         assertThat(read(RawFormat.MOSS, ReadingRules.COMPAT, "{\"category\":\"x\",\"conversation\":[]}"))
-                .isEqualTo(new RawRecord.Text(HEAD.substring(0, 47)));
+                .isEqualTo(new RawRecord.Text(SYSTEM_TURN.substring(0, 47)));
     }
 
     @ParameterizedTest
@@ -188,7 +189,7 @@ class RawReaderTest {
                 "赞同 -500 | false",
                 "赞同 | false",
             })
-    void shouldKeepAnswersWithVotes(String votes, boolean kept) {
+    void shouldKeepZhihuAnswersWithAtLeast100Upvotes(String votes, boolean kept) {
         String json = "{\"INSTRUCTION\":\"Q\",\"RESPONSE\":\"R\",\"SOURCE\":\"s\",\"METADATA\":\"{\\\"upvotes\\\":\\\""
                 + votes + "\\\"}\"}";
 
@@ -235,15 +236,15 @@ class RawReaderTest {
                 "belle-conversation | {\"id\":\"7\",\"conversations\":[{\"from\":\"human\",\"value\":\"q\"},{\"from\":\"gpt\",\"value\":\"a\"}]}"
                         + " | id; conversations, a turn of gpt; conversations, a turn of human",
             })
-    void shouldNameTheFieldsThatARuleLeavesOut(String format, String json, String names) {
-        List<String> leftOut = new ArrayList<>();
+    void shouldReportTheFieldsThatAFormatIgnores(String format, String json, String names) {
+        List<String> ignoredFields = new ArrayList<>();
 
         RawRecord read = RawFormat.of(format)
                 .parser(ReadingRules.CORRECTED, TextField.TEXT)
-                .parse(line(json), leftOut::add);
+                .parse(line(json), ignoredFields::add);
 
         assertThat(read).isInstanceOf(RawRecord.Text.class);
-        assertThat(String.join("; ", leftOut)).isEqualTo(names);
+        assertThat(String.join("; ", ignoredFields)).isEqualTo(names);
     }
 
     @Test

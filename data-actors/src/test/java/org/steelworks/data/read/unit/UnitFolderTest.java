@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class UnitFolderTest {
     private static final String DIGEST = "0123456789abcdef0123456789abcdef";
-    private static final String OTHER = "f".repeat(32);
+    private static final String OTHER_DIGEST = "f".repeat(32);
 
     @TempDir
     Path out;
@@ -33,7 +33,7 @@ class UnitFolderTest {
     }
 
     @Test
-    void shouldKeepAttemptsApart() throws IOException {
+    void shouldUseASeparateTempFilePerUnitAndAttempt() throws IOException {
         UnitFolder folder = folder(DIGEST);
 
         assertThat(folder.tempFile(7, UnitFolder.Part.TRACE, "a-1"))
@@ -58,8 +58,8 @@ class UnitFolderTest {
     @Test
     void shouldRemoveTheFoldersOfOtherPlansAndNothingElse() throws IOException {
         UnitFolder folder = folder(DIGEST);
-        Files.createFile(folder(OTHER).part(0, UnitFolder.Part.DOCUMENTS));
-        Files.createDirectories(out.resolve(".prepare-" + OTHER + ".gone"));
+        Files.createFile(folder(OTHER_DIGEST).part(0, UnitFolder.Part.DOCUMENTS));
+        Files.createDirectories(out.resolve(".prepare-" + OTHER_DIGEST + ".gone"));
         Files.createDirectories(out.resolve(".prepare-mine"));
         Files.createFile(out.resolve("texts.jsonl"));
 
@@ -73,9 +73,9 @@ class UnitFolderTest {
         UnitFolder folder = folder(DIGEST);
         UnitStore store = new DurableStore();
         Path tempFile = folder.tempFile(1, UnitFolder.Part.DOCUMENTS, "a-1");
-        try (OutputStream late = store.create(tempFile)) {
+        try (OutputStream lateWriter = store.create(tempFile)) {
             folder.remove();
-            late.write(1);
+            lateWriter.write(1);
         }
 
         assertThat(names(out)).isEmpty();

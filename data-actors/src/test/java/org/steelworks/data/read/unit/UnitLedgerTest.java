@@ -34,7 +34,7 @@ class UnitLedgerTest {
     }
 
     @Test
-    void shouldRememberWhatIsDone() throws IOException {
+    void shouldPersistCompletedUnits() throws IOException {
         UnitLedger.open(folder(), "plan", store).append(3, TALLY);
 
         assertThat(UnitLedger.open(folder(), "plan", store).completedUnits())
@@ -64,7 +64,7 @@ class UnitLedgerTest {
     }
 
     @Test
-    void shouldRefuseALedgerThatIsDamagedInside() throws IOException {
+    void shouldRejectACorruptLineInTheMiddleOfTheLedger() throws IOException {
         UnitLedger.open(folder(), "plan", store);
         Files.writeString(folder().ledger(), "garbage\n{}\n", StandardOpenOption.APPEND);
 

@@ -42,7 +42,7 @@ class UnitPlanTest {
     }
 
     @Test
-    void shouldNotCutFilesThatMustBeWhole() {
+    void shouldNotSplitFilesInWholeFileMode() {
         assertThat(UnitPlan.of(List.of(file("a.jsonl", 25)), 10, true))
                 .extracting(Unit::start, Unit::end)
                 .containsExactly(tuple(0L, 25L));

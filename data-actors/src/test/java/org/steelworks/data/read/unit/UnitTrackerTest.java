@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class UnitTrackerTest {
-    private static final int UNITS = 40;
+    private static final int UNIT_COUNT = 40;
 
     private static UnitTracker tracker(int units) {
         return new UnitTracker("me", IntStream.range(0, units).boxed().toList(), 2);
@@ -94,49 +94,51 @@ class UnitTrackerTest {
     /** Nodes join, refuse work, fail, disappear and report on reassigned units, in random order. */
     @ParameterizedTest
     @MethodSource("seeds")
-    void shouldDoEachUnitOnceWhateverNodesDo(int seed) {
+    void shouldCompleteEachUnitExactlyOnceUnderRandomNodeEvents(int seed) {
         Random random = new Random(seed);
-        UnitTracker tracker = tracker(UNITS);
+        UnitTracker tracker = tracker(UNIT_COUNT);
         List<String> nodes = List.of("a", "b", "c", "d");
-        Map<String, UnitTracker.Assignment> working = new HashMap<>();
+        Map<String, UnitTracker.Assignment> activeAttempts = new HashMap<>();
         List<String> endedAttempts = new ArrayList<>();
         List<Integer> backingOff = new ArrayList<>();
         Set<Integer> done = new HashSet<>();
-        Set<String> open = new HashSet<>();
-        for (int turn = 0; !tracker.isAllDone(); turn++) {
-            assertThat(turn).as("seed %d", seed).isLessThan(100_000);
+        Set<String> availableNodes = new HashSet<>();
+        for (int iteration = 0; !tracker.isAllDone(); iteration++) {
+            assertThat(iteration).as("seed %d", seed).isLessThan(100_000);
             String node = nodes.get(random.nextInt(nodes.size()));
-            String attempt =
-                    working.isEmpty() ? null : List.copyOf(working.keySet()).get(random.nextInt(working.size()));
+            String attempt = activeAttempts.isEmpty()
+                    ? null
+                    : List.copyOf(activeAttempts.keySet()).get(random.nextInt(activeAttempts.size()));
             switch (random.nextInt(8)) {
                 case 0 -> {
                     tracker.open(node);
-                    open.add(node);
+                    availableNodes.add(node);
                 }
                 case 1 -> {
                     tracker.close(node);
-                    open.remove(node);
+                    availableNodes.remove(node);
                 }
                 case 2, 3 -> {
                     if (attempt != null) {
                         assertThat(tracker.markDone(attempt))
-                                .hasValue(working.get(attempt).unit());
-                        assertThat(done.add(working.remove(attempt).unit())).isTrue();
+                                .hasValue(activeAttempts.get(attempt).unit());
+                        assertThat(done.add(activeAttempts.remove(attempt).unit()))
+                                .isTrue();
                         endedAttempts.add(attempt);
                     }
                 }
                 case 4 -> {
                     if (attempt != null) {
-                        backingOff.add(working.get(attempt).unit());
+                        backingOff.add(activeAttempts.get(attempt).unit());
                         assertThat(tracker.markFailed(attempt)).isPresent();
-                        working.remove(attempt);
+                        activeAttempts.remove(attempt);
                         endedAttempts.add(attempt);
                     }
                 }
                 case 5 -> {
                     if (attempt != null) {
                         tracker.requeue(attempt);
-                        working.remove(attempt);
+                        activeAttempts.remove(attempt);
                         endedAttempts.add(attempt);
                     }
                 }
@@ -155,19 +157,19 @@ class UnitTrackerTest {
                 }
             }
             for (UnitTracker.Assignment assignment : tracker.assign()) {
-                assertThat(open).contains(assignment.node());
+                assertThat(availableNodes).contains(assignment.node());
                 assertThat(done).doesNotContain(assignment.unit());
-                assertThat(working.values())
+                assertThat(activeAttempts.values())
                         .extracting(UnitTracker.Assignment::unit)
                         .doesNotContain(assignment.unit());
-                assertThat(working.put(assignment.attempt(), assignment)).isNull();
+                assertThat(activeAttempts.put(assignment.attempt(), assignment)).isNull();
             }
-            for (String each : nodes) {
-                assertThat(working.values().stream().filter(d -> d.node().equals(each)))
+            for (String nodeName : nodes) {
+                assertThat(activeAttempts.values().stream().filter(d -> d.node().equals(nodeName)))
                         .hasSizeLessThanOrEqualTo(2);
             }
         }
-        assertThat(done).as("seed %d", seed).hasSize(UNITS);
-        assertThat(working).isEmpty();
+        assertThat(done).as("seed %d", seed).hasSize(UNIT_COUNT);
+        assertThat(activeAttempts).isEmpty();
     }
 }

@@ -46,7 +46,7 @@ class ShardHeaderTest {
     }
 
     @Test
-    void shouldRefuseAnotherBlockLength() {
+    void shouldRejectABlockLengthThatDoesNotDivideTheShard() {
         assertThatThrownBy(() -> new ShardHeader(TokenType.INT32, 520).blocks(2049, "x.bin"))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("x.bin")
@@ -56,14 +56,14 @@ class ShardHeaderTest {
     }
 
     @Test
-    void shouldChooseTheTypeByVocabulary() {
+    void shouldChooseTheDtypeByVocabularySize() {
         assertThat(TokenType.forVocabulary(65_499)).isEqualTo(TokenType.UINT16);
         assertThat(TokenType.forVocabulary(65_500)).isEqualTo(TokenType.INT32);
         assertThat(TokenType.UINT16.code()).isEqualTo(8);
     }
 
     @Test
-    void shouldReadBackWhatEveryTypeHolds() {
+    void shouldRoundTripTokenIdsInEveryDtype() {
         for (TokenType type : TokenType.values()) {
             int largest =
                     switch (type) {

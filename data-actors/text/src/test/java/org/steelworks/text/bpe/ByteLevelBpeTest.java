@@ -9,7 +9,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ByteLevelBpeTest {
-    private static final ByteLevelBpe.Options STEPS =
+    private static final ByteLevelBpe.Options OPTIONS =
             new ByteLevelBpe.Options(true, WordSplit.QWEN2, ByteLevelBpe.PrefixSpace.NOWHERE, false);
 
     private final Vocabulary vocabulary = new Vocabulary();
@@ -27,7 +27,7 @@ class ByteLevelBpeTest {
     }
 
     private ByteLevelBpe encoder(AddedToken... added) {
-        return new ByteLevelBpe(STEPS, vocabulary, merges, List.of(added));
+        return new ByteLevelBpe(OPTIONS, vocabulary, merges, List.of(added));
     }
 
     @Test
@@ -81,26 +81,26 @@ class ByteLevelBpeTest {
     private int[] naive(String word) {
         List<String> parts = new ArrayList<>(Arrays.asList(word.split("")));
         while (true) {
-            int best = merges.size();
-            int at = -1;
+            int bestRank = merges.size();
+            int bestIndex = -1;
             for (int i = 0; i + 1 < parts.size(); i++) {
-                for (int rank = 0; rank < best; rank++) {
+                for (int rank = 0; rank < bestRank; rank++) {
                     if (merges.text(rank).equals(parts.get(i) + " " + parts.get(i + 1))) {
-                        best = rank;
-                        at = i;
+                        bestRank = rank;
+                        bestIndex = i;
                     }
                 }
             }
-            if (at < 0) {
+            if (bestIndex < 0) {
                 return parts.stream().mapToInt(vocabulary::id).toArray();
             }
-            parts.set(at, parts.get(at) + parts.remove(at + 1));
+            parts.set(bestIndex, parts.get(bestIndex) + parts.remove(bestIndex + 1));
         }
     }
 
     /** Quadratic work on any of these would take hours. */
     @Test
-    void hostileTextsOfMegabytesAreEncodedInTime() {
+    void shouldEncodeLargePathologicalInputsQuickly() {
         String run = "a";
         for (int i = 0; i < 8; i++) {
             merge(run, run);
@@ -119,7 +119,7 @@ class ByteLevelBpeTest {
     }
 
     @Test
-    void aLongTextLeavesNoTraceInTheNext() {
+    void shouldNotLeakStateBetweenEncodeCalls() {
         merge("a", "b");
         ByteLevelBpe encoder = encoder();
         int[] expected = encoder.encode("ab ab cab");

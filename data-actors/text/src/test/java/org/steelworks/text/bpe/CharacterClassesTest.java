@@ -37,8 +37,8 @@ class CharacterClassesTest {
 
     /** GPT-2's pattern keeps a run as one word only if the library puts all its characters in the same class. */
     @Test
-    void eachCodePointIsOfTheLibrarysClass() throws IOException {
-        try (SplitLibrary library = new SplitLibrary(WordSplit.GPT2, false)) {
+    void shouldClassifyCodePointsLikeHuggingFace() throws IOException {
+        try (ReferencePreTokenizer library = new ReferencePreTokenizer(WordSplit.GPT2, false)) {
             for (int kind = CharacterClasses.OTHER; kind <= CharacterClasses.SPACE; kind++) {
                 StringBuilder run = new StringBuilder();
                 int count = 0;
@@ -48,7 +48,7 @@ class CharacterClassesTest {
                         count++;
                     }
                     if (count == CHUNK || codePoint == Character.MAX_CODE_POINT) {
-                        long[] words = library.words(run.toString(), bytes -> {});
+                        long[] words = library.wordIds(run.toString(), bytes -> {});
                         assertThat(words)
                                 .as("class %d up to U+%X", kind, codePoint)
                                 .containsOnly(0);
@@ -62,14 +62,15 @@ class CharacterClassesTest {
 
     /** Places each character before, after and between others, and in case-insensitive contractions. */
     @Test
-    void eachCodePointSplitsAsInTheLibrary() throws IOException {
+    void shouldPreTokenizeCodePointsLikeHuggingFace() throws IOException {
         List<String> texts = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (int codePoint = 0; codePoint <= 0x1FFFF; codePoint++) {
             // Skip ideographs and syllables. They all behave alike, and the class test covers them.
-            boolean alike = (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
+            boolean inUniformBlock =
+                    (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
             boolean rare = codePoint > 0xFFFF && codePoint % 16 != 0;
-            if (!alike && !rare) {
+            if (!inUniformBlock && !rare) {
                 String c = Character.toString(codePoint);
                 text.append("a" + c + "a " + c + "1" + c + "! " + c + c + "\n'" + c + "'r" + c + "'" + c + "l ");
             }
@@ -85,7 +86,7 @@ class CharacterClassesTest {
     }
 
     @Test
-    void randomTextsSplitAsInTheLibrary() throws IOException {
+    void shouldPreTokenizeRandomTextLikeHuggingFace() throws IOException {
         for (WordSplit split : WordSplit.values()) {
             HostileTexts texts = new HostileTexts(7, List.of());
             List<String> all = new ArrayList<>();
@@ -97,24 +98,24 @@ class CharacterClassesTest {
     }
 
     private static void checkWords(WordSplit split, List<String> texts) throws IOException {
-        try (SplitLibrary library = new SplitLibrary(split, false)) {
+        try (ReferencePreTokenizer library = new ReferencePreTokenizer(split, false)) {
             for (String text : texts) {
                 byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
                 long[] words = new long[utf8.length];
                 int word = 0;
-                for (int at = 0; at < utf8.length; word++) {
-                    int end = split.end(utf8, at, utf8.length);
-                    java.util.Arrays.fill(words, at, end, word);
-                    at = end;
+                for (int offset = 0; offset < utf8.length; word++) {
+                    int end = split.end(utf8, offset, utf8.length);
+                    java.util.Arrays.fill(words, offset, end, word);
+                    offset = end;
                 }
-                assertThat(words).as("%s: %s", split, text).isEqualTo(library.words(text, bytes -> {}));
+                assertThat(words).as("%s: %s", split, text).isEqualTo(library.wordIds(text, bytes -> {}));
             }
         }
     }
 
     @Test
-    void eachCodePointIsComposedAsInTheLibrary() throws IOException {
-        try (SplitLibrary library = new SplitLibrary(WordSplit.QWEN2, true)) {
+    void shouldNfcNormalizeCodePointsLikeHuggingFace() throws IOException {
+        try (ReferencePreTokenizer library = new ReferencePreTokenizer(WordSplit.QWEN2, true)) {
             StringBuilder text = new StringBuilder();
             for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
                 if (!isSurrogate(codePoint)) {
@@ -138,7 +139,7 @@ class CharacterClassesTest {
     }
 
     @Test
-    void randomCompositionsAreThoseOfTheLibrary() throws IOException {
+    void shouldNfcNormalizeRandomTextLikeHuggingFace() throws IOException {
         List<Integer> composing = new ArrayList<>();
         List<Integer> newerMarks = new ArrayList<>();
         for (int codePoint = 0; codePoint <= Character.MAX_CODE_POINT; codePoint++) {
@@ -154,25 +155,27 @@ class CharacterClassesTest {
                 .boxed()
                 .toList();
         Random random = new Random(9);
-        try (SplitLibrary library = new SplitLibrary(WordSplit.QWEN2, true)) {
+        try (ReferencePreTokenizer library = new ReferencePreTokenizer(WordSplit.QWEN2, true)) {
             for (int i = 0; i < 20_000; i++) {
                 StringBuilder text = new StringBuilder();
                 int length = 1 + random.nextInt(12);
                 for (int k = 0; k < length; k++) {
                     int kind = random.nextInt(10);
-                    List<Integer> from = kind < 6 ? composing : kind < 7 ? newerMarks : bases;
+                    List<Integer> candidates = kind < 6 ? composing : kind < 7 ? newerMarks : bases;
                     // marks of the Latin, Greek and Vietnamese alphabets combine most
                     text.appendCodePoint(
-                            kind < 3 ? 0x300 + random.nextInt(0x50) : from.get(random.nextInt(from.size())));
+                            kind < 3
+                                    ? 0x300 + random.nextInt(0x50)
+                                    : candidates.get(random.nextInt(candidates.size())));
                 }
                 checkComposed(text.toString(), library);
             }
         }
     }
 
-    private static void checkComposed(String text, SplitLibrary library) {
+    private static void checkComposed(String text, ReferencePreTokenizer library) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        library.words(text, bytes -> assertThat(CanonicalComposition.of(utf8, 0, utf8.length))
+        library.wordIds(text, bytes -> assertThat(CanonicalComposition.of(utf8, 0, utf8.length))
                 .as(text.codePoints()
                         .limit(20)
                         .mapToObj(c -> String.format("%X", c))

@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 
 class CallScannerTest {
     private static final String CALL = "<tool_call>\n{\"name\": \"tide\", \"arguments\": {\"at\": 1.50}}\n</tool_call>";
-    private static final String FOUND = "[tide {\"at\": 1.50}]";
-    private static final CallFormat BARE = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
+    private static final String PARSED_CALL = "[tide {\"at\": 1.50}]";
+    private static final CallFormat UNTAGGED_FORMAT = new CallFormat("{\"name\": ", ", \"parameters\": ", "}", "");
 
     /** Scans an answer with every chunk size, checks that the results agree, and returns the result. */
     private static String scan(CallFormat format, int maxCalls, String answer) {
         Set<String> results = new HashSet<>();
-        for (int size = 1; size <= answer.length(); size++) {
+        for (int chunkSize = 1; chunkSize <= answer.length(); chunkSize++) {
             StringBuilder parts = new StringBuilder();
             CallScanner scanner =
                     new CallScanner(List.of(format), Set.of("tide"), maxCalls, new CallScanner.Listener() {
@@ -33,8 +33,8 @@ class CallScannerTest {
                                     .append(']');
                         }
                     });
-            for (int at = 0; at < answer.length(); at += size) {
-                scanner.accept(answer.substring(at, Math.min(answer.length(), at + size)));
+            for (int offset = 0; offset < answer.length(); offset += chunkSize) {
+                scanner.accept(answer.substring(offset, Math.min(answer.length(), offset + chunkSize)));
             }
             scanner.end(true);
             results.add(parts.toString());
@@ -46,8 +46,8 @@ class CallScannerTest {
     @Test
     void shouldSeparateCallsFromText() {
         assertThat(scan(CallFormat.PLAIN, 9, "If a <b, <" + CALL + "\n" + CALL + "\n"))
-                .isEqualTo("If a <b, <" + FOUND + FOUND);
-        assertThat(scan(CallFormat.PLAIN, 1, "Wait.\n" + CALL + "\n" + CALL)).isEqualTo("Wait." + FOUND);
+                .isEqualTo("If a <b, <" + PARSED_CALL + PARSED_CALL);
+        assertThat(scan(CallFormat.PLAIN, 1, "Wait.\n" + CALL + "\n" + CALL)).isEqualTo("Wait." + PARSED_CALL);
     }
 
     @Test
@@ -56,15 +56,16 @@ class CallScannerTest {
             assertThat(scan(CallFormat.PLAIN, 9, "<tool_call>{\"name\": \"tide\"" + rest + "}</tool_call>"))
                     .isEqualTo("[tide {}]");
         }
-        assertThat(scan(BARE, 9, "{\"name\": \"tide\", \"at\": 1}")).isEqualTo("{\"name\": \"tide\", \"at\": 1}");
+        assertThat(scan(UNTAGGED_FORMAT, 9, "{\"name\": \"tide\", \"at\": 1}"))
+                .isEqualTo("{\"name\": \"tide\", \"at\": 1}");
     }
 
     @Test
-    void shouldNotCallBetweenReasoningTagsLaterInTheAnswer() {
+    void shouldIgnoreToolCallsInsideAMidAnswerThinkBlock() {
         String draft = "Well. <think>" + CALL + "</think>";
 
-        assertThat(scan(CallFormat.PLAIN, 9, draft + CALL)).isEqualTo(draft + FOUND);
-        assertThat(scan(CallFormat.PLAIN, 9, "About <think>:" + CALL)).isEqualTo("About <think>:" + FOUND);
+        assertThat(scan(CallFormat.PLAIN, 9, draft + CALL)).isEqualTo(draft + PARSED_CALL);
+        assertThat(scan(CallFormat.PLAIN, 9, "About <think>:" + CALL)).isEqualTo("About <think>:" + PARSED_CALL);
         assertThat(scan(CallFormat.PLAIN, 9, CALL.replace("1.50", "\"<think>\"")))
                 .isEqualTo("[tide {\"at\": \"<think>\"}]");
     }
@@ -75,17 +76,17 @@ class CallScannerTest {
         String call = "{\"arguments\": {\"at\": 1.50}, \"name\": \"tide\"}";
 
         assertThat(scan(list, 9, "See [1]. [CALLS] [\n" + call + "," + call + "\n]\nDone."))
-                .isEqualTo("See [1]." + FOUND + FOUND + "\n\nDone.");
-        assertThat(scan(list, 9, "[CALLS][" + call + ", {\"na")).isEqualTo(FOUND + ", {\"na");
+                .isEqualTo("See [1]." + PARSED_CALL + PARSED_CALL + "\n\nDone.");
+        assertThat(scan(list, 9, "[CALLS][" + call + ", {\"na")).isEqualTo(PARSED_CALL + ", {\"na");
     }
 
     @Test
     void shouldReadCallsAfterThePythonTagAndHideIt() {
         String call = "{\"type\": \"function\", \"name\": \"tide\", \"parameters\": {\"at\": 1.50}}";
 
-        assertThat(scan(BARE.withPythonTagPrefix(), 9, "Wait.<|python_tag|>" + call + "; " + call))
-                .isEqualTo("Wait." + FOUND + FOUND);
-        assertThat(scan(BARE.withPythonTagPrefix(), 9, "<|python_tag|>print(1)"))
+        assertThat(scan(UNTAGGED_FORMAT.withPythonTagPrefix(), 9, "Wait.<|python_tag|>" + call + "; " + call))
+                .isEqualTo("Wait." + PARSED_CALL + PARSED_CALL);
+        assertThat(scan(UNTAGGED_FORMAT.withPythonTagPrefix(), 9, "<|python_tag|>print(1)"))
                 .isEqualTo("print(1)");
     }
 
@@ -115,8 +116,8 @@ class CallScannerTest {
     void shouldFindACallWithoutTagsOnlyAtTheStart() {
         String call = "{\"name\": \"tide\", \"parameters\": {\"at\": 1.50}}";
 
-        assertThat(scan(BARE, 9, call)).isEqualTo(FOUND);
-        assertThat(scan(BARE, 9, "Write " + call)).isEqualTo("Write " + call);
-        assertThat(scan(BARE, 9, "{\"other\": 1} and")).isEqualTo("{\"other\": 1} and");
+        assertThat(scan(UNTAGGED_FORMAT, 9, call)).isEqualTo(PARSED_CALL);
+        assertThat(scan(UNTAGGED_FORMAT, 9, "Write " + call)).isEqualTo("Write " + call);
+        assertThat(scan(UNTAGGED_FORMAT, 9, "{\"other\": 1} and")).isEqualTo("{\"other\": 1} and");
     }
 }

@@ -50,7 +50,7 @@ class ModelTemplateTest {
     }
 
     @Test
-    void shouldGiveMessagesWithTheirRoleFirst() {
+    void shouldSerializeRoleBeforeContent() {
         assertThat(ModelTemplate.of("{{ messages[0] | tojson }}", TOKENS).render(List.of(USER), true, FIXED_TIME))
                 .hasToString("{\"role\": \"user\", \"content\": \"a\"}");
     }
@@ -63,7 +63,7 @@ class ModelTemplateTest {
     }
 
     @Test
-    void shouldSayWhyATemplateRefuses() {
+    void shouldReportErrorsRaisedByTheTemplate() {
         ModelTemplate template = ModelTemplate.of(
                 "{% if messages[0].role == 'system' %}{{ raise_exception('No system messages') }}{% endif %}", TOKENS);
 
@@ -76,7 +76,7 @@ class ModelTemplateTest {
     }
 
     @Test
-    void shouldFindTheTextAfterAnAnswer() {
+    void shouldDetectTheAssistantTurnSuffix() {
         assertThat(ModelTemplate.of("{% for m in messages %}[{{ m.content }}]{{ eos_token }}{% endfor %}!", TOKENS)
                         .assistantTurnSuffix())
                 .isEqualTo("]</s>!");

@@ -18,7 +18,7 @@ class ReasoningScannerTest {
     }
 
     @Test
-    void shouldSplitPiecesLikeTheWholeText() {
+    void shouldNotDependOnChunkBoundaries() {
         Random random = new Random(5);
         for (int i = 0; i < 5000; i++) {
             String text = random.ints(random.nextInt(9), 0, WORDS.size())
@@ -27,9 +27,9 @@ class ReasoningScannerTest {
             boolean startsInside = random.nextBoolean();
             ReasoningScanner scanner = new ReasoningScanner(startsInside);
             List<Parts> parts = new ArrayList<>();
-            int size = 1 + random.nextInt(12);
-            for (int at = 0; at < text.length(); at += size) {
-                parts.add(scanner.accept(text.substring(at, Math.min(text.length(), at + size))));
+            int chunkSize = 1 + random.nextInt(12);
+            for (int offset = 0; offset < text.length(); offset += chunkSize) {
+                parts.add(scanner.accept(text.substring(offset, Math.min(text.length(), offset + chunkSize))));
             }
             parts.add(scanner.end());
 

@@ -9,7 +9,7 @@ import org.steelworks.text.chat.SpecialTokenMatcher.Piece;
 import org.steelworks.text.chat.template.value.MarkedText;
 
 class SpecialTokenMatcherTest {
-    private final SpecialTokenMatcher tokens = new SpecialTokenMatcher(Set.of("<s>", "<s>>", "[end]"));
+    private final SpecialTokenMatcher matcher = new SpecialTokenMatcher(Set.of("<s>", "<s>>", "[end]"));
 
     @Test
     void shouldNotSplitIfNoMessageContainsAToken() {
@@ -27,7 +27,7 @@ class SpecialTokenMatcherTest {
     }
 
     @Test
-    void shouldFindNoTokenThatAMessageCompletes() {
+    void shouldNotMatchATokenThatOverlapsMessageText() {
         assertThat(split("<", "+s>", "a")).containsExactly(new Piece(true, "<s>a"));
         assertThat(split("+<s>", ">[end]")).containsExactly(new Piece(true, "<s>>"), new Piece(false, "[end]"));
         assertThat(split("+[en", "[end]")).containsExactly(new Piece(false, "[en[end]"));
@@ -35,14 +35,14 @@ class SpecialTokenMatcherTest {
 
     @Test
     void shouldFindTheTokenThatATextBeginsWith() {
-        assertThat(tokens.leadingSpecialToken(" \n<s>>a")).isEqualTo("<s>>");
-        assertThat(tokens.leadingSpecialToken("a<s>")).isEmpty();
+        assertThat(matcher.leadingSpecialToken(" \n<s>>a")).isEqualTo("<s>>");
+        assertThat(matcher.leadingSpecialToken("a<s>")).isEmpty();
         assertThat(new SpecialTokenMatcher(Set.of()).leadingSpecialToken("<s>")).isEmpty();
     }
 
     /** A leading + marks an argument as message text. */
     private List<Piece> split(String... texts) {
-        return tokens.split(MarkedText.concat(List.of(texts).stream()
+        return matcher.split(MarkedText.concat(List.of(texts).stream()
                 .map(text -> text.startsWith("+") ? MarkedText.ofMessage(text.substring(1)) : MarkedText.of(text))
                 .toList()));
     }

@@ -11,14 +11,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ToolSupportTest {
-    private static final String CALLS = "{% for c in m.tool_calls %}<c>{{ c.function | tojson }}</c>{% endfor %}";
-    private static final String NINE =
+    private static final String RENDER_TOOL_CALLS =
+            "{% for c in m.tool_calls %}<c>{{ c.function | tojson }}</c>{% endfor %}";
+    private static final String REQUIRE_NINE_CHAR_IDS =
             "{% for c in m.tool_calls %}{{ raise_exception('id') if c.id | length != 9 }}{% endfor %}"
                     + "{{ raise_exception('id') if m.role == 'tool' and m.tool_call_id | length != 9 }}";
 
-    private static List<ChatMessage> adapt(String turn, List<ChatMessage> messages) {
+    private static List<ChatMessage> adapt(String turnTemplate, List<ChatMessage> messages) {
         ModelTemplate template = ModelTemplate.of(
-                "{% for m in messages %}[{{ m.role }}]{{ m.content }}" + turn + "<end>{% endfor %}", Map.of());
+                "{% for m in messages %}[{{ m.role }}]{{ m.content }}" + turnTemplate + "<end>{% endfor %}", Map.of());
         return ToolSupport.of(template).adapt(new ChatRequest(messages)).messages();
     }
 
@@ -30,25 +31,25 @@ class ToolSupportTest {
         return new ChatMessage("assistant", "", List.of(calls), "Why not.", "", "");
     }
 
-    private static ChatMessage result(String id, String name) {
+    private static ChatMessage toolResult(String id, String name) {
         return new ChatMessage("tool", "done", List.of(), "", id, name);
     }
 
     @Test
-    void shouldReplaceOnlyRefusedIdsAndKeepResultsLinked() {
+    void shouldReplaceOnlyCallIdsThatTheTemplateRejectsAndKeepResultsLinked() {
         List<ChatMessage> messages = List.of(
                 calls(call("f", "call_of_another_server"), call("f", "k3Jd9sLp2"), call("f", "0")),
-                result("0", ""),
-                result("k3Jd9sLp2", ""),
-                result("call_of_another_server", ""),
+                toolResult("0", ""),
+                toolResult("k3Jd9sLp2", ""),
+                toolResult("call_of_another_server", ""),
                 calls(call("f", ""), call("g", "")),
-                result("", "g"),
-                result("", ""),
+                toolResult("", "g"),
+                toolResult("", ""),
                 calls(call("f", "0"), call("f", "0")),
-                result("0", ""),
-                result("0", ""));
+                toolResult("0", ""),
+                toolResult("0", ""));
 
-        List<ChatMessage> adapted = adapt(CALLS + NINE, messages);
+        List<ChatMessage> adapted = adapt(RENDER_TOOL_CALLS + REQUIRE_NINE_CHAR_IDS, messages);
 
         assertThat(adapted.stream()
                         .flatMap(message -> message.calls().isEmpty()
@@ -58,17 +59,18 @@ class ToolSupportTest {
                                 + " call00004 call00005 call00005 call00004 call00006 call00007 call00006 call00007")
                         .split(" "));
         for (int end = 0; end < messages.size(); end++) {
-            assertThat(adapt(CALLS + NINE, messages.subList(0, end))).isEqualTo(adapted.subList(0, end));
+            assertThat(adapt(RENDER_TOOL_CALLS + REQUIRE_NINE_CHAR_IDS, messages.subList(0, end)))
+                    .isEqualTo(adapted.subList(0, end));
         }
-        assertThat(adapt(CALLS, messages)).isEqualTo(messages);
+        assertThat(adapt(RENDER_TOOL_CALLS, messages)).isEqualTo(messages);
     }
 
     @Test
-    void shouldNameAResultIfTheTemplateNeedsThat() {
+    void shouldAddTheFunctionNameToAToolResultIfTheTemplateNeedsIt() {
         assertThat(adapt(
-                        CALLS + "{{ 'from ' + m.name if m.role == 'tool' }}",
-                        List.of(calls(call("f", "a")), result("a", ""))))
-                .endsWith(result("a", "f"));
+                        RENDER_TOOL_CALLS + "{{ 'from ' + m.name if m.role == 'tool' }}",
+                        List.of(calls(call("f", "a")), toolResult("a", ""))))
+                .endsWith(toolResult("a", "f"));
     }
 
     @Test
@@ -76,14 +78,14 @@ class ToolSupportTest {
         String json = "{\"at\": [1, \"é\"], \"none\": {}, \"empty\": []}";
         ChatMessage message = calls(new ToolCall("f", new ObjectMapper().readTree(json)));
 
-        for (String use : List.of("'=' + c.function.arguments", "c.function.arguments")) {
-            assertThat(adapt("{% for c in m.tool_calls %}{{ " + use + " }}{% endfor %}", List.of(message)))
+        for (String expression : List.of("'=' + c.function.arguments", "c.function.arguments")) {
+            assertThat(adapt("{% for c in m.tool_calls %}{{ " + expression + " }}{% endfor %}", List.of(message)))
                     .containsExactly(calls(new ToolCall("f", JsonNodeFactory.instance.textNode(json))));
         }
     }
 
     @Test
-    void shouldKeepTheReasoningOfCallsThatBecomeText() {
+    void shouldKeepReasoningWhenToolCallsAreInlinedAsText() {
         assertThat(adapt("", List.of(calls(call("f", "")))))
                 .containsExactly(
                         new ChatMessage("assistant", "<tool_call>\n{\"name\":\"f\",\"arguments\":{}}\n</tool_call>")

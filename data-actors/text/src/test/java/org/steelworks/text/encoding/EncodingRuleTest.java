@@ -58,8 +58,8 @@ class EncodingRuleTest {
         assertThat(EncodingRule.decide(Arrays.copyOf(bytes, bytes.length - 1)).encoding())
                 .as("the sample ends within a character")
                 .isEqualTo(expected);
-        try (InputStream read = TranscodingInputStream.of(new ByteArrayInputStream(bytes), expected)) {
-            assertThat(new String(read.readAllBytes(), UTF_8)).isEqualTo(text(text));
+        try (InputStream transcoded = TranscodingInputStream.of(new ByteArrayInputStream(bytes), expected)) {
+            assertThat(new String(transcoded.readAllBytes(), UTF_8)).isEqualTo(text(text));
         }
     }
 
@@ -83,7 +83,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldTakeTextWithAFewBrokenBytesForUtf8() {
+    void shouldDetectUtf8DespiteAFewInvalidBytes() {
         byte[] bytes = SIMPLIFIED.repeat(10).getBytes(UTF_8);
         bytes[300] = (byte) 0xFF;
 
@@ -91,7 +91,7 @@ class EncodingRuleTest {
     }
 
     @Test
-    void shouldTakeAProgramWithBrokenBytesForUtf8() {
+    void shouldDetectSourceCodeWithInvalidBytesAsUtf8() {
         byte[] program = "int add(int a, int b) { return a + b; }\n".repeat(50).getBytes(UTF_8);
         // These bytes are not common characters in any encoding.
         program[700] = (byte) 0x81;
@@ -105,20 +105,20 @@ class EncodingRuleTest {
         byte[] text = SIMPLIFIED.repeat(5).getBytes(UTF_8);
         byte[] noise = new byte[5000];
         new Random(7).nextBytes(noise);
-        byte[] both = Arrays.copyOf(text, text.length + noise.length);
-        System.arraycopy(noise, 0, both, text.length, noise.length);
+        byte[] combined = Arrays.copyOf(text, text.length + noise.length);
+        System.arraycopy(noise, 0, combined, text.length, noise.length);
 
-        assertThat(EncodingRule.decide(both).encoding()).isEqualTo(Encoding.UTF_8);
+        assertThat(EncodingRule.decide(combined).encoding()).isEqualTo(Encoding.UTF_8);
     }
 
     @Test
-    void shouldLookForTheFirstCharactersBeyondAscii() throws IOException {
-        byte[] plain = "All quiet here. ".repeat(10_000).getBytes(UTF_8);
-        byte[] end = SIMPLIFIED.getBytes(Charset.forName("GB18030"));
-        byte[] both = Arrays.copyOf(plain, plain.length + end.length);
-        System.arraycopy(end, 0, both, plain.length, end.length);
+    void shouldSamplePastALongAsciiPrefix() throws IOException {
+        byte[] asciiPrefix = "All quiet here. ".repeat(10_000).getBytes(UTF_8);
+        byte[] chineseSuffix = SIMPLIFIED.getBytes(Charset.forName("GB18030"));
+        byte[] combined = Arrays.copyOf(asciiPrefix, asciiPrefix.length + chineseSuffix.length);
+        System.arraycopy(chineseSuffix, 0, combined, asciiPrefix.length, chineseSuffix.length);
 
-        byte[] sample = EncodingSample.of(new ByteArrayInputStream(both));
+        byte[] sample = EncodingSample.of(new ByteArrayInputStream(combined));
 
         assertThat(EncodingRule.decide(sample).encoding()).isEqualTo(Encoding.GB18030);
     }
@@ -128,8 +128,8 @@ class EncodingRuleTest {
         byte[] bytes = "一二三".getBytes(Charset.forName("GB18030"));
         bytes[3] = (byte) 0xFF;
 
-        try (InputStream read = TranscodingInputStream.of(new ByteArrayInputStream(bytes), Encoding.GB18030)) {
-            byte[] text = read.readAllBytes();
+        try (InputStream transcoded = TranscodingInputStream.of(new ByteArrayInputStream(bytes), Encoding.GB18030)) {
+            byte[] text = transcoded.readAllBytes();
             assertThat(new String(text, 0, 3, UTF_8)).isEqualTo("一");
             assertThat(text).contains(0xFF);
         }

@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.text.FastTextCases;
 
 final class FastTextClassifierTest {
-    private static final long MEMORY = 64 << 20;
+    private static final long MAX_MEMORY_BYTES = 64 << 20;
     /** Byte offsets of header fields. */
-    private static final int VERSION = 4;
+    private static final int VERSION_OFFSET = 4;
 
-    private static final int LOSS = 32;
-    private static final int MODEL = 36;
-    private static final int MAX_CHAR_NGRAM = 48;
+    private static final int LOSS_OFFSET = 32;
+    private static final int MODEL_TYPE_OFFSET = 36;
+    private static final int MAX_CHAR_NGRAM_OFFSET = 48;
 
     @TempDir
     private Path folder;
@@ -50,16 +50,18 @@ final class FastTextClassifierTest {
                 "many-labels.ftz",
                 "many-labels-tree.ftz"
             })
-    void shouldPredictAsFastText(String name) throws IOException {
-        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file(name), MEMORY);
+    void shouldMatchFastTextPredictions(String name) throws IOException {
+        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file(name), MAX_MEMORY_BYTES);
         List<FastTextCases.Case> cases = FastTextCases.of(name);
 
         assertThat(cases).hasSizeGreaterThan(60);
         for (FastTextCases.Case testCase : cases) {
-            FastTextClassifier.Prediction found =
+            FastTextClassifier.Prediction prediction =
                     model.predict(testCase.text()).orElse(new FastTextClassifier.Prediction(null, 0));
-            assertThat(found.label()).as("label of \"%s\"", testCase.text()).isEqualTo(testCase.label());
-            assertThat((double) found.probability())
+            assertThat(prediction.label())
+                    .as("label of \"%s\"", testCase.text())
+                    .isEqualTo(testCase.label());
+            assertThat((double) prediction.probability())
                     .as("score of \"%s\"", testCase.text())
                     .isCloseTo(testCase.score(), within(1e-6));
         }
@@ -67,14 +69,14 @@ final class FastTextClassifierTest {
 
     @Test
     void shouldPredictNothingWithoutKnownFeatures() throws IOException {
-        assertThat(FastTextClassifier.open(FastTextCases.file("one-line.bin"), MEMORY)
+        assertThat(FastTextClassifier.open(FastTextCases.file("one-line.bin"), MAX_MEMORY_BYTES)
                         .predict(""))
                 .isEmpty();
     }
 
     @Test
     void shouldIgnoreTextAfterALineFeed() throws IOException {
-        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file("parts.bin"), MEMORY);
+        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file("parts.bin"), MAX_MEMORY_BYTES);
 
         assertThat(model.predict("钢铁 eta\n桥梁 аеион")).isEqualTo(model.predict("钢铁 eta"));
         assertThat(model.labels()).contains("en", "中文").doesNotContain("__label__en");
@@ -82,7 +84,7 @@ final class FastTextClassifierTest {
 
     @Test
     void shouldBeThreadSafe() throws IOException {
-        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file("runs.bin"), MEMORY);
+        FastTextClassifier model = FastTextClassifier.open(FastTextCases.file("runs.bin"), MAX_MEMORY_BYTES);
         List<FastTextCases.Case> cases = FastTextCases.of("runs.bin");
 
         IntStream.range(0, 20 * cases.size()).parallel().forEach(i -> {
@@ -95,28 +97,31 @@ final class FastTextClassifierTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a", " ", "a ", "é", "中", "</s> ", "__label__en ", "\u0000", "😀"})
-    void shouldBeLinearInARepeatedFragment(String fragment) throws IOException {
+    void shouldRunInLinearTimeOnARepeatedFragment(String fragment) throws IOException {
         String text = fragment.repeat(300_000);
         for (String name : List.of("runs.bin", "parts-cut.ftz")) {
-            FastTextClassifier model = FastTextClassifier.open(FastTextCases.file(name), MEMORY);
+            FastTextClassifier model = FastTextClassifier.open(FastTextCases.file(name), MAX_MEMORY_BYTES);
             assertTimeoutPreemptively(Duration.ofSeconds(20), () -> model.predict(text), name);
         }
     }
 
     @Test
-    void shouldSayWhatIsWrongWithAFile() throws IOException {
+    void shouldReportWhyAModelFileIsInvalid() throws IOException {
         byte[] valid = Files.readAllBytes(FastTextCases.file("parts.bin"));
 
         assertThatThrownBy(() -> open("text", "__label__en steel".getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(InvalidFastTextModel.class)
                 .hasMessageStartingWith(folder.resolve("text") + ": it is not a fastText model");
         assertThatThrownBy(() -> open("empty", new byte[0])).hasMessageContaining("it is not a fastText model");
-        assertThatThrownBy(() -> open("new", with(valid, VERSION, 13))).hasMessageContaining("version 13");
-        assertThatThrownBy(() -> open("loss", with(valid, LOSS, 5))).hasMessageContaining("its loss has number 5");
-        assertThatThrownBy(() -> open("long", with(valid, MAX_CHAR_NGRAM, 1000)))
+        assertThatThrownBy(() -> open("new", withIntAt(valid, VERSION_OFFSET, 13)))
+                .hasMessageContaining("version 13");
+        assertThatThrownBy(() -> open("loss", withIntAt(valid, LOSS_OFFSET, 5)))
+                .hasMessageContaining("its loss has number 5");
+        assertThatThrownBy(() -> open("long", withIntAt(valid, MAX_CHAR_NGRAM_OFFSET, 1000)))
                 .hasMessageContaining("1000 characters");
-        assertThatThrownBy(() -> open("kind", with(valid, MODEL, 2))).hasMessageContaining("word vectors");
-        assertThatThrownBy(() -> FastTextClassifier.open(FastTextCases.file("vectors.bin"), MEMORY))
+        assertThatThrownBy(() -> open("kind", withIntAt(valid, MODEL_TYPE_OFFSET, 2)))
+                .hasMessageContaining("word vectors");
+        assertThatThrownBy(() -> FastTextClassifier.open(FastTextCases.file("vectors.bin"), MAX_MEMORY_BYTES))
                 .hasMessageContaining("it has no labels");
         assertThatThrownBy(() -> FastTextClassifier.open(FastTextCases.file("parts.bin"), 1000))
                 .hasMessageContaining("give more with -Xmx");
@@ -157,12 +162,12 @@ final class FastTextClassifierTest {
     }
 
     private FastTextClassifier open(String name, byte[] content) throws IOException {
-        return FastTextClassifier.open(Files.write(folder.resolve(name), content), MEMORY);
+        return FastTextClassifier.open(Files.write(folder.resolve(name), content), MAX_MEMORY_BYTES);
     }
 
-    private static byte[] with(byte[] valid, int at, int value) {
+    private static byte[] withIntAt(byte[] valid, int offset, int value) {
         byte[] changed = valid.clone();
-        ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
+        ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN).putInt(offset, value);
         return changed;
     }
 }

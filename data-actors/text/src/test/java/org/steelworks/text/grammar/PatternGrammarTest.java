@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PatternGrammarTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long SEED = Long.getLong("steel.seed", 1);
-    private static final TokenTrie BYTES = new TokenTrie(
+    private static final TokenTrie BYTE_VOCABULARY = new TokenTrie(
             IntStream.range(0, 256).mapToObj(value -> new byte[] {(byte) value}).toList());
 
     private final Random random = new Random(SEED);
@@ -32,7 +32,7 @@ class PatternGrammarTest {
                                 .put("pattern", pattern)
                                 .put("minLength", minLength)
                                 .put("maxLength", maxLength)),
-                BYTES);
+                BYTE_VOCABULARY);
     }
 
     private String generate(Automaton automaton) throws IOException {
@@ -166,7 +166,7 @@ class PatternGrammarTest {
                 "a** ~ repeats nothing",
                 "\\p{Nothing} ~ unknown",
             })
-    void shouldNameARefusedPattern(String pattern, String reason) {
+    void shouldReportARejectedPatternWithTheReason(String pattern, String reason) {
         assertThatThrownBy(() -> automaton(pattern, 0, 100))
                 .isInstanceOf(RefusedSchema.class)
                 .hasMessageContainingAll(pattern, reason);

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests HTML text extraction. The expected values come from selectolax 0.3.21. */
 final class HtmlTextTest {
-    private static final int MANY = 100_000;
+    private static final int REPEAT_COUNT = 100_000;
 
     @ParameterizedTest
     @CsvSource(
@@ -63,7 +63,7 @@ final class HtmlTextTest {
                 "x&noti\tx¬",
                 "x&notit\tx¬it",
             })
-    void shouldDecodeReferences(String html, String expected) {
+    void shouldDecodeCharacterReferences(String html, String expected) {
         assertThat(HtmlText.body(html)).isEqualTo(expected);
     }
 
@@ -246,10 +246,10 @@ final class HtmlTextTest {
                 "<a b",
                 "<a b='",
             })
-    void shouldBeLinearInARepeatedFragment(String fragment) {
-        String many = fragment.repeat(MANY);
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(many));
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body("x" + many + "y>"));
+    void shouldRunInLinearTimeOnARepeatedFragment(String fragment) {
+        String repeated = fragment.repeat(REPEAT_COUNT);
+        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(repeated));
+        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body("x" + repeated + "y>"));
     }
 
     @ParameterizedTest
@@ -282,26 +282,28 @@ final class HtmlTextTest {
                 "<div> | <h1></h2>",
                 "<div> | </body>",
             })
-    void shouldBeLinearInADeepTree(String opening, String following) {
-        String html = "<b>" + opening.repeat(MANY) + following.repeat(MANY);
+    void shouldRunInLinearTimeOnADeepTree(String opening, String following) {
+        String html = "<b>" + opening.repeat(REPEAT_COUNT) + following.repeat(REPEAT_COUNT);
         assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(html));
     }
 
     @Test
     void shouldBeLinearInManyFormattingElementsAroundADeepTree() {
-        String fonts =
-                IntStream.range(0, MANY).mapToObj(i -> "<font size=" + i + ">").collect(Collectors.joining());
-        String html = fonts + "<div>".repeat(MANY) + "</font>".repeat(MANY);
+        String fonts = IntStream.range(0, REPEAT_COUNT)
+                .mapToObj(i -> "<font size=" + i + ">")
+                .collect(Collectors.joining());
+        String html = fonts + "<div>".repeat(REPEAT_COUNT) + "</font>".repeat(REPEAT_COUNT);
         assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(html));
     }
 
     @Test
     void shouldBoundTheCostOfUnclosedFormatting() {
-        String fonts =
-                IntStream.range(0, MANY).mapToObj(i -> "<font size=" + i + ">").collect(Collectors.joining());
-        String html = "<p>" + fonts + "<p>x".repeat(MANY);
+        String fonts = IntStream.range(0, REPEAT_COUNT)
+                .mapToObj(i -> "<font size=" + i + ">")
+                .collect(Collectors.joining());
+        String html = "<p>" + fonts + "<p>x".repeat(REPEAT_COUNT);
         assertTimeoutPreemptively(
-                Duration.ofSeconds(20), () -> assertThat(HtmlText.body(html)).isEqualTo("x".repeat(MANY)));
+                Duration.ofSeconds(20), () -> assertThat(HtmlText.body(html)).isEqualTo("x".repeat(REPEAT_COUNT)));
     }
 
     @ParameterizedTest
@@ -319,11 +321,11 @@ final class HtmlTextTest {
             }
             TreeBuilder builder = new TreeBuilder();
             // lone surrogates are dropped
-            String paired = html.codePoints()
+            String withoutLoneSurrogates = html.codePoints()
                     .filter(c -> c < Character.MIN_SURROGATE || c > Character.MAX_SURROGATE)
                     .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                     .toString();
-            HtmlTokenizer.run(paired.getBytes(StandardCharsets.UTF_8), builder);
+            HtmlTokenizer.run(withoutLoneSurrogates.getBytes(StandardCharsets.UTF_8), builder);
             assertThat(HtmlText.body(html.toString()))
                     .as("seed %d round %d: %s", seed, round, html)
                     .isEqualTo(builder.bodyText());

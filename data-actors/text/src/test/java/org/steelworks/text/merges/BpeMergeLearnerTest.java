@@ -32,12 +32,12 @@ class BpeMergeLearnerTest {
         return texts;
     }
 
-    private static LearnedMerges learn(List<String> texts, int size, long minCount) {
+    private static LearnedMerges learn(List<String> texts, int vocabSize, long minCount) {
         WordCounts words = new WordCounts(MAX_BYTES);
         for (int i = 0; i < texts.size(); i++) {
             words.add(new WordCounts.Batch(WordCounts.level(i), List.of(texts.get(i))));
         }
-        return BpeMergeLearner.run(words, size, minCount, tokens -> {});
+        return BpeMergeLearner.run(words, vocabSize, minCount, tokens -> {});
     }
 
     private static List<String> merges(LearnedMerges learned) {
@@ -49,7 +49,7 @@ class BpeMergeLearnerTest {
     /** The expected merges come from tools/make_merge_cases.py. */
     @ParameterizedTest
     @ValueSource(strings = {"chinese", "english", "code"})
-    void shouldLearnWhatHuggingFacesTrainerLearns(String corpus) throws IOException {
+    void shouldLearnTheSameMergesAsHuggingFaceBpeTrainer(String corpus) throws IOException {
         LearnedMerges learned = learn(texts(corpus), 1500, 0);
 
         assertThat(merges(learned)).isEqualTo(lines(corpus + ".merges"));

@@ -19,7 +19,7 @@ import org.steelworks.text.PerplexityCases;
 import org.steelworks.text.bytes.LargeBytes;
 
 final class LanguageModelTest {
-    private static final long MEMORY = 64 << 20;
+    private static final long MAX_MEMORY_BYTES = 64 << 20;
     private static final JsonNode SENTENCES = PerplexityCases.of("sentences");
 
     @TempDir
@@ -39,7 +39,7 @@ final class LanguageModelTest {
             })
     void shouldScoreLikeKenLm(String kind) throws IOException {
         for (String name : new String[] {"order4.", "order2."}) {
-            LanguageModel model = LanguageModel.open(PerplexityCases.file(name + kind), MEMORY);
+            LanguageModel model = LanguageModel.open(PerplexityCases.file(name + kind), MAX_MEMORY_BYTES);
             JsonNode expected = PerplexityCases.of("scores", name + kind);
             assertThat(expected).hasSameSizeAs(SENTENCES);
             for (int i = 0; i < expected.size(); i++) {
@@ -54,12 +54,14 @@ final class LanguageModelTest {
     @ParameterizedTest
     @ValueSource(strings = {"order4", "order2"})
     void shouldFillTablesLikeKenLm(String name) throws IOException {
-        ProbingTables actual = ArpaLoader.load(PerplexityCases.file(name + ".arpa"), MEMORY);
+        ProbingTables actual = ArpaLoader.load(PerplexityCases.file(name + ".arpa"), MAX_MEMORY_BYTES);
         LargeBytes expected = LargeBytes.map(PerplexityCases.file(name + ".probing.bin"));
-        long head = BinaryHeader.read(expected).end();
+        long headerBytes = BinaryHeader.read(expected).end();
 
-        for (long at = 0; at < actual.end(); at += 4) {
-            assertThat(actual.bytes.getInt(at)).as("bytes from %d", at).isEqualTo(expected.getInt(head + at));
+        for (long offset = 0; offset < actual.end(); offset += 4) {
+            assertThat(actual.bytes.getInt(offset))
+                    .as("bytes from %d", offset)
+                    .isEqualTo(expected.getInt(headerBytes + offset));
         }
     }
 
@@ -72,12 +74,12 @@ final class LanguageModelTest {
         LargeBytes multiSegment = LargeBytes.map(file, 3);
         LargeBytes written = LargeBytes.allocate(80, 4);
 
-        for (int at = 0; at + 8 <= content.length; at++) {
-            assertThat(multiSegment.getLong(at)).isEqualTo(singleSegment.getLong(at));
+        for (int offset = 0; offset + 8 <= content.length; offset++) {
+            assertThat(multiSegment.getLong(offset)).isEqualTo(singleSegment.getLong(offset));
         }
-        for (long at = 0; at + 8 <= 76; at += 12) {
-            written.putLong(at, singleSegment.getLong(at));
-            assertThat(written.getLong(at)).isEqualTo(singleSegment.getLong(at));
+        for (long offset = 0; offset + 8 <= 76; offset += 12) {
+            written.putLong(offset, singleSegment.getLong(offset));
+            assertThat(written.getLong(offset)).isEqualTo(singleSegment.getLong(offset));
         }
     }
 
@@ -98,32 +100,34 @@ final class LanguageModelTest {
                 "a </s> | a </s> -0.3 | line 14: one of the longest n-grams has a back-off weight",
                 "\\end\\ |  | the file ends here",
             })
-    void shouldRefuseABrokenArpaFileWithItsLine(String valid, String broken, String message) throws IOException {
+    void shouldRejectAMalformedArpaFileWithTheLineNumber(String valid, String broken, String message)
+            throws IOException {
         String arpa = "\\data\\\nngram 1=5\nngram 2=2\n\n\\1-grams:\n-99 <s> -0.5\n-2 </s>\n-1.5 a -0.25\n-2.5 b\n"
                 + "-3 <unk>\n\n\\2-grams:\n-1.5 <s> b\n-0.5 a </s>\n\n\\end\\\n";
         Path good = Files.writeString(folder.resolve("good.arpa"), arpa);
-        assertThat(score(LanguageModel.open(good, MEMORY), "b a nothing")).isEqualTo(-1.5F - 1.5F - 3.25F - 2);
+        assertThat(score(LanguageModel.open(good, MAX_MEMORY_BYTES), "b a nothing"))
+                .isEqualTo(-1.5F - 1.5F - 3.25F - 2);
         Path file = Files.writeString(
                 folder.resolve("m.arpa"),
                 arpa.replaceFirst(
                         java.util.regex.Pattern.quote(valid),
                         broken == null ? "" : java.util.regex.Matcher.quoteReplacement(broken)));
 
-        assertThatThrownBy(() -> LanguageModel.open(file, MEMORY))
+        assertThatThrownBy(() -> LanguageModel.open(file, MAX_MEMORY_BYTES))
                 .isInstanceOf(InvalidLanguageModel.class)
                 .hasMessageStartingWith(file.toString())
                 .hasMessageContaining(message);
     }
 
     @Test
-    void shouldNotTakeMoreMemoryThanAllowed() {
+    void shouldRejectAModelAboveTheMemoryLimit() {
         assertThatThrownBy(() -> LanguageModel.open(PerplexityCases.file("order4.arpa"), 1000))
                 .isInstanceOf(InvalidLanguageModel.class)
                 .hasMessageContaining("build_binary");
     }
 
     @Test
-    void shouldSayWhatIsWrongWithABinaryFile() throws IOException {
+    void shouldReportWhyABinaryFileIsInvalid() throws IOException {
         byte[] valid = Files.readAllBytes(PerplexityCases.file("order4.probing.bin"));
 
         assertRejected(Arrays.copyOf(valid, valid.length / 2), "it is cut off");
@@ -131,19 +135,19 @@ final class LanguageModelTest {
         older["mmap lm http://kheafield.com/code format version ".length()] = '4';
         assertRejected(older, "another version");
         byte[] unfinished = new byte[200];
-        byte[] mark = "mmap lm http://kheafield.com/code incomplete\n".getBytes(StandardCharsets.US_ASCII);
-        System.arraycopy(mark, 0, unfinished, 0, mark.length);
+        byte[] incompleteMagic = "mmap lm http://kheafield.com/code incomplete\n".getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(incompleteMagic, 0, unfinished, 0, incompleteMagic.length);
         assertRejected(unfinished, "its build was interrupted");
-        byte[] kind = valid.clone();
-        kind[96] = 9;
-        assertRejected(kind, "is not known");
+        byte[] unknownModelType = valid.clone();
+        unknownModelType[96] = 9;
+        assertRejected(unknownModelType, "is not known");
         assertRejected(new byte[] {0x1F, (byte) 0x8B, 8, 0}, "unpack it");
         assertRejected(new byte[0], "line 1");
     }
 
     private void assertRejected(byte[] content, String message) throws IOException {
         Path file = Files.write(folder.resolve("model.bin"), content);
-        assertThatThrownBy(() -> LanguageModel.open(file, MEMORY))
+        assertThatThrownBy(() -> LanguageModel.open(file, MAX_MEMORY_BYTES))
                 .isInstanceOf(InvalidLanguageModel.class)
                 .hasMessageContaining(message);
     }

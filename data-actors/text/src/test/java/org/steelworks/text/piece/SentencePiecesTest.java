@@ -48,7 +48,7 @@ final class SentencePiecesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a", " ", "▁", "steel ", "钢", "ab c", "<sep>", "\u0000", "\uD800", "\u3000", "①"})
-    void shouldBeLinearInARepeatedFragment(String fragment) throws IOException {
+    void shouldRunInLinearTimeOnARepeatedFragment(String fragment) throws IOException {
         String text = fragment.repeat(200_000);
         for (String name : new String[] {"unigram", "unigram-bytes", "bpe", "bpe-suffix"}) {
             SentencePieces model = model(name);
@@ -64,8 +64,8 @@ final class SentencePiecesTest {
         assertThatThrownBy(() -> SentencePieces.of("\\data\\\nngram 1=3".getBytes(StandardCharsets.US_ASCII)))
                 .isInstanceOf(InvalidPieceModel.class);
         // A single UNKNOWN piece, followed by a trainer spec with model type 3 (word).
-        byte[] word = {0x0A, 7, 0x0A, 3, '?', '?', '?', 0x18, 2, 0x12, 2, 0x18, 3};
-        assertThatThrownBy(() -> SentencePieces.of(word)).hasMessageContaining("of type word");
+        byte[] wordTypeModel = {0x0A, 7, 0x0A, 3, '?', '?', '?', 0x18, 2, 0x12, 2, 0x18, 3};
+        assertThatThrownBy(() -> SentencePieces.of(wordTypeModel)).hasMessageContaining("of type word");
     }
 
     @ParameterizedTest

@@ -27,54 +27,58 @@ class EngineParityTest {
     private Path folder;
 
     @Test
-    void tinyTokenizersOfAllSplits() throws IOException {
+    void matchesForEveryPreTokenizerRegex() throws IOException {
         for (WordSplit split : WordSplit.values()) {
-            compare(Definitions.tiny(split), List.of("hello", "hehell", "lll"));
+            assertParityOnRandomTexts(TestTokenizerDefinitions.tiny(split), List.of("hello", "hehell", "lll"));
         }
     }
 
     @Test
-    void quickstartTokenizer() throws IOException {
-        compare(Definitions.quickstart(), List.of("经验", "tokenizer", "def f(x):\n    return x\n"));
+    void matchesForTheQuickstartTokenizer() throws IOException {
+        assertParityOnRandomTexts(
+                TestTokenizerDefinitions.quickstart(), List.of("经验", "tokenizer", "def f(x):\n    return x\n"));
     }
 
     @Test
-    void pythiaTokenizerWithAddedTokensOfSpaces() throws IOException {
-        compare(Definitions.pythia(), List.of("  ", "                         ", "<|padding|>"));
+    void matchesForPythiaWithWhitespaceAddedTokens() throws IOException {
+        assertParityOnRandomTexts(
+                TestTokenizerDefinitions.pythia(), List.of("  ", "                         ", "<|padding|>"));
     }
 
     @Test
     @Tag("goldens")
-    void qwenTokenizer() throws IOException {
-        compare((ObjectNode) Goldens.json("tokenizer/tokenizer.json"), List.of("你好", "自然语言处理", "import os\n"));
+    void matchesForTheQwenTokenizer() throws IOException {
+        assertParityOnRandomTexts(
+                (ObjectNode) Goldens.json("tokenizer/tokenizer.json"), List.of("你好", "自然语言处理", "import os\n"));
     }
 
     @Test
-    void prefixSpace() throws IOException {
-        ObjectNode words = Definitions.tiny();
-        ((ObjectNode) words.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true);
-        compare(words, List.of());
-        ObjectNode text = Definitions.tiny();
-        text.putNull("normalizer");
-        Definitions.byteLevel(text.putObject("pre_tokenizer")).put("add_prefix_space", true);
-        compare(text, List.of("<|im_end|> "));
+    void matchesWithAddPrefixSpace() throws IOException {
+        ObjectNode perWordPrefix = TestTokenizerDefinitions.tiny();
+        ((ObjectNode) perWordPrefix.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true);
+        assertParityOnRandomTexts(perWordPrefix, List.of());
+        ObjectNode perTextPrefix = TestTokenizerDefinitions.tiny();
+        perTextPrefix.putNull("normalizer");
+        TestTokenizerDefinitions.byteLevel(perTextPrefix.putObject("pre_tokenizer"))
+                .put("add_prefix_space", true);
+        assertParityOnRandomTexts(perTextPrefix, List.of("<|im_end|> "));
     }
 
     @Test
-    void wholeWordsBeforeMerges() throws IOException {
-        ObjectNode definition = Definitions.tiny(WordSplit.LLAMA3);
+    void matchesWithIgnoreMerges() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.LLAMA3);
         ObjectNode model = (ObjectNode) definition.path("model");
         model.put("ignore_merges", true);
         ((ObjectNode) model.path("vocab")).put("Ġlll", 259).put("eee", 260).put("ä¸Ń", 261);
         renumber(definition, 262);
-        compare(definition, List.of(" lll", "eee", "中", "lll", "hell"));
+        assertParityOnRandomTexts(definition, List.of(" lll", "eee", "中", "lll", "hell"));
     }
 
     /** Uses merges that produce long tokens and long merge queues. */
     @Test
-    void longWords() throws IOException {
-        ObjectNode definition = doubling();
-        check(
+    void matchesOnLongWords() throws IOException {
+        ObjectNode definition = doublingMergesTokenizer();
+        assertParity(
                 definition,
                 List.of("a".repeat(95), "a".repeat(96), "a".repeat(97), "a".repeat(5000), "a".repeat(100_000)));
         Random random = new Random(SEED);
@@ -87,50 +91,52 @@ class EngineParityTest {
             }
             texts.add(text.toString());
         }
-        check(definition, texts);
+        assertParity(definition, texts);
     }
 
     @Test
-    void addedTokensWithAllFlags() throws IOException {
+    void matchesWithRandomAddedTokenFlags() throws IOException {
         List<String> contents = List.of("<m>", "m", " ", "\n", "é", "e\u0301", "<m><m>", "words", "字", "  x");
         Random random = new Random(SEED);
         for (int round = 0; round < 20; round++) {
-            ObjectNode definition = Definitions.tiny(WordSplit.values()[round % 3]);
+            ObjectNode definition = TestTokenizerDefinitions.tiny(WordSplit.values()[round % 3]);
             if (round % 4 == 0) {
                 definition.putNull("normalizer");
             }
             ArrayNode added = definition.putArray("added_tokens");
             for (String content : contents) {
                 if (random.nextInt(3) > 0) {
-                    ObjectNode token = Definitions.added(added, 0, content);
-                    boolean right = random.nextInt(3) == 0;
+                    ObjectNode token = TestTokenizerDefinitions.addSpecialToken(added, 0, content);
+                    boolean rstrip = random.nextInt(3) == 0;
                     // The library aborts the process if another token has already consumed a whitespace token that has
                     // lstrip.
-                    boolean left = random.nextInt(3) == 0 && (right || !content.isBlank());
-                    token.put("single_word", random.nextInt(3) == 0).put("lstrip", left);
-                    token.put("rstrip", right).put("normalized", random.nextBoolean());
+                    boolean lstrip = random.nextInt(3) == 0 && (rstrip || !content.isBlank());
+                    token.put("single_word", random.nextInt(3) == 0).put("lstrip", lstrip);
+                    token.put("rstrip", rstrip).put("normalized", random.nextBoolean());
                     token.put("special", random.nextBoolean());
                 }
             }
             renumber(definition, TinyTokenizer.HELL + 1);
-            compare(definition, contents, TEXTS / 5);
+            assertParityOnRandomTexts(definition, contents, TEXTS / 5);
         }
     }
 
     /** Checks which characters count as word characters, and so prevent a single_word token from matching. */
     @Test
-    void eachCharacterNextToASingleWordToken() throws IOException {
-        ObjectNode definition = Definitions.tiny();
+    void matchesOnWordBoundariesOfSingleWordTokens() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny();
         definition.putNull("normalizer");
         ArrayNode added = definition.putArray("added_tokens");
-        Definitions.added(added, TinyTokenizer.HELL + 1, "<m>").put("single_word", true);
+        TestTokenizerDefinitions.addSpecialToken(added, TinyTokenizer.HELL + 1, "<m>")
+                .put("single_word", true);
         List<String> texts = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (int codePoint = 0; codePoint <= 0x1FFFF; codePoint++) {
             // A sample is enough for ideographs, syllables and sparsely assigned planes.
-            boolean alike = (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
-            boolean rare = alike || codePoint > 0x12FFF;
-            if (!rare || (codePoint % 64 == 0 && !Character.isSurrogate((char) codePoint))) {
+            boolean inUniformBlock =
+                    (codePoint > 0x3400 && codePoint < 0x9FFF) || (codePoint > 0xAC00 && codePoint < 0xF8FF);
+            boolean isSubsampled = inUniformBlock || codePoint > 0x12FFF;
+            if (!isSubsampled || (codePoint % 64 == 0 && !Character.isSurrogate((char) codePoint))) {
                 text.appendCodePoint(codePoint)
                         .append("<m> <m>")
                         .appendCodePoint(codePoint)
@@ -141,23 +147,27 @@ class EngineParityTest {
                 text.setLength(0);
             }
         }
-        check(definition, texts);
+        assertParity(definition, texts);
     }
 
     @Test
-    void decodingOfAnyIds() throws IOException {
-        for (ObjectNode definition : List.of(Definitions.tiny(), Definitions.pythia(), Definitions.quickstart())) {
+    void matchesWhenDecodingRandomIds() throws IOException {
+        for (ObjectNode definition : List.of(
+                TestTokenizerDefinitions.tiny(),
+                TestTokenizerDefinitions.pythia(),
+                TestTokenizerDefinitions.quickstart())) {
             Random random = new Random(SEED);
-            try (Tokenizer ours = openBuiltIn(definition);
+            try (Tokenizer builtIn = openBuiltIn(definition);
                     HuggingFaceEngine library = library(definition)) {
                 for (int i = 0; i < TEXTS; i++) {
                     int[] ids = new int[random.nextInt(30)];
                     for (int k = 0; k < ids.length; k++) {
                         // Most tokens that are partial characters have low IDs.
-                        ids[k] = random.nextInt(random.nextBoolean() ? 300 : ours.largestId() + 10);
+                        ids[k] = random.nextInt(random.nextBoolean() ? 300 : builtIn.largestId() + 10);
                     }
-                    boolean skip = random.nextBoolean();
-                    assertThat(ours.decode(ids, skip)).isEqualTo(library.decode(ids, skip));
+                    boolean skipSpecialTokens = random.nextBoolean();
+                    assertThat(builtIn.decode(ids, skipSpecialTokens))
+                            .isEqualTo(library.decode(ids, skipSpecialTokens));
                 }
             }
         }
@@ -171,14 +181,15 @@ class EngineParityTest {
         int next = Math.max(first, definition.at("/model/vocab").size());
         for (var token : definition.path("added_tokens")) {
             String content = token.path("content").asText();
-            int known = definition.path("model").path("vocab").path(content).asInt(-1);
-            ((ObjectNode) token).put("id", known >= 0 ? known : next++);
+            int existingId =
+                    definition.path("model").path("vocab").path(content).asInt(-1);
+            ((ObjectNode) token).put("id", existingId >= 0 ? existingId : next++);
         }
     }
 
     /** A tokenizer whose merges double "a" up to 64 characters, with merges that involve "b" ranked in between. */
-    private static ObjectNode doubling() {
-        ObjectNode definition = Definitions.tiny();
+    private static ObjectNode doublingMergesTokenizer() {
+        ObjectNode definition = TestTokenizerDefinitions.tiny();
         ObjectNode vocabulary = (ObjectNode) definition.at("/model/vocab");
         ArrayNode merges = ((ObjectNode) definition.path("model")).putArray("merges");
         String longest = "a";
@@ -194,41 +205,42 @@ class EngineParityTest {
         return definition;
     }
 
-    private void compare(ObjectNode definition, List<String> extraSnippets) throws IOException {
-        compare(definition, extraSnippets, Integer.getInteger("steel.fuzz.texts", TEXTS));
+    private void assertParityOnRandomTexts(ObjectNode definition, List<String> extraSnippets) throws IOException {
+        assertParityOnRandomTexts(definition, extraSnippets, Integer.getInteger("steel.fuzz.texts", TEXTS));
     }
 
-    private void compare(ObjectNode definition, List<String> extraSnippets, int count) throws IOException {
+    private void assertParityOnRandomTexts(ObjectNode definition, List<String> extraSnippets, int count)
+            throws IOException {
         HostileTexts texts = new HostileTexts(SEED, extraSnippets);
         List<String> batch = new ArrayList<>();
-        try (Tokenizer ours = openBuiltIn(definition);
+        try (Tokenizer builtIn = openBuiltIn(definition);
                 HuggingFaceEngine library = library(definition)) {
             for (int i = 0; i < count; i++) {
                 String text = texts.next();
-                check(ours, library, text);
+                assertParity(builtIn, library, text);
                 batch.add(text);
             }
             // Encode again, so that the words come from the cache.
             for (String text : batch.subList(0, Math.min(200, batch.size()))) {
-                check(ours, library, text);
+                assertParity(builtIn, library, text);
             }
         }
     }
 
-    private void check(ObjectNode definition, List<String> texts) throws IOException {
-        try (Tokenizer ours = openBuiltIn(definition);
+    private void assertParity(ObjectNode definition, List<String> texts) throws IOException {
+        try (Tokenizer builtIn = openBuiltIn(definition);
                 HuggingFaceEngine library = library(definition)) {
             for (String text : texts) {
-                check(ours, library, text);
+                assertParity(builtIn, library, text);
             }
         }
     }
 
-    private static void check(Tokenizer ours, HuggingFaceEngine library, String text) {
-        int[] ids = ours.encode(text);
+    private static void assertParity(Tokenizer builtIn, HuggingFaceEngine library, String text) {
+        int[] ids = builtIn.encode(text);
         assertThat(ids).as(() -> "ids of " + escaped(text)).isEqualTo(library.encode(text));
-        assertThat(ours.decode(ids, false)).isEqualTo(library.decode(ids, false));
-        assertThat(ours.decode(ids, true)).isEqualTo(library.decode(ids, true));
+        assertThat(builtIn.decode(ids, false)).isEqualTo(library.decode(ids, false));
+        assertThat(builtIn.decode(ids, true)).isEqualTo(library.decode(ids, true));
     }
 
     private static String escaped(String text) {
@@ -238,7 +250,7 @@ class EngineParityTest {
     }
 
     private Tokenizer openBuiltIn(ObjectNode definition) throws IOException {
-        Tokenizer tokenizer = Tokenizer.open(Definitions.write(definition, folder.resolve("own")));
+        Tokenizer tokenizer = Tokenizer.open(TestTokenizerDefinitions.write(definition, folder.resolve("own")));
         assertThat(tokenizer.engine()).contains("our encoder");
         return tokenizer;
     }

@@ -138,8 +138,8 @@ public final class HostileTexts {
             case 0 ->
                 text.append(extraSnippets.isEmpty() ? "" : extraSnippets.get(random.nextInt(extraSnippets.size())));
             case 1 -> text.append(" ".repeat(1 + random.nextInt(30)));
-            case 2 -> text.appendCodePoint(anyCodePoint(Character.MAX_CODE_POINT));
-            case 3 -> text.appendCodePoint(anyCodePoint(0x3FFF));
+            case 2 -> text.appendCodePoint(randomCodePoint(Character.MAX_CODE_POINT));
+            case 3 -> text.appendCodePoint(randomCodePoint(0x3FFF));
             case 4 -> repeat(text, () -> text.appendCodePoint(0x4E00 + random.nextInt(0x5200)));
             case 5 -> repeat(text, () -> text.append((char) ('a' + random.nextInt(26))));
             case 6 -> repeat(text, () -> text.appendCodePoint(0x300 + random.nextInt(0x70)));
@@ -156,8 +156,8 @@ public final class HostileTexts {
         }
     }
 
-    private int anyCodePoint(int largest) {
-        int codePoint = random.nextInt(largest + 1);
+    private int randomCodePoint(int maxCodePoint) {
+        int codePoint = random.nextInt(maxCodePoint + 1);
         return codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE ? 'x' : codePoint;
     }
 }

@@ -18,10 +18,10 @@ import org.steelworks.text.Goldens;
 class TokenizerGoldenTest {
 
     @Test
-    void shouldGiveTheIdsOfTransformers() throws IOException {
+    void shouldMatchTransformersTokenIds() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(Goldens.path("tokenizer"))) {
             assertThat(tokenizer.engine()).contains("our encoder");
-            checkAll(tokenizer);
+            assertGoldenCases(tokenizer);
             assertThat(tokenizer.digest())
                     .as("existing shards record this digest, so it must not change")
                     .isEqualTo("9a576d7ab5466d038e1c164e1da1a790d91266d9c3412f8efaa3e6884f79e215");
@@ -44,12 +44,12 @@ class TokenizerGoldenTest {
         Files.copy(Goldens.path("tokenizer/tokenizer_config.json"), folder.resolve("tokenizer_config.json"));
         try (Tokenizer built = Tokenizer.open(folder);
                 Tokenizer reference = Tokenizer.open(Goldens.path("tokenizer"))) {
-            checkAll(built);
+            assertGoldenCases(built);
             assertThat(built.digest()).isEqualTo(reference.digest());
         }
     }
 
-    private static void checkAll(Tokenizer tokenizer) throws IOException {
+    private static void assertGoldenCases(Tokenizer tokenizer) throws IOException {
         List<JsonNode> rows = Goldens.jsonLines("tokenizer/token_ids.open.jsonl");
         assertThat(rows).hasSizeGreaterThan(100);
         for (JsonNode row : rows) {

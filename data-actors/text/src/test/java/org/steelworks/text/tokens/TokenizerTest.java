@@ -25,7 +25,7 @@ class TokenizerTest {
     private Path folder;
 
     @Test
-    void shouldEncodeByMergesAndSplitLiteralSpecials() throws IOException {
+    void shouldApplyMergesAndRecognizeSpecialTokens() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyTokenizer.write(folder))) {
             assertThat(tokenizer.encode("hello")).containsExactly(TinyTokenizer.HELL, 'o');
             assertThat(tokenizer.encode("ahe ll<|im_end|>h"))
@@ -64,12 +64,12 @@ class TokenizerTest {
 
     @Test
     void shouldGiveEqualDigestsForEqualContent() throws IOException {
-        Path here = TinyTokenizer.write(folder.resolve("here"));
-        Path there = TinyTokenizer.write(folder.resolve("there"));
+        Path original = TinyTokenizer.write(folder.resolve("here"));
+        Path copy = TinyTokenizer.write(folder.resolve("there"));
         Path other = TinyTokenizer.write(folder.resolve("other"));
         Files.writeString(other.resolve("merges.txt"), "h e\nl l\n");
-        try (Tokenizer a = Tokenizer.open(here);
-                Tokenizer b = Tokenizer.open(there);
+        try (Tokenizer a = Tokenizer.open(original);
+                Tokenizer b = Tokenizer.open(copy);
                 Tokenizer c = Tokenizer.open(other)) {
             assertThat(a.digest()).matches("[0-9a-f]{64}").isEqualTo(b.digest()).isNotEqualTo(c.digest());
         }
@@ -81,7 +81,7 @@ class TokenizerTest {
      */
     @Test
     void shouldRecognizeAResavedTokenizer() throws IOException {
-        ObjectNode saved = Definitions.tiny();
+        ObjectNode saved = TestTokenizerDefinitions.tiny();
         ObjectNode newer = saved.deepCopy();
         ((ObjectNode) newer.path("decoder")).put("use_regex", true);
         newer.withObject("/model").put("a_key_of_tomorrow", 1);
@@ -110,21 +110,21 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldTellOtherTokenizersApart() throws IOException {
-        String digest = digest(Definitions.tiny(), "saved");
-        ObjectNode merges = Definitions.tiny();
+    void shouldGiveDifferentDigestsToDifferentTokenizers() throws IOException {
+        String digest = digest(TestTokenizerDefinitions.tiny(), "saved");
+        ObjectNode merges = TestTokenizerDefinitions.tiny();
         merges.withObject("/model").putArray("merges").add("l l").add("h e").add("he ll");
-        ObjectNode special = Definitions.tiny();
+        ObjectNode special = TestTokenizerDefinitions.tiny();
         ((ObjectNode) special.path("added_tokens").path(2)).put("special", false);
-        ObjectNode normalizer = Definitions.tiny();
+        ObjectNode normalizer = TestTokenizerDefinitions.tiny();
         normalizer.putNull("normalizer");
-        ObjectNode ignoreMerges = Definitions.tiny();
+        ObjectNode ignoreMerges = TestTokenizerDefinitions.tiny();
         ignoreMerges.withObject("/model").put("ignore_merges", true);
-        ObjectNode prefix = Definitions.tiny();
+        ObjectNode prefix = TestTokenizerDefinitions.tiny();
         ((ObjectNode) prefix.at("/pre_tokenizer/pretokenizers/1")).put("add_prefix_space", true);
         int number = 0;
         for (ObjectNode other : List.of(merges, special, normalizer, ignoreMerges, prefix)) {
-            Path path = Definitions.write(other, folder.resolve("other-" + number++));
+            Path path = TestTokenizerDefinitions.write(other, folder.resolve("other-" + number++));
             try (Tokenizer tokenizer = Tokenizer.open(path)) {
                 assertThat(tokenizer.hasDigest(digest)).as(path.toString()).isFalse();
             }
@@ -132,14 +132,14 @@ class TokenizerTest {
     }
 
     private String digest(ObjectNode definition, String name) throws IOException {
-        try (Tokenizer tokenizer = Tokenizer.open(Definitions.write(definition, folder.resolve(name)))) {
+        try (Tokenizer tokenizer = Tokenizer.open(TestTokenizerDefinitions.write(definition, folder.resolve(name)))) {
             return tokenizer.digest();
         }
     }
 
     @Test
     void shouldEncodeSpecialTokensAsTextOnRequest() throws IOException {
-        for (Path path : List.of(TinyTokenizer.write(folder.resolve("ours")), lowerCasing())) {
+        for (Path path : List.of(TinyTokenizer.write(folder.resolve("ours")), writeLowercasingTokenizer())) {
             try (Tokenizer tokenizer = Tokenizer.open(path)) {
                 assertThat(tokenizer.encodeLiterally("hello<|im_end|>"))
                         .as(tokenizer.engine())
@@ -212,7 +212,7 @@ class TokenizerTest {
 
     @Test
     void shouldFreeNativeMemory() throws IOException {
-        try (Tokenizer tokenizer = Tokenizer.open(lowerCasing())) {
+        try (Tokenizer tokenizer = Tokenizer.open(writeLowercasingTokenizer())) {
             assertThat(tokenizer.engine()).contains("library");
             String text = "hello world ".repeat(4000);
             for (int i = 0; i < 20; i++) {
@@ -246,7 +246,7 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldRefuseHalfASurrogatePair() throws IOException {
+    void shouldRejectALoneSurrogate() throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyTokenizer.write(folder))) {
             assertThatThrownBy(() -> tokenizer.encode("ab\uD83D"))
                     .isInstanceOf(IllegalArgumentException.class)
@@ -255,7 +255,7 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWithAFolder() throws IOException {
+    void shouldReportWhyATokenizerFolderIsInvalid() throws IOException {
         assertThatThrownBy(() -> Tokenizer.open(folder.resolve("absent")))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessageContaining("absent")
@@ -280,18 +280,18 @@ class TokenizerTest {
     }
 
     @Test
-    void shouldRefuseToWorkWhenClosed() throws IOException {
+    void shouldThrowAfterClose() throws IOException {
         Tokenizer tokenizer = Tokenizer.open(TinyTokenizer.write(folder));
         tokenizer.close();
         assertThatThrownBy(() -> tokenizer.encode("a")).isInstanceOf(IllegalStateException.class);
-        Tokenizer inLibrary = Tokenizer.open(lowerCasing());
-        inLibrary.close();
-        assertThatThrownBy(() -> inLibrary.encode("a")).isInstanceOf(IllegalStateException.class);
+        Tokenizer huggingFaceBacked = Tokenizer.open(writeLowercasingTokenizer());
+        huggingFaceBacked.close();
+        assertThatThrownBy(() -> huggingFaceBacked.encode("a")).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void shouldLeaveOtherTokenizersToTheLibrary() throws IOException {
-        try (Tokenizer tokenizer = Tokenizer.open(lowerCasing())) {
+    void shouldFallBackToHuggingFaceForUnsupportedTokenizers() throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(writeLowercasingTokenizer())) {
             assertThat(tokenizer.encode("HELLO<|im_end|>")).containsExactly(TinyTokenizer.HELL, 'o', TinyTokenizer.EOS);
             assertThat(tokenizer.decode(new int[] {TinyTokenizer.HELL, TinyTokenizer.EOS}, true))
                     .isEqualTo("hell");
@@ -310,10 +310,10 @@ class TokenizerTest {
     }
 
     /** A lowercasing tokenizer, which the built-in encoder does not support, so the library is used. */
-    private Path lowerCasing() throws IOException {
-        ObjectNode definition = Definitions.tiny();
+    private Path writeLowercasingTokenizer() throws IOException {
+        ObjectNode definition = TestTokenizerDefinitions.tiny();
         definition.putObject("normalizer").put("type", "Lowercase");
-        return Definitions.write(definition, folder.resolve("lower"));
+        return TestTokenizerDefinitions.write(definition, folder.resolve("lower"));
     }
 
     private static long residentKiB() throws IOException {

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AnswerRulesTest {
-    private static final List<String> LAYERS = List.of("会话层", "网络层", "物理层", "传输层");
+    private static final List<String> OSI_LAYERS = List.of("会话层", "网络层", "物理层", "传输层");
     private static final List<String> ANIMALS = List.of("cat", "dog.", "big dog", "fish");
 
     private static ChoiceItem item(String question, List<String> options) {
@@ -31,7 +31,7 @@ class AnswerRulesTest {
                     .lines()
                     .toList()) {
                 JsonNode testCase = json.readTree(line);
-                assertThat(found(testCase))
+                assertThat(extractedAnswer(testCase))
                         .as(line)
                         .isEqualTo(testCase.path("answer").asText());
                 cases++;
@@ -40,7 +40,7 @@ class AnswerRulesTest {
         assertThat(cases).isEqualTo(600);
     }
 
-    private static String found(JsonNode testCase) {
+    private static String extractedAnswer(JsonNode testCase) {
         String response = testCase.path("response").asText();
         List<String> options = new ArrayList<>();
         testCase.path("options").forEach(option -> options.add(option.asText()));
@@ -52,8 +52,8 @@ class AnswerRulesTest {
             case "mmlu" -> MmluAnswer.of(response, item).answer();
             // the reference data has A wherever Steel-LLM picked a random letter
             case "cmmlu" -> {
-                ExtractedAnswer found = CmmluAnswer.of(response, item);
-                yield found.rule().equals(Similarity.NONE) ? "A" : found.answer();
+                ExtractedAnswer extractedAnswer = CmmluAnswer.of(response, item);
+                yield extractedAnswer.rule().equals(Similarity.NONE) ? "A" : extractedAnswer.answer();
             }
             default -> {
                 assertThat(NumberAnswer.last(response).orElse(null))
@@ -75,8 +75,8 @@ class AnswerRulesTest {
         "CPU是AB型, A",
         "A和B都可以, A"
     })
-    void lettersInAnswersToCeval(String response, String letter) {
-        assertThat(CevalAnswer.of(response, item("负责端到端通信的是____。", LAYERS), false)
+    void shouldExtractTheLetterFromCevalResponses(String response, String letter) {
+        assertThat(CevalAnswer.of(response, item("负责端到端通信的是____。", OSI_LAYERS), false)
                         .answer())
                 .isEqualTo(letter);
     }
@@ -88,7 +88,7 @@ class AnswerRulesTest {
         "It cannot be A; D is right, D",
         "answer: (C), C"
     })
-    void lettersInAnswersToMmlu(String response, String letter) {
+    void shouldExtractTheLetterFromMmluResponses(String response, String letter) {
         assertThat(MmluAnswer.of(response, item("Which one can swim best?", ANIMALS))
                         .answer())
                 .isEqualTo(letter);
@@ -96,18 +96,19 @@ class AnswerRulesTest {
 
     @ParameterizedTest
     @CsvSource({"故选C, C", "B项正确, B", "正确的选项是D, D", "C符合题意, C", "我觉得不是A, A", "所以是B, B", "'A错B对，C当选', A"})
-    void lettersInAnswersToCmmlu(String response, String letter) {
-        assertThat(CmmluAnswer.of(response, item("哪一层负责路由？", LAYERS)).answer()).isEqualTo(letter);
+    void shouldExtractTheLetterFromCmmluResponses(String response, String letter) {
+        assertThat(CmmluAnswer.of(response, item("哪一层负责路由？", OSI_LAYERS)).answer())
+                .isEqualTo(letter);
     }
 
     @Test
     void shouldReportNoAnswerAndPickADeterministicLetter() {
-        ChoiceItem item = item("哪一层负责路由？", LAYERS);
+        ChoiceItem item = item("哪一层负责路由？", OSI_LAYERS);
 
-        ExtractedAnswer found = CmmluAnswer.of("我不知道", item);
+        ExtractedAnswer extractedAnswer = CmmluAnswer.of("我不知道", item);
 
-        assertThat(found.rule()).isEqualTo("no answer found");
-        assertThat(CmmluAnswer.of("不清楚", item)).isEqualTo(found);
+        assertThat(extractedAnswer.rule()).isEqualTo("no answer found");
+        assertThat(CmmluAnswer.of("不清楚", item)).isEqualTo(extractedAnswer);
         assertThat(CevalAnswer.of("……", item, false).rule()).isEqualTo("no answer found");
     }
 
@@ -120,13 +121,13 @@ class AnswerRulesTest {
         "1.2.3, .3",
         "total 18., 18.",
     })
-    void theLastNumberCounts(String text, String number) {
+    void shouldExtractTheLastNumber(String text, String number) {
         assertThat(NumberAnswer.last(text)).contains(number);
     }
 
     @ParameterizedTest
     @CsvSource({"18., #### 18, true", "007, 7, false", "none, 7, false", "7.00009, 7, true", "7.0002, 7, false"})
-    void numbersAreEqualAsPythonReadsThem(String text, String reference, boolean equal) {
+    void shouldCompareNumbersAsPythonParsesThem(String text, String reference, boolean equal) {
         assertThat(NumberAnswer.same(text, reference)).isEqualTo(equal);
     }
 }

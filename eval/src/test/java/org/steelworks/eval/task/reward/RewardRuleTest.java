@@ -17,7 +17,7 @@ import org.steelworks.eval.task.answer.ExtractedAnswer;
  * numbers follow its strict GSM8K matching.
  */
 class RewardRuleTest {
-    private static final List<String> LAYERS = List.of("网络层", "会话层", "传输层", "物理层");
+    private static final List<String> OSI_LAYERS = List.of("网络层", "会话层", "传输层", "物理层");
     private static final List<String> ANIMALS = List.of("cat", "dog.", "big dog", "fish");
 
     private static String extracted(String rule, String text, List<String> options) {
@@ -27,11 +27,12 @@ class RewardRuleTest {
                 .orElse("none");
     }
 
-    private static boolean isCorrect(String rule, String text, String key) {
-        RewardRule named = RewardRule.named(rule);
-        AnswerKey answer = new AnswerKey(key, List.of());
-        return named.extract(text, answer)
-                .filter(extracted -> named.isRight(extracted, answer))
+    private static boolean isCorrect(String rule, String text, String groundTruth) {
+        RewardRule rewardRule = RewardRule.named(rule);
+        AnswerKey answer = new AnswerKey(groundTruth, List.of());
+        return rewardRule
+                .extract(text, answer)
+                .filter(extracted -> rewardRule.isRight(extracted, answer))
                 .isPresent();
     }
 
@@ -60,8 +61,8 @@ class RewardRuleTest {
                 "#### 72 | 3 * 24 = 72 #### 72 | true",
                 "#### 1234 | $1,234 | true"
             })
-    void shouldTakeTheFirstNumberAfterTheMarker(String text, String key, boolean correct) {
-        assertThat(isCorrect("gsm8k", text, key)).isEqualTo(correct);
+    void shouldTakeTheFirstNumberAfterTheMarker(String text, String groundTruth, boolean correct) {
+        assertThat(isCorrect("gsm8k", text, groundTruth)).isEqualTo(correct);
     }
 
     @ParameterizedTest
@@ -79,7 +80,7 @@ class RewardRuleTest {
                 "答案为 | none"
             })
     void shouldFindTheLetterOfAChineseAnswer(String text, String letter) {
-        assertThat(extracted("choice_zh", text, letter.equals("none") ? List.of() : LAYERS))
+        assertThat(extracted("choice_zh", text, letter.equals("none") ? List.of() : OSI_LAYERS))
                 .isEqualTo(letter);
     }
 
@@ -100,19 +101,19 @@ class RewardRuleTest {
 
     @Test
     void shouldPickTheFirstOptionIfTheTextRepeatsThePrompt() {
-        assertThat(extracted("choice_zh", "哪一层？ A. 网络层 B. 会话层 C. 传输层 D. 物理层 我不知道", LAYERS))
+        assertThat(extracted("choice_zh", "哪一层？ A. 网络层 B. 会话层 C. 传输层 D. 物理层 我不知道", OSI_LAYERS))
                 .isEqualTo("A");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"seventy", "", "7 or 8", "#### none", "1,5", "#### 3/4", "#### 9:30", "NaN"})
-    void shouldRefuseAKeyThatIsNoNumber(String key) {
-        assertThat(RewardRule.named("gsm8k").validate(new AnswerKey(key, List.of())))
+    void shouldRejectNonNumericGroundTruth(String groundTruth) {
+        assertThat(RewardRule.named("gsm8k").validate(new AnswerKey(groundTruth, List.of())))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("not a number"));
     }
 
     @Test
-    void shouldRefuseAKeyThatIsNoLetterAndOptionsThatAreNotFour() {
+    void shouldRejectAnInvalidAnswerLetterOrOptionCount() {
         Stream.of("choice_zh", "choice_en").map(RewardRule::named).forEach(rule -> {
             assertThat(rule.validate(new AnswerKey("E", List.of()))).isPresent();
             assertThat(rule.validate(new AnswerKey("cat", ANIMALS))).isPresent();

@@ -36,58 +36,58 @@ class KernelEquivalencesTest {
     }
 
     @Test
-    void shouldUseTheGroupNameForListedSources() {
-        KernelEquivalences results = tableOf(source(F, G));
+    void shouldIdentifyListedSourcesByTheirEquivalenceGroup() {
+        KernelEquivalences equivalences = tableOf(source(F, G));
 
-        assertThat(results.name(source(F, G), List.of("f"))).isEqualTo("first");
-        assertThat(results.name(source("# said anew\n" + G, H, F), List.of("f")))
+        assertThat(equivalences.name(source(F, G), List.of("f"))).isEqualTo("first");
+        assertThat(equivalences.name(source("# said anew\n" + G, H, F), List.of("f")))
                 .as("extra kernels, kernel order and comments do not change the id")
                 .isEqualTo("first");
     }
 
     @Test
     void shouldUseADigestForAChangedKernelAndItsCallers() {
-        KernelEquivalences results = tableOf(source(F, G, H));
+        KernelEquivalences equivalences = tableOf(source(F, G, H));
         KernelSource changed = source(F, G.replace("return x", "return torch.mul(x, 1)"), H);
 
-        String name = results.name(changed, List.of("f"));
+        String name = equivalences.name(changed, List.of("f"));
         assertThat(name).matches("[0-9a-f]{64}");
-        assertThat(results.name(changed, List.of("h")))
+        assertThat(equivalences.name(changed, List.of("h")))
                 .as("h does not call the changed kernel")
                 .isEqualTo("first");
-        assertThat(results.name(source(F, changed.kernels().get("g")), List.of("f")))
+        assertThat(equivalences.name(source(F, changed.kernels().get("g")), List.of("f")))
                 .as("unused kernels do not change the id")
                 .isEqualTo(name);
-        assertThatThrownBy(() -> results.name(changed, List.of("k"))).hasMessage("there is no kernel k");
+        assertThatThrownBy(() -> equivalences.name(changed, List.of("k"))).hasMessage("there is no kernel k");
     }
 
     @Test
     void shouldRecognizeASourceAddedToTheTable() {
         KernelSource other = source(F, G.replace("return x", "return torch.alias(x)"));
-        KernelEquivalences results = KernelEquivalences.parse("results first\n"
+        KernelEquivalences equivalences = KernelEquivalences.parse("results first\n"
                 + String.join("\n", KernelEquivalences.lines(source(F, G).kernels()))
                 + "\n"
                 + String.join("\n", KernelEquivalences.lines(other.kernels())));
 
-        assertThat(results.name(other, List.of("f"))).isEqualTo("first");
+        assertThat(equivalences.name(other, List.of("f"))).isEqualTo("first");
     }
 
     /**
-     * Checks the table against the archived sources. SameResultsTest checks that other sources give the same results.
+     * Checks the table against the archived sources. KernelCompatibilityTest checks that other sources give the same results.
      */
     @Test
-    void shouldListTheSourceThatAGroupIsNamedAfter() {
-        KernelEquivalences results = KernelEquivalences.ofResources();
-        KernelSource first = KeptKernels.all().get(KeptKernels.FIRST);
+    void shouldIdentifyArchivedKernelsByTheirSourceDigest() {
+        KernelEquivalences equivalences = KernelEquivalences.ofResources();
+        KernelSource first = KeptKernels.all().get(KeptKernels.FIRST_RELEASE);
         List<String> pretraining = List.of("attention_forward", "dense_forward", "mixture_forward", "head_chunk");
 
-        assertThat(results.name(first, pretraining)).isEqualTo(first.digest());
+        assertThat(equivalences.name(first, pretraining)).isEqualTo(first.digest());
     }
 
     /** Stored fine-tuning runs identify their kernels by the digest of the archived sources that they used. */
     @ParameterizedTest
     @EnumSource(names = {"SFT", "DPO", "GRPO"})
-    void shouldNameFineTuningKernelsAsStoredRunsDo(RunKind kind) {
+    void shouldKeepTheKernelIdOfExistingFineTuningRuns(RunKind kind) {
         KernelSource archived = KeptKernels.all().get(KeptKernels.FINE_TUNING);
         KernelSource current = KernelLibrary.kernelSource();
         for (String variant : List.of("raw_raw", "softmoe_v1_raw", "raw_senet")) {
@@ -106,7 +106,7 @@ class KernelEquivalencesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"PRETRAIN", "SFT", "DPO", "GRPO"})
-    void shouldNameLoraKernelsAsStoredRunsDo(RunKind kind) {
+    void shouldKeepTheKernelIdOfExistingLoraRuns(RunKind kind) {
         KernelSource archived = KeptKernels.all().get(KeptKernels.LORA);
         KernelSource current = KernelLibrary.kernelSource();
         ObjectiveSpec objective = kind == RunKind.PRETRAIN
@@ -127,7 +127,7 @@ class KernelEquivalencesTest {
 
     /** The expected kernel id was recorded by the first build that computed logits only for target tokens. */
     @Test
-    void shouldKeepTheNameOfSftRunsThatSkipMaskedTokens() {
+    void shouldKeepTheKernelIdOfSftRunsThatSkipMaskedTokens() {
         ModelSpec llama = TestModels.small()
                 .family("llama")
                 .feedForward(FeedForwardSpec.swiGlu(24))

@@ -14,11 +14,12 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 
 class KernelSourceTest {
-    private static final String ONE = "# a comment\ndef f(self: __torch__.Kernels, x: Tensor) -> Tensor:\n  return x\n";
+    private static final String KERNEL_TEXT =
+            "# a comment\ndef f(self: __torch__.Kernels, x: Tensor) -> Tensor:\n  return x\n";
 
     @Test
     void filesBecomeMethodsOfOneClassInOrderOfNames() {
-        KernelSource source = KernelSource.of(Map.of("b.ts", ONE.replace(" f(", " g("), "a.ts", ONE));
+        KernelSource source = KernelSource.of(Map.of("b.ts", KERNEL_TEXT.replace(" f(", " g("), "a.ts", KERNEL_TEXT));
         assertThat(source.moduleText())
                 .isEqualTo("class Kernels(Module):\n"
                         + "  __parameters__ = []\n"
@@ -32,24 +33,24 @@ class KernelSourceTest {
 
     @Test
     void theDigestDependsOnEveryNameAndCharacter() {
-        String digest = KernelSource.of(Map.of("a.ts", ONE)).digest();
-        assertThat(KernelSource.of(Map.of("a.ts", ONE)).digest()).isEqualTo(digest);
-        assertThat(KernelSource.of(Map.of("b.ts", ONE)).digest()).isNotEqualTo(digest);
-        assertThat(KernelSource.of(Map.of("a.ts", ONE.replace("return x", "return  x")))
+        String digest = KernelSource.of(Map.of("a.ts", KERNEL_TEXT)).digest();
+        assertThat(KernelSource.of(Map.of("a.ts", KERNEL_TEXT)).digest()).isEqualTo(digest);
+        assertThat(KernelSource.of(Map.of("b.ts", KERNEL_TEXT)).digest()).isNotEqualTo(digest);
+        assertThat(KernelSource.of(Map.of("a.ts", KERNEL_TEXT.replace("return x", "return  x")))
                         .digest())
                 .isNotEqualTo(digest);
     }
 
     @Test
     void shouldReportAnInvalidLine() {
-        assertThatThrownBy(() -> KernelSource.of(Map.of("a.ts", ONE + "import torch\n")))
+        assertThatThrownBy(() -> KernelSource.of(Map.of("a.ts", KERNEL_TEXT + "import torch\n")))
                 .hasMessageContaining("kernel file a.ts, line 4");
         assertThatThrownBy(() -> KernelSource.of(Map.of())).hasMessageContaining("no kernel files");
     }
 
     @Test
-    void theArchiveHoldsStoredEntriesAndIsReproducible() throws IOException {
-        KernelSource source = KernelSource.of(Map.of("a.ts", ONE));
+    void archiveIsUncompressedAndReproducible() throws IOException {
+        KernelSource source = KernelSource.of(Map.of("a.ts", KERNEL_TEXT));
         byte[] bytes = KernelArchive.bytes(source);
         assertThat(KernelArchive.bytes(source)).isEqualTo(bytes);
         List<String> names = new ArrayList<>();

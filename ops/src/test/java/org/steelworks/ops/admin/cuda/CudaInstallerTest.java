@@ -30,21 +30,21 @@ import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.PackageIndex;
 
 class CudaInstallerTest {
-    private static final String NAME = "tiny_torch-1-py3-none-any.whl";
+    private static final String WHEEL_NAME = "tiny_torch-1-py3-none-any.whl";
     private static final String LIBRARY = "torch/lib/libtorch_cuda.so";
 
     @TempDir
     private Path folder;
 
-    private final List<String> ranges = new CopyOnWriteArrayList<>();
+    private final List<String> requestedRanges = new CopyOnWriteArrayList<>();
     private final Map<String, String> environment = new HashMap<>();
     private HttpServer server;
     private CudaInstallation installation;
     private CudaInstaller installer;
-    private String index;
-    private long free = 1 << 20;
-    private volatile byte[] served;
-    private volatile int breaksAt = Integer.MAX_VALUE;
+    private String indexUrl;
+    private long freeDiskBytes = 1 << 20;
+    private volatile byte[] wheelBytes;
+    private volatile int truncateAtByte = Integer.MAX_VALUE;
 
     @BeforeEach
     void start() throws Exception {
@@ -56,18 +56,20 @@ class CudaInstallerTest {
                 zip.write("code".getBytes(StandardCharsets.UTF_8));
             }
         }
-        served = bytes.toByteArray();
+        wheelBytes = bytes.toByteArray();
         String sha256 =
-                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(served));
+                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(wheelBytes));
         installation = new CudaInstallation(folder.resolve("cuda"));
-        installer = new CudaInstaller(installation, List.of(new Wheel(NAME, served.length, 8, sha256)), () -> free);
+        installer = new CudaInstaller(
+                installation, List.of(new Wheel(WHEEL_NAME, wheelBytes.length, 8, sha256)), () -> freeDiskBytes);
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        server.createContext("/simple/tiny-torch/", this::page);
-        server.createContext("/files/" + NAME, this::file);
+        server.createContext("/simple/tiny-torch/", this::serveIndexPage);
+        server.createContext("/files/" + WHEEL_NAME, this::serveWheel);
         server.start();
         // These are the example credentials from RFC 7617.
-        index = "http://Aladdin:open%20sesame@127.0.0.1:" + server.getAddress().getPort() + "/simple/";
-        environment.putAll(Map.of("HOME", folder.toString(), "PIP_INDEX_URL", index, "HF_TOKEN", "unrelated"));
+        indexUrl =
+                "http://Aladdin:open%20sesame@127.0.0.1:" + server.getAddress().getPort() + "/simple/";
+        environment.putAll(Map.of("HOME", folder.toString(), "PIP_INDEX_URL", indexUrl, "HF_TOKEN", "unrelated"));
     }
 
     @AfterEach
@@ -75,27 +77,27 @@ class CudaInstallerTest {
         server.stop(0);
     }
 
-    private void page(HttpExchange exchange) throws IOException {
+    private void serveIndexPage(HttpExchange exchange) throws IOException {
         try (exchange) {
             boolean authorized = "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ=="
                     .equals(exchange.getRequestHeaders().getFirst("Authorization"));
             exchange.sendResponseHeaders(authorized ? 200 : 403, 0);
             exchange.getResponseBody()
-                    .write(("<a href=\"other.whl\">a</a><a href=\"../../files/" + NAME + "#sha256=0\">b</a>")
+                    .write(("<a href=\"other.whl\">a</a><a href=\"../../files/" + WHEEL_NAME + "#sha256=0\">b</a>")
                             .getBytes(StandardCharsets.UTF_8));
         }
     }
 
-    private void file(HttpExchange exchange) throws IOException {
+    private void serveWheel(HttpExchange exchange) throws IOException {
         try (exchange) {
             String range = exchange.getRequestHeaders()
                     .getOrDefault("Range", List.of("bytes=0-"))
                     .get(0);
-            ranges.add(range);
+            requestedRanges.add(range);
             int from = Integer.parseInt(range.replaceAll("\\D", ""));
-            exchange.getResponseHeaders().add("Content-Range", "bytes " + from + "-" + (served.length - 1) + "/*");
+            exchange.getResponseHeaders().add("Content-Range", "bytes " + from + "-" + (wheelBytes.length - 1) + "/*");
             exchange.sendResponseHeaders(206, 0);
-            exchange.getResponseBody().write(served, from, Math.min(breaksAt, served.length) - from);
+            exchange.getResponseBody().write(wheelBytes, from, Math.min(truncateAtByte, wheelBytes.length) - from);
         }
     }
 
@@ -107,8 +109,10 @@ class CudaInstallerTest {
         installer.install(indexes(), new CudaInstaller.Progress() {});
     }
 
-    private void assertInstallFails(String... words) {
-        assertThatThrownBy(this::install).hasMessageContainingAll(words).hasMessageNotContaining("sesame");
+    private void assertInstallFails(String... expectedFragments) {
+        assertThatThrownBy(this::install)
+                .hasMessageContainingAll(expectedFragments)
+                .hasMessageNotContaining("sesame");
         assertThat(installation.isInstalled()).isFalse();
     }
 
@@ -131,44 +135,44 @@ class CudaInstallerTest {
     }
 
     @Test
-    void resumesABrokenDownload() throws IOException {
-        breaksAt = 100;
+    void resumesAnInterruptedDownload() throws IOException {
+        truncateAtByte = 100;
         assertInstallFails("broke during the download", "run the command again", "PIP_INDEX_URL");
-        breaksAt = Integer.MAX_VALUE;
-        ranges.clear();
+        truncateAtByte = Integer.MAX_VALUE;
+        requestedRanges.clear();
         install();
-        assertThat(ranges).containsExactly("bytes=100-");
+        assertThat(requestedRanges).containsExactly("bytes=100-");
         assertThat(installation.isInstalled()).isTrue();
     }
 
     @Test
     void refusesAChecksumMismatch() {
-        served = new byte[served.length];
-        assertInstallFails(NAME, "checksum");
+        wheelBytes = new byte[wheelBytes.length];
+        assertInstallFails(WHEEL_NAME, "checksum");
     }
 
     @Test
     void refusesAFullDiskBeforeTheDownload() {
-        free = served.length;
+        freeDiskBytes = wheelBytes.length;
         assertInstallFails("are free", "STEEL_CUDA_DIR");
-        assertThat(ranges).isEmpty();
+        assertThat(requestedRanges).isEmpty();
     }
 
     @Test
-    void explainsABadIndexWithoutItsPassword() throws IOException {
-        environment.put("PIP_INDEX_URL", index.replace("open", "shut"));
+    void reportsABadIndexWithoutLeakingThePassword() throws IOException {
+        environment.put("PIP_INDEX_URL", indexUrl.replace("open", "shut"));
         assertInstallFails("denies access");
-        environment.put("PIP_INDEX_URL", index.replace("sesame", "sesame/"));
+        environment.put("PIP_INDEX_URL", indexUrl.replace("sesame", "sesame/"));
         assertInstallFails("PIP_INDEX_URL is not an http");
-        environment.put("PIP_INDEX_URL", index + "empty");
-        assertInstallFails("does not offer " + NAME);
-        environment.put("PIP_EXTRA_INDEX_URL", index);
+        environment.put("PIP_INDEX_URL", indexUrl + "empty");
+        assertInstallFails("does not offer " + WHEEL_NAME);
+        environment.put("PIP_EXTRA_INDEX_URL", indexUrl);
         install();
         assertThat(installation.isInstalled()).isTrue();
     }
 
     @Test
-    void variablesOverridePipsFilesWhichOverrideUvs() throws IOException {
+    void prefersEnvironmentThenPipConfigThenUvConfig() throws IOException {
         environment.remove("PIP_INDEX_URL");
         write(".config/uv/uv.toml", "[[index]]\nurl = 'http://localhost:1'\ndefault = true\n");
         assertThat(indexes()).extracting(PackageIndex::name).containsExactly("localhost:1");

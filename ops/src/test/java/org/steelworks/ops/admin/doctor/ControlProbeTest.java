@@ -54,7 +54,7 @@ class ControlProbeTest {
         return new ControlProbe(context, Duration.ofSeconds(2), Duration.ofMillis(500));
     }
 
-    private ControlProbeResult reach(ServerSocket server) throws IOException {
+    private ControlProbeResult probeServer(ServerSocket server) throws IOException {
         return probe(keys(authority, LOOPBACK).context()).probe(LOOPBACK, server.getLocalPort());
     }
 
@@ -83,9 +83,9 @@ class ControlProbeTest {
     }
 
     @Test
-    void shouldBeAcceptedByItsCluster() throws IOException {
+    void shouldConnectToAServerWithTheSameCa() throws IOException {
         try (ServerSocket server = startTlsServer(keys(authority, LOOPBACK))) {
-            ControlProbeResult result = reach(server);
+            ControlProbeResult result = probeServer(server);
 
             assertThat(result)
                     .isEqualTo(new ControlProbeResult(LOOPBACK, LOOPBACK, server.getLocalPort(), Outcome.ACCEPTED, ""));
@@ -96,10 +96,10 @@ class ControlProbeTest {
     void shouldDistinguishAWrongAuthorityFromAWrongHost() throws IOException {
         CertificateAuthority other = CertificateAuthority.create(dir.resolve("other"));
         try (ServerSocket server = startTlsServer(keys(other, LOOPBACK))) {
-            assertThat(reach(server).outcome()).isEqualTo(Outcome.UNTRUSTED_CA);
+            assertThat(probeServer(server).outcome()).isEqualTo(Outcome.UNTRUSTED_CA);
         }
         try (ServerSocket server = startTlsServer(keys(authority, "192.0.2.7"))) {
-            assertThat(reach(server).outcome()).isEqualTo(Outcome.HOSTNAME_MISMATCH);
+            assertThat(probeServer(server).outcome()).isEqualTo(Outcome.HOSTNAME_MISMATCH);
         }
     }
 
@@ -113,14 +113,14 @@ class ControlProbeTest {
                 untrustedBundle.password().toCharArray());
         KeyManagerFactory factory = KeyManagerFactory.getInstance("PKIX");
         factory.init(keys, untrustedBundle.password().toCharArray());
-        KeyStore trust = KeyStore.getInstance("PKCS12");
-        trust.load(
+        KeyStore trustStore = KeyStore.getInstance("PKCS12");
+        trustStore.load(
                 new ByteArrayInputStream(memberBundle.trustStore()),
                 memberBundle.password().toCharArray());
-        TrustManagerFactory trusted = TrustManagerFactory.getInstance("PKIX");
-        trusted.init(trust);
+        TrustManagerFactory trustManagerFactory = TrustManagerFactory.getInstance("PKIX");
+        trustManagerFactory.init(trustStore);
         SSLContext untrustedContext = SSLContext.getInstance("TLSv1.3");
-        untrustedContext.init(factory.getKeyManagers(), trusted.getTrustManagers(), null);
+        untrustedContext.init(factory.getKeyManagers(), trustManagerFactory.getTrustManagers(), null);
 
         JoinKeys nodeKeys = JoinKeys.of(memberBundle);
         // Repeat, because the server may close before or after the client has sent the end of the handshake.
@@ -137,12 +137,12 @@ class ControlProbeTest {
         try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK))) {
             serve(silent);
 
-            assertThat(reach(silent).outcome()).isEqualTo(Outcome.NO_TLS);
+            assertThat(probeServer(silent).outcome()).isEqualTo(Outcome.NO_TLS);
         }
     }
 
     @Test
-    void shouldFindAClosedPort() throws IOException {
+    void shouldDetectAClosedPort() throws IOException {
         ServerSocket closed = new ServerSocket(0, 5, InetAddress.getByName(LOOPBACK));
         closed.close();
         int port = closed.getLocalPort();

@@ -39,7 +39,7 @@ class JoinBundleTest {
     @Test
     void shouldIssueASignedCertificateForTheHost() throws Exception {
         JoinBundle bundle = issue("gpu-2", "192.0.2.7");
-        JoinBundle named = issue("gpu-3", "gpu-3.example.org");
+        JoinBundle dnsNameBundle = issue("gpu-3", "gpu-3.example.org");
 
         X509Certificate nodeCertificate = certificate(bundle.keyStore(), bundle.password(), "node");
         nodeCertificate.verify(
@@ -48,7 +48,8 @@ class JoinBundleTest {
         assertThat(nodeCertificate.getBasicConstraints())
                 .as("the node certificate is not a CA")
                 .isEqualTo(-1);
-        assertThat(certificate(named.keyStore(), named.password(), "node").getSubjectAlternativeNames())
+        assertThat(certificate(dnsNameBundle.keyStore(), dnsNameBundle.password(), "node")
+                        .getSubjectAlternativeNames())
                 .containsExactly(List.of(2, "gpu-3.example.org"));
     }
 
@@ -135,7 +136,7 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldRefuseALoopbackNameWhenTheControlNodeIsElsewhere() throws IOException {
+    void shouldRejectALoopbackHostnameIfTheControlNodeIsRemote() throws IOException {
         assertThat(issue("gpu-2", "localhost").loopbackProblem()).isEmpty();
 
         JoinBundle bundle = JoinBundle.issue(
@@ -152,23 +153,24 @@ class JoinBundleTest {
     }
 
     @Test
-    void shouldWarnOfAMachineNameOnLoopbackWhileAllControlNodesAreHere() {
-        HostLocation debian = new HostLocation(true, true, true, List.of("10.0.0.2"));
-        HostLocation elsewhere = new HostLocation(true, false, false, List.of("10.0.0.2"));
+    void shouldOnlyWarnAboutALoopbackHostnameIfAllControlNodesAreLocal() {
+        HostLocation resolvesToLoopback = new HostLocation(true, true, true, List.of("10.0.0.2"));
+        HostLocation remoteHost = new HostLocation(true, false, false, List.of("10.0.0.2"));
 
-        LoopbackRule.Problem problem =
-                LoopbackRule.decide("mill", debian, List.of(debian)).orElseThrow();
+        LoopbackRule.Problem problem = LoopbackRule.decide("mill", resolvesToLoopback, List.of(resolvesToLoopback))
+                .orElseThrow();
         assertThat(problem.fatal()).isFalse();
         assertThat(problem.advice()).contains("/etc/hosts", "10.0.0.2");
-        assertThat(LoopbackRule.decide("mill", debian, List.of(debian, elsewhere))
+        assertThat(LoopbackRule.decide("mill", resolvesToLoopback, List.of(resolvesToLoopback, remoteHost))
                         .orElseThrow()
                         .fatal())
                 .isTrue();
-        assertThat(LoopbackRule.decide("127.0.0.2", debian, List.of(debian))).isEmpty();
+        assertThat(LoopbackRule.decide("127.0.0.2", resolvesToLoopback, List.of(resolvesToLoopback)))
+                .isEmpty();
     }
 
     @Test
-    void shouldAddTheMachinesOwnSettings() throws IOException {
+    void shouldMergeLocalSettings() throws IOException {
         Path settings = issue("gpu-2", "127.0.0.1").unpack(dir.resolve("node"), 3, false);
         Path local =
                 Files.writeString(dir.resolve("local.conf"), "steel.worker.threads = 8\nsteel.aeron.udp-mtu = 8192");

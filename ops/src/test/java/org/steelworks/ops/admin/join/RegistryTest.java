@@ -66,7 +66,7 @@ class RegistryTest {
         }
     }
 
-    private static JoinBundle cluster(Path folder, int port) throws IOException {
+    private static JoinBundle createCluster(Path folder, int port) throws IOException {
         List<String> address = List.of(HOST + ":" + port);
         JoinBundle bundle = JoinBundle.issue(
                 CertificateAuthority.create(folder), "node-1", HOST, port, 0, List.of("control"), address, null);
@@ -75,7 +75,7 @@ class RegistryTest {
         return bundle;
     }
 
-    private Registrar serve(int port) throws Exception {
+    private Registrar startRegistry(int port) throws Exception {
         JoinKeys keys = JoinKeys.of(control);
         Registrar registrar = new Registrar(control, keys.caCertificate(), new RegistryDatabase(database()), Map::of);
         registrar.fetchLocal(0);
@@ -86,8 +86,8 @@ class RegistryTest {
     @BeforeEach
     void start() throws Exception {
         certificates = dir.resolve("certs");
-        control = cluster(certificates, freePort());
-        serve(control.port());
+        control = createCluster(certificates, freePort());
+        startRegistry(control.port());
     }
 
     @AfterEach
@@ -121,7 +121,7 @@ class RegistryTest {
     }
 
     @Test
-    void shouldSpendOneUsePerMachineAcrossRestarts() throws Exception {
+    void shouldConsumeOneInvitationUsePerMachineAcrossRestarts() throws Exception {
         Invitation invitation = invite(2);
         JoinBundle first = enrol(invitation, "a");
         assertThat(first.host()).isEqualTo(HOST);
@@ -134,7 +134,7 @@ class RegistryTest {
                 .as("an enrolled machine needs no running control node")
                 .isEqualTo(first.keyStore());
         assertRefused(invitation, "b", null, "Connection refused");
-        serve(control.port());
+        startRegistry(control.port());
 
         assertThat(enrol(invitation, "a", "a", "127.0.0.5").host()).isEqualTo("127.0.0.5");
         enrol(invitation, "b");
@@ -142,7 +142,7 @@ class RegistryTest {
     }
 
     @Test
-    void shouldSpendNoSecondUseAfterALostAnswer() throws Exception {
+    void shouldEnrolIdempotentlyAfterALostResponse() throws Exception {
         Invitation invitation = invite(1);
         KeyPair pair = Certificates.generateKeyPair();
         byte[] key = pair.getPublic().getEncoded();
@@ -163,9 +163,9 @@ class RegistryTest {
     }
 
     @Test
-    void shouldCountUsesAcrossControlNodes() throws Exception {
+    void shouldEnforceTheInvitationLimitAcrossControlNodes() throws Exception {
         int second = freePort();
-        serve(second);
+        startRegistry(second);
         Invitation invitation = invite(3);
         ExecutorService threads = Executors.newCachedThreadPool();
         try {
@@ -194,7 +194,7 @@ class RegistryTest {
     void shouldRefuseWithTheCauseAndLeaveNoFiles() throws Exception {
         Invitation invitation = invite(9);
         Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
-        cluster(dir.resolve("other"), control.port());
+        createCluster(dir.resolve("other"), control.port());
         Invitation untrusted = Invitation.issue(dir.resolve("other"), 1, Duration.ofHours(1), GPU);
         enrol(invitation, "a");
         RegistryService.revocationReason(JoinBundle.issue(
@@ -216,7 +216,7 @@ class RegistryTest {
 
     @Test
     void shouldValidateRequestsOnTheControlNode() throws Exception {
-        Registrar registrar = serve(freePort());
+        Registrar registrar = startRegistry(freePort());
         Invitation invitation = invite(1);
         Invitation edited = new Invitation(
                 1,
@@ -225,7 +225,7 @@ class RegistryTest {
                 invitation.invitation().replace("gpu", "control"),
                 invitation.signature());
         Invitation expired = Invitation.issue(certificates, 1, Duration.ofSeconds(-5), GPU);
-        InetAddress elsewhere = InetAddress.getByName("192.0.2.7");
+        InetAddress remoteAddress = InetAddress.getByName("192.0.2.7");
 
         Map.of(
                         "was edited", new Check(edited, "a", "a.example"),
@@ -234,7 +234,7 @@ class RegistryTest {
                         "host must be", new Check(invitation, "a", "*.example"),
                         "address of a control node", new Check(invitation, "a", HOST),
                         "needs a certificate", new Fetch(0))
-                .forEach((cause, request) -> assertThat(registrar.handle(request, Optional.empty(), elsewhere))
+                .forEach((cause, request) -> assertThat(registrar.handle(request, Optional.empty(), remoteAddress))
                         .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.reason())
                                 .contains(cause)));
         for (JoinBundle machine : List.of(enrol(invitation, "a"), control)) {
@@ -245,7 +245,7 @@ class RegistryTest {
     }
 
     @Test
-    void shouldKeepTheNewDataKeyFromARevokedMachineAndFreeItsName() throws Exception {
+    void shouldDenyTheRotatedKeyToARevokedMachineAndAllowReenrolment() throws Exception {
         Invitation invitation = invite(9);
         JoinBundle revoked = enrol(invitation, "a");
         JoinBundle remaining = enrol(invitation, "b");
@@ -258,7 +258,7 @@ class RegistryTest {
                 .isEqualTo(invitation.terms().id());
         administration.rotate(step -> {});
         stop();
-        serve(control.port());
+        startRegistry(control.port());
 
         String key = Files.readString(certificates.resolve("data.key"));
         Current current = new RegistryClient(JoinKeys.of(remaining).context(), control.control())

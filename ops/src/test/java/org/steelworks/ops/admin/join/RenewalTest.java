@@ -64,8 +64,8 @@ class RenewalTest {
 
     @Test
     void shouldRenewAnOldClusterOneMachineAtATime() throws Exception {
-        JoinBundle old = oldCluster();
-        JoinBundle addedBefore = issue(CertificateAuthority.open(dir));
+        JoinBundle old = createLegacyCluster();
+        JoinBundle issuedBeforeRenewal = issue(CertificateAuthority.open(dir));
         assertThat(verifyStrictly(old, "sslserver")).contains("verification failed");
 
         assertThat(Renewal.renew(dir)).containsExactly(dir.resolve("node-1.join"));
@@ -76,7 +76,7 @@ class RenewalTest {
                 .endsWith(": OK");
         List<SSLContext> all = List.of(
                 JoinKeys.of(old).context(),
-                JoinKeys.of(addedBefore).context(),
+                JoinKeys.of(issuedBeforeRenewal).context(),
                 JoinKeys.of(renewed).context());
         for (SSLContext server : all) {
             for (SSLContext client : all) {
@@ -87,7 +87,7 @@ class RenewalTest {
 
     @Test
     void shouldChangeNothingIfAFileBelongsToAnotherCluster() throws Exception {
-        oldCluster();
+        createLegacyCluster();
         issue(CertificateAuthority.create(dir.resolve("other"))).write(dir.resolve("stranger.join"));
         byte[] authority = Files.readAllBytes(dir.resolve(CertificateAuthority.KEY_FILE));
 
@@ -149,11 +149,11 @@ class RenewalTest {
      * Writes a legacy CA and join file. Their only X.509 extensions are basic constraints and the node's subject
      * alternative name.
      */
-    private JoinBundle oldCluster() throws Exception {
+    private JoinBundle createLegacyCluster() throws Exception {
         KeyPair authorityKeys = KeyPairGenerator.getInstance("EC").generateKeyPair();
         KeyPair nodeKeys = KeyPairGenerator.getInstance("EC").generateKeyPair();
-        X509Certificate authority = oldCertificate(AUTHORITY, authorityKeys, authorityKeys);
-        X509Certificate node = oldCertificate(new X500Name("CN=node-1"), nodeKeys, authorityKeys);
+        X509Certificate authority = legacyCertificate(AUTHORITY, authorityKeys, authorityKeys);
+        X509Certificate node = legacyCertificate(new X500Name("CN=node-1"), nodeKeys, authorityKeys);
         Files.write(dir.resolve("authority.p12"), store("authority", authorityKeys, authority));
         Files.writeString(dir.resolve("authority.password"), PASSWORD);
         Files.writeString(dir.resolve("data.key"), "key");
@@ -176,19 +176,19 @@ class RenewalTest {
         return bundle;
     }
 
-    private static X509Certificate oldCertificate(X500Name subject, KeyPair subjectKeys, KeyPair signer)
+    private static X509Certificate legacyCertificate(X500Name subject, KeyPair subjectKeys, KeyPair signer)
             throws Exception {
-        boolean authority = subject.equals(AUTHORITY);
+        boolean isCa = subject.equals(AUTHORITY);
         Instant now = Instant.now();
         JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                 AUTHORITY,
-                authority ? BigInteger.ONE : BigInteger.TWO,
+                isCa ? BigInteger.ONE : BigInteger.TWO,
                 Date.from(now.minus(Duration.ofDays(1))),
                 Date.from(now.plus(Duration.ofDays(1))),
                 subject,
                 subjectKeys.getPublic());
-        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(authority));
-        if (!authority) {
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa));
+        if (!isCa) {
             builder.addExtension(
                     Extension.subjectAlternativeName,
                     false,

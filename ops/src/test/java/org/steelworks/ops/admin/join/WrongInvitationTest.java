@@ -25,7 +25,7 @@ class WrongInvitationTest implements Fuzzed {
     private static final long MAX_MEMORY = 1L << 28;
 
     @Test
-    void shouldReadOrRefuseAnyBytes(@TempDir Path folder, Random random) throws Exception {
+    void shouldAcceptOrCleanlyRejectMutatedInputs(@TempDir Path folder, Random random) throws Exception {
         for (MalformedInputs reader : readers(folder)) {
             reader.run(150, random);
         }

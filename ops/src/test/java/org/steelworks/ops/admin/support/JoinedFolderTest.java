@@ -50,7 +50,7 @@ class JoinedFolderTest {
     }
 
     @Test
-    void shouldPackItsLogs() throws IOException {
+    void shouldIncludeNodeLogsInTheSupportBundle() throws IOException {
         try (SupportBundle bundle = new SupportBundle(zip)) {
             bundle.addNode(node);
 
@@ -70,7 +70,7 @@ class JoinedFolderTest {
     }
 
     @Test
-    void shouldHoldTheJournalsLockToTheEndOfABackup() throws IOException {
+    void shouldHoldTheJournalLockThroughoutABackup() throws IOException {
         List<Boolean> locked = new ArrayList<>();
 
         NodeBackup.write(journal.getParent(), zip, (done, total) -> locked.add(kernelHoldsLock()));
@@ -91,10 +91,10 @@ class JoinedFolderTest {
     @Test
     void shouldLeaveNoFileAfterARefusedBackup() throws IOException {
         try (FileChannel channel = FileChannel.open(journal, StandardOpenOption.WRITE);
-                FileLock running = channel.lock()) {
+                FileLock journalLock = channel.lock()) {
             assertThatThrownBy(() -> NodeBackup.write(node, zip, (done, total) -> {}))
                     .hasMessageContaining("is running: stop it first");
-            assertThat(running.isValid()).isTrue();
+            assertThat(journalLock.isValid()).isTrue();
         }
         assertThat(dir).isDirectoryNotContaining("glob:**/out.zip*");
     }

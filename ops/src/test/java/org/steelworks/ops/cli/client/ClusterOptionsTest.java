@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterOptionsTest {
     @Test
-    void shouldTakeTheOptionThenTheVariableThenThisMachine() {
+    void shouldPreferTheOptionThenTheEnvironmentThenLocalhost() {
         assertThat(ClusterOptions.address("https://a.example:7600/", "http://b.example"))
                 .hasToString("https://a.example:7600");
         assertThat(ClusterOptions.address(null, " http://b.example:1 ")).hasToString("http://b.example:1");
@@ -16,7 +16,7 @@ class ClusterOptionsTest {
     }
 
     @Test
-    void shouldTakeSeveralControlNodes() {
+    void shouldParseMultipleControlNodeUrls() {
         assertThat(ClusterOptions.addresses("http://a.example:1, http://b.example:2/", null))
                 .hasToString("[http://a.example:1, http://b.example:2]");
         assertThat(ClusterOptions.addresses(null, "http://c.example,http://d.example"))

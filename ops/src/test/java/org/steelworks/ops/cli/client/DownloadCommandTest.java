@@ -53,12 +53,12 @@ import org.steelworks.ops.run.files.RunTokenizer;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DownloadCommandTest {
     /** A byte offset in the archive's second block. */
-    private static final long FAULT_AT = 560_000;
+    private static final long FAULT_OFFSET = 560_000;
 
     private static final String EVAL = "kind: eval\neval: {model: model, tasks: [gsm8k], data: data}\n";
 
     private RunningServer server;
-    private Path laptop;
+    private Path clientDir;
     private Path out;
 
     @BeforeAll
@@ -75,8 +75,8 @@ class DownloadCommandTest {
 
     @BeforeEach
     void chooseFolder(@TempDir Path folder) throws IOException {
-        laptop = Files.createDirectory(folder.resolve("laptop"));
-        out = laptop.resolve("我的 model");
+        clientDir = Files.createDirectory(folder.resolve("laptop"));
+        out = clientDir.resolve("我的 model");
     }
 
     private CliRun steelAt(String url, Path token, Object... arguments) {
@@ -121,7 +121,7 @@ class DownloadCommandTest {
         return run;
     }
 
-    private RunRequest trained(long... steps) throws Exception {
+    private RunRequest submitWithCheckpoints(long... steps) throws Exception {
         RunRequest run = submit(RunningServer.RECIPE);
         writeWideModel(run.dir().resolve("model"));
         TinyModel.writeCheckpoints(run.dir(), steps);
@@ -129,11 +129,11 @@ class DownloadCommandTest {
     }
 
     @Test
-    void theModelHasTheLicenceThatItsRunKept() throws Exception {
-        RunRequest run = trained(1);
-        Path kept = Files.createDirectory(run.dir().resolve(RunLicence.FOLDER));
-        Files.writeString(kept.resolve("README.md"), "---\nlicense: other\n---\n");
-        Files.writeString(kept.resolve("LICENSE"), "Research only.");
+    void shouldIncludeTheLicenceSavedWithTheRun() throws Exception {
+        RunRequest run = submitWithCheckpoints(1);
+        Path licenceDir = Files.createDirectory(run.dir().resolve(RunLicence.FOLDER));
+        Files.writeString(licenceDir.resolve("README.md"), "---\nlicense: other\n---\n");
+        Files.writeString(licenceDir.resolve("LICENSE"), "Research only.");
 
         assertThat(download(run).exitCode()).isZero();
         assertThat(out.resolve("LICENSE")).hasContent("Research only.");
@@ -144,13 +144,13 @@ class DownloadCommandTest {
     private void writeWideModel(Path folder) throws IOException {
         ObjectNode config = (ObjectNode) new ObjectMapper()
                 .readTree(TinyModel.golden("raw_raw/config.json").toFile());
-        Path shape = write(
-                laptop.resolveSibling("shape/config.json"),
+        Path configFile = write(
+                clientDir.resolveSibling("shape/config.json"),
                 config.put("vocab_size", 16_384).toString());
         ModelCard card = new ModelCard("wide", List.of(), List.of());
         new ModelExport(new ModelExport.Settings(DType.F32, ModelExport.DEFAULT_SHARD_BYTES, null, card))
                 .export(
-                        ModelImport.readSpec(shape.getParent()),
+                        ModelImport.readSpec(configFile.getParent()),
                         (parameter, first, weights) -> {
                             for (long i = first; weights.hasRemaining(); i++) {
                                 weights.putFloat(parameter.name().length() + i * 1e-3f);
@@ -165,8 +165,8 @@ class DownloadCommandTest {
                 .until(() -> server.job(run.job()).state().ended());
     }
 
-    private Map<String, String> exported(Path run, String... options) throws IOException {
-        Path folder = Files.createTempDirectory(laptop.getParent(), "export").resolve(out.getFileName());
+    private Map<String, String> exportDigests(Path run, String... options) throws IOException {
+        Path folder = Files.createTempDirectory(clientDir.getParent(), "export").resolve(out.getFileName());
         CliRun export = CliRun.of(Stream.concat(Stream.of("export", run, "--out", folder), Stream.of(options))
                 .toArray());
         assertThat(export.exitCode()).as(export.err()).isZero();
@@ -188,13 +188,13 @@ class DownloadCommandTest {
     private void assertDownloaded(CliRun download, Map<String, String> expected) throws IOException {
         assertThat(download.exitCode()).as(download.err()).isZero();
         assertThat(digests(out)).isEqualTo(expected);
-        assertThat(laptop.toFile().list()).containsExactly(out.getFileName().toString());
+        assertThat(clientDir.toFile().list()).containsExactly(out.getFileName().toString());
     }
 
     private void assertRefused(CliRun download, String message) {
         assertThat(download.exitCode()).isNotZero();
         assertThat(download.err()).contains(message);
-        assertThat(laptop).isEmptyDirectory();
+        assertThat(clientDir).isEmptyDirectory();
     }
 
     private static Path write(Path file, String text) throws IOException {
@@ -204,10 +204,10 @@ class DownloadCommandTest {
 
     @Test
     void shouldEqualTheExportOfARunningJobWithoutATokenizer() throws Exception {
-        RunRequest run = trained(10, 20);
+        RunRequest run = submitWithCheckpoints(10, 20);
         Map<String, String> onNode = digests(run.dir());
         CliRun download = download(run);
-        assertDownloaded(download, exported(run.dir()));
+        assertDownloaded(download, exportDigests(run.dir()));
         assertThat(download.err()).contains("step 20", "has no tokenizer", "has not finished");
         assertThat(download.out().strip()).isEqualTo(out.toString());
         assertThat(digests(run.dir())).isEqualTo(onNode);
@@ -218,7 +218,7 @@ class DownloadCommandTest {
     }
 
     @Test
-    void shouldWaitForTheEndAndEqualTheExportWithATokenizerInBfloat16() throws Exception {
+    void shouldWaitForCompletionAndMatchTheBfloat16Export() throws Exception {
         RunRequest run = submit(RunningServer.RECIPE);
         assertRefused(download(run), "has no checkpoint yet");
         CompletableFuture<CliRun> waiting = CompletableFuture.supplyAsync(
@@ -227,13 +227,13 @@ class DownloadCommandTest {
         RunTokenizer.copy(TinyModel.tokenizer(), run.dir());
         assertThat(waiting).isNotDone();
         finish(run);
-        assertDownloaded(waiting.get(), exported(run.dir(), "--dtype", "bfloat16"));
+        assertDownloaded(waiting.get(), exportDigests(run.dir(), "--dtype", "bfloat16"));
         assertThat(out.resolve("vocab.json")).exists();
     }
 
     @Test
-    void shouldNotPassOffAFailedJobAsFinished() throws Exception {
-        RunRequest run = trained(10);
+    void shouldFailIfTheAwaitedJobFailed() throws Exception {
+        RunRequest run = submitWithCheckpoints(10);
         run.replyTo().tell(new RunUpdate.Failed(12, "the disk is full"));
         assertRefused(steel("download", run.job(), "--out", out, "--wait"), "failed: the disk is full");
     }
@@ -241,30 +241,30 @@ class DownloadCommandTest {
     @Test
     void shouldServeOnlyTheOwnerAndOperators() throws Exception {
         Path owner = token("submitter", "ada");
-        RunRequest run = trained(10);
-        for (Path stranger : List.of(token("submitter", "bob"), token("viewer", "eve"))) {
-            CliRun download = steelAt(server.url(), stranger, "download", run.job(), "--out", out);
+        RunRequest run = submitWithCheckpoints(10);
+        for (Path unauthorizedToken : List.of(token("submitter", "bob"), token("viewer", "eve"))) {
+            CliRun download = steelAt(server.url(), unauthorizedToken, "download", run.job(), "--out", out);
             assertRefused(download, "STEEL-3003");
             assertThat(download.exitCode()).isEqualTo(CommandFailure.UNAUTHORISED);
         }
         for (Path allowed : List.of(owner, token("operator", "olga"))) {
             CliRun download = steelAt(server.url(), allowed, "download", run.job(), "--out", out);
             assertThat(download.exitCode()).as(download.err()).isZero();
-            new DirectoryStore(laptop).delete(out.getFileName().toString());
+            new DirectoryStore(clientDir).delete(out.getFileName().toString());
         }
     }
 
     private Path token(String role, String name) throws IOException {
         return Files.writeString(
-                laptop.resolveSibling(name),
+                clientDir.resolveSibling(name),
                 steel("token", "create", "--role", role, "--name", name).out());
     }
 
     @Test
     void shouldResumeAfterTheConnectionBrokeAndTheRunDeletedTheCheckpoint() throws Exception {
-        RunRequest run = trained(10);
-        Map<String, String> expected = exported(run.dir());
-        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.CUT, FAULT_AT, 1, () -> {
+        RunRequest run = submitWithCheckpoints(10);
+        Map<String, String> expected = exportDigests(run.dir());
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.CUT, FAULT_OFFSET, 1, () -> {
             TinyModel.writeCheckpoints(run.dir(), 20);
             new DirectoryStore(run.dir()).delete("checkpoints/step-00000010");
             return null;
@@ -272,26 +272,26 @@ class DownloadCommandTest {
             CliRun download = download(run, relay);
             assertDownloaded(download, expected);
             assertThat(download.err()).contains("the download resumes").doesNotContain("Starting again");
-            assertThat(relay.relayed()).isLessThan(Files.size(out.resolve("model.safetensors")) + 100_000);
+            assertThat(relay.relayedBytes()).isLessThan(Files.size(out.resolve("model.safetensors")) + 100_000);
         }
     }
 
     @Test
-    void shouldFetchADamagedBlockAgainAndGiveUpOnALinkThatAlwaysDamages() throws Exception {
-        RunRequest run = trained(10);
+    void shouldRetryACorruptBlockAndFailOnPersistentCorruption() throws Exception {
+        RunRequest run = submitWithCheckpoints(10);
         try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.FLIP, 100_000, 99, () -> null)) {
             assertRefused(download(run, relay), "arrived damaged 3 times");
         }
-        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.FLIP, FAULT_AT, 1, () -> null)) {
+        try (FaultyRelay relay = new FaultyRelay(server.url(), Fault.FLIP, FAULT_OFFSET, 1, () -> null)) {
             CliRun download = download(run, relay);
-            assertDownloaded(download, exported(run.dir()));
+            assertDownloaded(download, exportDigests(run.dir()));
             assertThat(download.err()).contains("byte 524288 arrived damaged");
         }
     }
 
     @Test
     void shouldSkipACheckpointWithDamagedWeightsAsExportDoes() throws Exception {
-        RunRequest run = trained(10, 20);
+        RunRequest run = submitWithCheckpoints(10, 20);
         Path file = run.dir().resolve("checkpoints/step-00000020/buckets-node-w0.safetensors");
         byte[] bytes = Files.readAllBytes(file);
         for (int i = bytes.length / 8; i < bytes.length; i += 1000) {
@@ -299,14 +299,14 @@ class DownloadCommandTest {
         }
         Files.write(file, bytes);
         CliRun download = download(run);
-        assertDownloaded(download, exported(run.dir()));
+        assertDownloaded(download, exportDigests(run.dir()));
         assertThat(download.err()).contains("step 20 was skipped", "the model of step 10");
     }
 
     @Test
     void shouldReadNothingThroughLinksOrOutsideTheJobsFolder() throws Exception {
-        Path marker = write(laptop.resolveSibling("private/marker"), "not for the owner");
-        RunRequest run = trained(10);
+        Path marker = write(clientDir.resolveSibling("private/marker"), "not for the owner");
+        RunRequest run = submitWithCheckpoints(10);
         RunTokenizer.copy(TinyModel.tokenizer(), run.dir());
         for (String name : List.of(
                 "tokenizer/chat_template.jinja", "examples", "recipe.resolved.yaml", "checkpoints/step-00000011")) {
@@ -316,7 +316,8 @@ class DownloadCommandTest {
             assertThat(download.err()).doesNotContain("not for the owner");
             Files.delete(link);
         }
-        Path elsewhere = TinyModel.writeRun(laptop.resolveSibling("other"), 30).resolve("checkpoints");
+        Path elsewhere =
+                TinyModel.writeRun(clientDir.resolveSibling("other"), 30).resolve("checkpoints");
         write(run.dir().resolve("recipe.resolved.yaml"), "checkpoint: {dir: " + elsewhere + "}");
         assertRefused(download(run), "is outside the job's folder");
     }
@@ -337,11 +338,12 @@ class DownloadCommandTest {
 
     @Test
     void shouldFetchTheDocumentsOfAPrepareJob() throws Exception {
-        Path input =
-                write(laptop.resolveSibling("stories.jsonl"), "{\"text\": \"Once upon a time there was a mill.\"}\n");
+        Path input = write(
+                clientDir.resolveSibling("stories.jsonl"), "{\"text\": \"Once upon a time there was a mill.\"}\n");
         String recipe = "kind: prepare\nprepare: {in: [" + input + "], recipe: steel-text-corrected}\n";
         RunRequest run = submit(recipe);
-        CliRun prepare = CliRun.of("prepare", write(laptop.resolveSibling("clean.yaml"), recipe), "--out", run.dir());
+        CliRun prepare =
+                CliRun.of("prepare", write(clientDir.resolveSibling("clean.yaml"), recipe), "--out", run.dir());
         assertThat(prepare.exitCode()).as(prepare.err()).isZero();
         finish(run);
         Map<String, String> expected = digests(run.dir());
@@ -366,7 +368,7 @@ class DownloadCommandTest {
         TinyModel.writeRun(run.dir().resolve("1-sft"), 5);
         write(run.dir().resolve("2-eval/results/m/results_1.json"), "{}");
         finish(run);
-        Path tar = laptop.resolve("job.tar");
+        Path tar = clientDir.resolve("job.tar");
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create(server.url() + "/api/v1/jobs/" + run.job() + "/download"))
                 .header("Authorization", "Bearer " + server.admin)
@@ -375,15 +377,15 @@ class DownloadCommandTest {
                         .send(request, HttpResponse.BodyHandlers.ofFile(tar))
                         .statusCode())
                 .isEqualTo(200);
-        Process unpack = new ProcessBuilder("tar", "-xf", tar.toString(), "-C", laptop.toString())
+        Process unpack = new ProcessBuilder("tar", "-xf", tar.toString(), "-C", clientDir.toString())
                 .redirectErrorStream(true)
                 .start();
         assertThat(unpack.getInputStream()).isEmpty();
         assertThat(unpack.waitFor()).isZero();
-        Path job = laptop.resolve(run.job().value());
+        Path job = clientDir.resolve(run.job().value());
         assertThat(digests(job.resolve("1-sft")))
-                .isEqualTo(
-                        exported(run.dir().resolve("1-sft"), "--name", run.job().value()));
+                .isEqualTo(exportDigests(
+                        run.dir().resolve("1-sft"), "--name", run.job().value()));
         assertThat(job.resolve("2-eval/m/results_1.json")).hasContent("{}");
     }
 }

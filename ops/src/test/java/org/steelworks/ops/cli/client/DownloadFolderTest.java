@@ -57,11 +57,11 @@ class DownloadFolderTest {
 
     @Test
     void shouldKeepAFolderThatAppearedDuringTheDownload() throws IOException {
-        Path mine =
+        Path existingFile =
                 Files.writeString(Files.createDirectory(folder.resolve("out")).resolve("good"), "mine");
         assertThatThrownBy(() -> unpack(archive("job/more", TarConstants.LF_NORMAL)))
                 .hasMessageContaining("already exists");
-        assertThat(mine).hasContent("mine");
+        assertThat(existingFile).hasContent("mine");
         assertThat(folder.toFile().list()).containsExactly("out");
     }
 

@@ -43,7 +43,7 @@ class MemberTableTest {
     }
 
     @Test
-    void shouldShowMembersOfAnEarlierControlNode() throws Exception {
+    void shouldAcceptStatusFromAnOlderControlNodeVersion() throws Exception {
         assertThat(table("{\"members\": [{\"address\": \"a:1\", \"roles\": [\"control\"], \"status\": \"up\"}]}"))
                 .contains("a:1     control  up");
     }

@@ -15,7 +15,7 @@ class VerifyFollowerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"run", "run-2", "my/pretrain-0003", "pretrain-", "-3", "pretrain-0003-old", "/pretrain-1"})
-    void shouldTreatOtherArgumentsAsFolders(String word) {
-        assertThat(VerifyFollower.isJob(word)).isFalse();
+    void shouldTreatOtherArgumentsAsFolders(String argument) {
+        assertThat(VerifyFollower.isJob(argument)).isFalse();
     }
 }

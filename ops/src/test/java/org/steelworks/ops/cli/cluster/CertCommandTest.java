@@ -13,7 +13,7 @@ import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.cli.CliRun;
 
 class CertCommandTest {
-    private static final String[] SHARED = {
+    private static final String[] SHARED_STORAGE_OPTIONS = {
         "--database", "postgresql://steel:canary@10.0.0.9/mill", "--jobs-dir", "/shared/steel"
     };
 
@@ -31,7 +31,7 @@ class CertCommandTest {
     }
 
     @Test
-    void shouldMakeAFileForEachMachine() throws Exception {
+    void shouldCreateAJoinFilePerMachine() throws Exception {
         assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
         CliRun second = cert("node", "gpu-2", "--host", "10.0.0.2");
 
@@ -45,7 +45,7 @@ class CertCommandTest {
     @Test
     void shouldListAllControlNodesInEveryJoinFile() throws Exception {
         List<Object> arguments = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3"));
-        arguments.addAll(List.of(SHARED));
+        arguments.addAll(List.of(SHARED_STORAGE_OPTIONS));
         CliRun result = cert("init", arguments.toArray());
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(result.out().lines()).hasSize(3);
@@ -68,7 +68,7 @@ class CertCommandTest {
         "'10.0.0.1,10.0.0.2,10.0.0.3', node-1, a different name for each address",
         "'10.0.0.1,10.0.0.2,10.0.0.3', 'a,b,c', give both --database and --jobs-dir",
     })
-    void shouldRefuseControlNodesThatCannotWorkTogether(String hosts, String names, String reason) {
+    void shouldRejectInvalidControlNodeConfigurations(String hosts, String names, String reason) {
         CliRun refused = cert("init", "--host", hosts, "--name", names);
 
         assertThat(refused.exitCode()).isEqualTo(2);
@@ -77,9 +77,9 @@ class CertCommandTest {
     }
 
     @Test
-    void shouldRenewEveryFileWithItsSettings() throws Exception {
+    void shouldRenewAllJoinFilesAndPreserveTheirSettings() throws Exception {
         List<Object> arguments = new ArrayList<>(List.of("--host", "10.0.0.1,10.0.0.2,10.0.0.3", "--port", 7801));
-        arguments.addAll(List.of(SHARED));
+        arguments.addAll(List.of(SHARED_STORAGE_OPTIONS));
         assertThat(cert("init", arguments.toArray()).exitCode()).isZero();
         JoinBundle before = bundle("node-2");
 

@@ -30,7 +30,7 @@ class FittedLineTest {
     }
 
     @Test
-    void shouldDropTheHighestRankFirstAndThenTruncate() {
+    void shouldDropTheLeastImportantFieldsFirstAndThenTruncate() {
         assertThat(line().fit(45, DisplayWidth.NARROW)).isEqualTo("step 5/9  ▁▁▁▁▁▁▁▁▁▁▁▁▁▁▁  9 tok/s  left 0:05");
         assertThat(line().fit(30, DisplayWidth.NARROW)).isEqualTo("step 5/9  9 tok/s  left 0:05");
         assertThat(line().fit(20, DisplayWidth.NARROW)).isEqualTo("step 5/9  left 0:05");

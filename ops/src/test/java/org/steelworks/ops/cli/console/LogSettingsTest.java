@@ -38,7 +38,7 @@ class LogSettingsTest {
     }
 
     @Test
-    void shouldBeFoundWithoutAWarning() throws Exception {
+    void shouldBeDiscoveredByLogbackWithoutWarnings() throws Exception {
         new ContextInitializer(context).autoConfig();
 
         assertThat(context.getStatusManager().getCopyOfStatusList())
@@ -51,11 +51,11 @@ class LogSettingsTest {
     }
 
     @Test
-    void shouldWriteTextWithContextAndFrames() throws Exception {
+    void shouldWriteTextWithMdcAndStackFrames() throws Exception {
         System.setProperty("steel.log.level", "info");
         System.setProperty("steel.log.frames", "1");
 
-        String lines = logged();
+        String lines = logSampleEvents();
 
         assertThat(lines.lines().toList()).hasSize(4);
         assertThat(lines.lines().findFirst().orElseThrow())
@@ -69,7 +69,7 @@ class LogSettingsTest {
         System.setProperty("steel.log.format", "json");
         System.setProperty("steel.log.throwables", "false");
 
-        List<String> lines = logged().lines().toList();
+        List<String> lines = logSampleEvents().lines().toList();
 
         assertThat(lines).hasSize(2);
         JsonNode line = new ObjectMapper().readTree(lines.get(1));
@@ -118,7 +118,7 @@ class LogSettingsTest {
     }
 
     /** Returns the standard error output of two log events. The second has a stack trace. */
-    private String logged() throws Exception {
+    private String logSampleEvents() throws Exception {
         return captureStderr(() -> {
             context.getLogger("org.steelworks.ops.Some").info("a generation 第");
             context.getLogger("org.steelworks.ops.Some").debug("not this");
@@ -128,7 +128,7 @@ class LogSettingsTest {
     }
 
     private String captureStderr(Runnable events) throws Exception {
-        PrintStream error = System.err;
+        PrintStream originalStderr = System.err;
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));
         context.setMDCAdapter(MDC.getMDCAdapter());
@@ -141,7 +141,7 @@ class LogSettingsTest {
             MDC.put("run", "r1");
             events.run();
         } finally {
-            System.setErr(error);
+            System.setErr(originalStderr);
         }
         return bytes.toString(StandardCharsets.UTF_8);
     }

@@ -27,7 +27,7 @@ class TokenizeCommandTest {
     }
 
     @Test
-    void manyLinesStayInOrderWhateverTheThreads() {
+    void preservesLineOrderForAnyThreadCount() {
         String input = IntStream.range(0, 20_000)
                 .mapToObj(i -> "{\"text\":\"" + i + "\"}\n")
                 .collect(Collectors.joining());
@@ -47,11 +47,11 @@ class TokenizeCommandTest {
     }
 
     @Test
-    void wrongLinesAreNamedByNumber() {
-        assertThat(failure("{\"text\":\"a\"}\n{\"text\":\n")).contains("standard input, line 2: is not JSON");
-        assertThat(failure("\n")).contains("line 1");
-        assertThat(failure("{\"txt\":\"a\"}\n")).contains("line 1: has no string field \"text\"");
-        assertThat(failure("{\"text\":\"\\ud800\"}\n")).contains("line 1").contains("surrogate");
+    void reportsInvalidInputWithItsLineNumber() {
+        assertThat(errorFor("{\"text\":\"a\"}\n{\"text\":\n")).contains("standard input, line 2: is not JSON");
+        assertThat(errorFor("\n")).contains("line 1");
+        assertThat(errorFor("{\"txt\":\"a\"}\n")).contains("line 1: has no string field \"text\"");
+        assertThat(errorFor("{\"text\":\"\\ud800\"}\n")).contains("line 1").contains("surrogate");
         CliRun latin = CliRun.withInput(
                 "{\"text\":\"a\"}\n{\"text\":\"caf\u00E9\"}\n".getBytes(StandardCharsets.ISO_8859_1),
                 "tokenize",
@@ -59,20 +59,20 @@ class TokenizeCommandTest {
                 TinyModel.tokenizer());
         assertThat(latin.exitCode()).isEqualTo(1);
         assertThat(latin.err()).contains("line 2: is not UTF-8");
-        CliRun outside =
+        CliRun outOfVocabulary =
                 CliRun.withInput("{\"ids\":[1,262]}", "tokenize", "--decode", "--tokenizer", TinyModel.tokenizer());
-        assertThat(outside.err()).contains("line 1: id 1 is 262").contains("from 0 to 261");
+        assertThat(outOfVocabulary.err()).contains("line 1: id 1 is 262").contains("from 0 to 261");
     }
 
     @Test
-    void aMissingTokenizerIsNamed() {
+    void reportsAMissingTokenizer() {
         CliRun run = CliRun.withInput("", "tokenize", "--tokenizer", folder.resolve("none"));
         assertThat(run.exitCode()).isEqualTo(4);
         assertThat(CliRun.withInput("", "tokenize", "--tokenizer", folder).err())
                 .contains(folder.toString());
     }
 
-    private static String failure(String input) {
+    private static String errorFor(String input) {
         CliRun run = CliRun.withInput(input, "tokenize", "--tokenizer", TinyModel.tokenizer());
         assertThat(run.exitCode()).isEqualTo(1);
         return run.err();

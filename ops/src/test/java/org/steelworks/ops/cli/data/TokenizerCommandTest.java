@@ -23,7 +23,7 @@ class TokenizerCommandTest {
         Files.writeString(folder.resolve("two.md"), "An apple is a fruit. An apple is red.\nA banana is a fruit.\n");
     }
 
-    private CliRun train(String out, String... more) {
+    private CliRun train(String out, String... extraArguments) {
         String[] arguments = {
             "tokenizer",
             "train",
@@ -34,13 +34,13 @@ class TokenizerCommandTest {
             "--out",
             folder.resolve(out).toString()
         };
-        String[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
-        System.arraycopy(more, 0, all, arguments.length, more.length);
+        String[] all = java.util.Arrays.copyOf(arguments, arguments.length + extraArguments.length);
+        System.arraycopy(extraArguments, 0, all, arguments.length, extraArguments.length);
         return CliRun.of((Object[]) all);
     }
 
     @Test
-    void shouldMakeAFolderThatTokenizes() throws IOException {
+    void shouldTrainATokenizerThatRoundTripsText() throws IOException {
         CliRun trained = train("own", "--threads", "2");
 
         assertThat(trained.exitCode()).as(trained.err()).isZero();

@@ -51,21 +51,21 @@ class ClusterPlanTest {
     }
 
     @Test
-    void shouldFollowTheFreeMemory() throws Exception {
+    void shouldAdaptMicroBatchAndRecomputationToFreeGpuMemory() throws Exception {
         node("free", 80, 80, 0);
-        TrainSpec roomy = plan(2000, FinetuneRule.Method.AUTO).train();
+        TrainSpec highMemory = plan(2000, FinetuneRule.Method.AUTO).train();
         status.removeAll();
         node("occupied", 80, 80, 56);
-        TrainSpec tight = plan(2000, FinetuneRule.Method.AUTO).train();
+        TrainSpec lowMemory = plan(2000, FinetuneRule.Method.AUTO).train();
 
-        assertThat(roomy.microBatch()).isGreaterThan(1);
-        assertThat(roomy.recomputeLayers()).isZero();
-        assertThat(tight.microBatch()).isOne();
-        assertThat(tight.recomputeLayers()).isEqualTo(32);
+        assertThat(highMemory.microBatch()).isGreaterThan(1);
+        assertThat(highMemory.recomputeLayers()).isZero();
+        assertThat(lowMemory.microBatch()).isOne();
+        assertThat(lowMemory.recomputeLayers()).isEqualTo(32);
     }
 
     @Test
-    void shouldRefuseWithARemedyThatWorks() {
+    void shouldSuggestOnlyApplicableFixesIfTheModelDoesNotFit() {
         node("free", 89, 24, 0);
         assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
                 .hasMessageContaining("--lora")
@@ -95,7 +95,7 @@ class ClusterPlanTest {
     }
 
     @Test
-    void shouldCountABf16ExportAgainstTheDisk() throws Exception {
+    void shouldRequireDiskSpaceForABf16Export() throws Exception {
         node("a", 89, 24, 0);
         OutputSize size = new OutputSize(plan(10, FinetuneRule.Method.AUTO));
 
@@ -103,7 +103,7 @@ class ClusterPlanTest {
         assertThatThrownBy(() -> size.requireFreeSpace(14 * GIB)).hasMessageContaining("14.00 GiB free");
     }
 
-    private void node(String name, int capability, int gib, int usedGib) {
+    private void node(String name, int computeCapability, int gib, int usedGib) {
         status.withArray("workers").addObject().put("node", name).put("state", "idle");
         ObjectNode node = status.withArray("nodes")
                 .addObject()
@@ -112,7 +112,7 @@ class ClusterPlanTest {
                 .put("memory_bytes", 32 * GIB);
         node.putObject("processors")
                 .put("gpus", gib == 0 ? 0 : 1)
-                .put("gpu_capability", capability)
+                .put("gpu_capability", computeCapability)
                 .put("gpu_memory_bytes", gib * GIB);
         if (gib > 0) {
             node.putArray("devices").addObject().put("memory_used_bytes", usedGib * GIB);

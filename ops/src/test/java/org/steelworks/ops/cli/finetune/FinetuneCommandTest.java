@@ -19,9 +19,9 @@ class FinetuneCommandTest {
     @TempDir
     Path folder;
 
-    private CliRun finetune(int rows, String row, Object... options) throws IOException {
+    private CliRun finetune(int rows, String rowTemplate, Object... options) throws IOException {
         String text = IntStream.range(0, rows)
-                .mapToObj(i -> row.replace("#", "" + i))
+                .mapToObj(i -> rowTemplate.replace("#", "" + i))
                 .collect(Collectors.joining("\n", "question,answer\n", "\n"));
         Path data = Files.writeString(folder.resolve("rows.csv"), text);
         Path model = TinyModel.write(folder.resolve("model"));
@@ -38,7 +38,7 @@ class FinetuneCommandTest {
     }
 
     @Test
-    void shouldRefuseADeviceThatIsUnknownOrContradicted(@TempDir Path dir) {
+    void shouldRejectUnknownOrConflictingDeviceOptions(@TempDir Path dir) {
         assertThat(CliRun.of("finetune", dir, "--data", dir, "--out", dir, "--device=gpu")
                         .err())
                 .contains("give cpu or cuda");
@@ -53,7 +53,7 @@ class FinetuneCommandTest {
     }
 
     @Test
-    void shouldRefuseOneAnswerForAllQuestions() throws IOException {
+    void shouldRejectDataWhoseAnswersAreAllIdentical() throws IOException {
         assertRefused(finetune(20, "Is # a number?,yes"), "every example has the answer \"yes\"");
     }
 
@@ -68,7 +68,7 @@ class FinetuneCommandTest {
     }
 
     @Test
-    void shouldRefuseThinkingThatTheTemplateLacks() throws IOException {
+    void shouldRejectThinkingModeIfTheChatTemplateLacksIt() throws IOException {
         assertThat(finetune(20, "Say #,#", "--thinking", "on").err()).contains("no thinking to turn on");
         assertThat(folder.resolve("out")).doesNotExist();
     }
@@ -83,7 +83,7 @@ class FinetuneCommandTest {
     }
 
     @Test
-    void shouldWriteOrdersThatAreAllDifferent() throws IOException {
+    void shouldGenerateTheOrdersExampleDatasetWithoutDuplicates() throws IOException {
         assertThat(CliRun.of("data", "example", "--task", "orders", folder).exitCode())
                 .isZero();
 

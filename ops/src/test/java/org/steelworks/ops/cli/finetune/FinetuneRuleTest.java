@@ -20,13 +20,13 @@ class FinetuneRuleTest {
     /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
     private record Laptop(long memoryBytes) implements FinetuneRule.Machine {
         @Override
-        public double stepSeconds(FinetuneRule.StepConfig shape) {
-            return shape.rows() * shape.length() / 200.0;
+        public double stepSeconds(FinetuneRule.StepConfig stepConfig) {
+            return stepConfig.rows() * stepConfig.length() / 200.0;
         }
 
         @Override
-        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
-            return MemoryShortage.onHost((shape.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
+        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig stepConfig) {
+            return MemoryShortage.onHost((stepConfig.lora() ? 2 : 8) * GIB, memoryBytes, "this machine");
         }
 
         @Override
@@ -42,15 +42,16 @@ class FinetuneRuleTest {
 
     @ParameterizedTest
     @CsvSource({"20, 600", "60, 600", "700, 600", "60, 36000"})
-    void shouldFillTheTimeWithEnoughData(int length, double budget) {
+    void shouldUseTheTimeBudgetIfThereIsEnoughData(int length, double budgetSeconds) {
         Laptop laptop = new Laptop(16 * GIB);
 
-        FinetuneRule.Choice choice = rule(SMALL, 100_000, List.of(length)).choose(laptop, budget, 20);
+        FinetuneRule.Choice choice = rule(SMALL, 100_000, List.of(length)).choose(laptop, budgetSeconds, 20);
 
         assertThat(choice.shape().lora()).isTrue();
         assertThat(choice.shape().length()).isGreaterThanOrEqualTo(length);
         assertThat(choice.shape().rows() % choice.shape().microBatch()).isZero();
-        assertThat(choice.steps() * laptop.stepSeconds(choice.shape())).isBetween(0.8 * budget, budget - 20);
+        assertThat(choice.steps() * laptop.stepSeconds(choice.shape()))
+                .isBetween(0.8 * budgetSeconds, budgetSeconds - 20);
     }
 
     @Test
@@ -63,7 +64,7 @@ class FinetuneRuleTest {
     }
 
     @Test
-    void shouldTrainABaseModelInFullOnlyIfItFits() {
+    void shouldFullyFineTuneABaseModelOnlyIfItFitsInMemory() {
         FinetuneRule rule = rule(new FinetuneRule.Model(135_000_000, 576, 2048, true, false), 1000, List.of(50));
 
         assertThat(rule.choose(new Laptop(16 * GIB), 600, 20).shape().lora()).isFalse();
@@ -73,7 +74,7 @@ class FinetuneRuleTest {
     }
 
     @Test
-    void shouldLeaveOutAnExampleThatExceedsTheContextAndSaySo() {
+    void shouldDropAndReportAnExampleLongerThanTheContext() {
         List<Integer> lengths = new ArrayList<>(Collections.nCopies(99, 100));
         lengths.add(5000);
 
@@ -84,7 +85,7 @@ class FinetuneRuleTest {
     }
 
     @Test
-    void shouldRaiseTheTemperatureOnlyIfMostAnswersHardlyVary() {
+    void shouldRaiseTheTemperatureOnlyIfMostAnswersAreNearlyDeterministic() {
         assertThat(temperatureFor(0.99, 0.4, 0.97)).isEqualTo(2);
         assertThat(temperatureFor(0.001, 0.99, 0.4)).isEqualTo(1);
         assertThat(temperatureFor()).isEqualTo(1);

@@ -19,9 +19,10 @@ import org.steelworks.text.chat.ChatMessage;
 class HeldOutAnswersTest {
     @ParameterizedTest
     @CsvSource({"false, auto, <think>", "true, on, <think>", "true, off, ok"})
-    void shouldMatchAnswersWithoutTheirReasoning(boolean opens, String thinking, String start, @TempDir Path folder)
+    void shouldMatchAnswersWithoutTheirReasoning(
+            boolean templateOpensThinkTag, String thinking, String expectedPrefix, @TempDir Path folder)
             throws Exception {
-        Path model = TinyReasoner.write(folder.resolve("model"), opens, false);
+        Path model = TinyReasoner.write(folder.resolve("model"), templateOpensThinkTag, false);
         String recipe = "{kind: sft, model: {init: model}, data: {train: [{path: rows.csv}], thinking: " + thinking
                 + "}, train: {global_batch: 1, micro_batch: 1}}";
         RunSpec.Training run = RunRecipes.reader()
@@ -37,6 +38,6 @@ class HeldOutAnswersTest {
 
         assertThat(answers.scored()).isTrue();
         assertThat(answers.exactMatches(questions)).isEqualTo(2);
-        assertThat(answers.answers().get(0).text()).startsWith(start);
+        assertThat(answers.answers().get(0).text()).startsWith(expectedPrefix);
     }
 }

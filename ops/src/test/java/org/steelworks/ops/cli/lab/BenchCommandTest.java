@@ -29,12 +29,12 @@ class BenchCommandTest {
         "16"
     };
 
-    private static CliRun bench(String kind, String... more) {
-        Object[] all = new Object[2 + TINY.length + more.length];
+    private static CliRun bench(String kind, String... extraArguments) {
+        Object[] all = new Object[2 + TINY.length + extraArguments.length];
         all[0] = "bench";
         all[1] = kind;
         System.arraycopy(TINY, 0, all, 2, TINY.length);
-        System.arraycopy(more, 0, all, 2 + TINY.length, more.length);
+        System.arraycopy(extraArguments, 0, all, 2 + TINY.length, extraArguments.length);
         return CliRun.of(all);
     }
 
@@ -44,8 +44,8 @@ class BenchCommandTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode report = new ObjectMapper().readTree(run.out());
-        long state = 12 * report.path("parameters").asLong();
-        assertThat(report.path("steel").path("bytes").asLong()).isBetween(state, state + 4096);
+        long stateBytes = 12 * report.path("parameters").asLong();
+        assertThat(report.path("steel").path("bytes").asLong()).isBetween(stateBytes, stateBytes + 4096);
         assertThat(report.path("steel").path("seconds_range").size()).isEqualTo(2);
         assertThat(report.path("machine").path("cores").asInt()).isPositive();
         assertThat(run.err()).contains("pair 3 of 3");
@@ -60,7 +60,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void aPythonWithoutTorchIsNamedWithTheRemedy() {
+    void reportsAnUnusablePythonWithAnInstallHint() {
         CliRun run = bench("checkpoint", "--baseline", "--python", "/no/such/python");
 
         assertThat(run.exitCode()).isEqualTo(CommandFailure.FAILED);

@@ -36,23 +36,23 @@ class ChatCommandTest {
         return CliRun.withInput(input, arguments);
     }
 
-    private JsonNode saved(Path file) throws IOException {
+    private JsonNode savedMessages(Path file) throws IOException {
         List<String> lines = Files.readAllLines(file);
         return JSON.readTree(lines.get(lines.size() - 1)).path("messages");
     }
 
     @Test
-    void eachLineOfAPipeGetsTheAnswerThatGenerateGives() throws IOException {
+    void pipedInputMatchesTheGenerateCommand() throws IOException {
         Path file = folder.resolve("said.jsonl");
 
         CliRun run = chat("Hi\n/save " + file + "\n");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
-        CliRun same = CliRun.of("generate", "--model", model, "--chat", "--prompt", "Hi", "--max-new-tokens", 8);
-        assertThat(run.out()).isEqualTo(same.out()).isNotBlank();
-        assertThat(saved(file).toString())
+        CliRun generateRun = CliRun.of("generate", "--model", model, "--chat", "--prompt", "Hi", "--max-new-tokens", 8);
+        assertThat(run.out()).isEqualTo(generateRun.out()).isNotBlank();
+        assertThat(savedMessages(file).toString())
                 .startsWith("[{\"role\":\"user\",\"content\":\"Hi\"},{\"role\":\"assistant\"");
-        assertThat(saved(file).path(1).path("content").asText() + "\n").isEqualTo(run.out());
+        assertThat(savedMessages(file).path(1).path("content").asText() + "\n").isEqualTo(run.out());
     }
 
     @Test
@@ -65,15 +65,15 @@ class ChatCommandTest {
     }
 
     @Test
-    void messagesOfSeveralLinesAndCommands() throws IOException {
+    void supportsMultilineMessagesAndSlashCommands() throws IOException {
         Path file = folder.resolve("said.jsonl");
 
         CliRun run = chat("one\\\ntwo\n/system Be short.\nthree\n/save " + file + "\n/what\n/help\n/exit\nnot read\n");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
-        assertThat(saved(file)).hasSize(3);
-        assertThat(saved(file).path(0).path("content").asText()).isEqualTo("Be short.");
-        assertThat(saved(file).path(1).path("content").asText()).isEqualTo("three");
+        assertThat(savedMessages(file)).hasSize(3);
+        assertThat(savedMessages(file).path(0).path("content").asText()).isEqualTo("Be short.");
+        assertThat(savedMessages(file).path(1).path("content").asText()).isEqualTo("three");
         assertThat(run.err()).contains("no command /what").contains("/reset");
     }
 
@@ -85,8 +85,8 @@ class ChatCommandTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err()).contains("messages are dropped").contains("shorten the message");
-        assertThat(saved(file).size()).isLessThan(8);
-        assertThat(saved(file).path(0).path("role").asText()).isEqualTo("user");
+        assertThat(savedMessages(file).size()).isLessThan(8);
+        assertThat(savedMessages(file).path(0).path("role").asText()).isEqualTo("user");
     }
 
     @Test

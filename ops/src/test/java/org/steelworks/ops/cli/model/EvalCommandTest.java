@@ -55,7 +55,7 @@ class EvalCommandTest {
     }
 
     @Test
-    void savedAnswersAreScoredAgainWithoutTheModel() {
+    void rescoresSavedAnswersWithoutTheModel() {
         CliRun first = eval("cmmlu", "--chat", "--partial");
 
         CliRun again = CliRun.of("eval", "rescore", folder.resolve("out"));
@@ -94,15 +94,15 @@ class EvalCommandTest {
     }
 
     @Test
-    void dataThatCannotBeUsedAreNamed() throws IOException {
+    void reportsMissingOrInvalidData() throws IOException {
         assertThat(eval("ppl").exitCode()).isEqualTo(4);
         assertThat(eval("cmmlu", "--partial", "--few-shot", 2).err()).contains("dev");
         assertThat(eval("cmmlu", "--partial", "--tokenizer", "/nowhere").exitCode())
                 .isEqualTo(4);
         Files.writeString(benchmark.resolve("test/arts.csv"), ",Question,A,B,C,D,Answer\n0,一加一,1,2,3,4,F\n");
-        CliRun wrong = eval("cmmlu", "--partial");
-        assertThat(wrong.exitCode()).isEqualTo(1);
-        assertThat(wrong.err()).contains("arts.csv, line 2: the answer is 'F'");
+        CliRun invalidAnswer = eval("cmmlu", "--partial");
+        assertThat(invalidAnswer.exitCode()).isEqualTo(1);
+        assertThat(invalidAnswer.err()).contains("arts.csv, line 2: the answer is 'F'");
     }
 
     @Test
@@ -118,17 +118,17 @@ class EvalCommandTest {
         assertThat(eval("mmlu", "--letters").err()).contains("in the style lm-eval only");
     }
 
-    private CliRun eval(String tasks, Object... more) {
+    private CliRun eval(String tasks, Object... extraArguments) {
         Object[] arguments = {
             "eval", "--model", model, "--tasks", tasks, "--data", benchmark, "--out", folder.resolve("out")
         };
-        Object[] all = java.util.Arrays.copyOf(arguments, arguments.length + more.length);
-        System.arraycopy(more, 0, all, arguments.length, more.length);
+        Object[] all = java.util.Arrays.copyOf(arguments, arguments.length + extraArguments.length);
+        System.arraycopy(extraArguments, 0, all, arguments.length, extraArguments.length);
         return CliRun.of(all);
     }
 
     @Test
-    void aRewardProgramScoresOwnExamples() throws IOException {
+    void rewardProgramScoresCustomExamples() throws IOException {
         Files.createDirectories(benchmark.resolve("examples"));
         Files.writeString(benchmark.resolve("examples/rows.csv"), "question,kind\nOne?,good\nTwo?,bad\n");
         Path program = Files.writeString(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.node.dashboard.SavedAnswers;
+import org.steelworks.ops.node.dashboard.FakeEvalResults;
 
 class EvalCompareCommandTest {
     @TempDir
@@ -24,8 +24,8 @@ class EvalCompareCommandTest {
     void prepare() throws IOException {
         first = folder.resolve("first");
         second = folder.resolve("second");
-        SavedAnswers.write(first.resolve("one"), "one", 0, "++--", "+-");
-        SavedAnswers.write(second.resolve("two"), "two", 5, "+---", "++");
+        FakeEvalResults.write(first.resolve("one"), "one", 0, "++--", "+-");
+        FakeEvalResults.write(second.resolve("two"), "two", 5, "+---", "++");
     }
 
     @Test
@@ -62,7 +62,7 @@ class EvalCompareCommandTest {
     }
 
     @Test
-    void shouldSayWhatIsMissing() throws IOException {
+    void shouldReportMissingAmbiguousOrCorruptResults() throws IOException {
         assertThat(CliRun.of("eval", "compare", first).exitCode()).isEqualTo(2);
         assertThat(CliRun.of("eval", "compare", first, folder.resolve("nowhere"))
                         .exitCode())
@@ -70,7 +70,7 @@ class EvalCompareCommandTest {
         CliRun same = CliRun.of("eval", "compare", first, first.resolve("one"));
         assertThat(same.exitCode()).isEqualTo(2);
         assertThat(same.err()).contains("name two evaluations");
-        SavedAnswers.write(second.resolve("three"), "three", 0, "+", "+");
+        FakeEvalResults.write(second.resolve("three"), "three", 0, "+", "+");
         CliRun several = CliRun.of("eval", "compare", first, second);
         assertThat(several.exitCode()).isEqualTo(1);
         assertThat(several.err()).contains("holds the results of 2 models");

@@ -38,7 +38,7 @@ class GenerateCommandTest {
     }
 
     @Test
-    void idsGiveOneObjectPerPrompt() throws IOException {
+    void idsInputPrintsOneJsonObjectPerPrompt() throws IOException {
         Path ids = write("ids.json", "[[1,2,3],[4,5]]");
         CliRun run = CliRun.of(
                 "generate", "--model", model, "--ids", ids, "--greedy", "--max-new-tokens", 4, "--ignore-eos");
@@ -70,26 +70,26 @@ class GenerateCommandTest {
     }
 
     @Test
-    void promptsAsJsonLinesObjectsOrOneList() throws IOException {
-        String list = ids(write("a.json", "[1, 2,\n 3]\n"));
-        assertThat(ids(write("b.jsonl", "{\"ids\":[1,2,3]}\n"))).isEqualTo(list);
+    void readsPromptIdsFromJsonJsonlAndSafetensors() throws IOException {
+        String expectedOutput = ids(write("a.json", "[1, 2,\n 3]\n"));
+        assertThat(ids(write("b.jsonl", "{\"ids\":[1,2,3]}\n"))).isEqualTo(expectedOutput);
         assertThat(ids(write("c.jsonl", "{\"input_ids\":[1,2,3]}\n\n{\"ids\":[1,2,3]}\n")))
-                .isEqualTo(list + list);
+                .isEqualTo(expectedOutput + expectedOutput);
         Path tensor = folder.resolve("t.safetensors");
-        ByteBuffer three = ByteBuffer.allocate(12).order(ByteOrder.LITTLE_ENDIAN);
-        three.putInt(1).putInt(2).putInt(3).flip();
-        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I32, Shape.of(1, 3), three)));
-        assertThat(ids(tensor)).isEqualTo(list);
-        ByteBuffer wide = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
-        wide.putLong(1).putLong(2).putLong(3).flip();
-        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I64, Shape.of(3), wide)));
-        assertThat(ids(tensor)).isEqualTo(list);
-        wide.putLong(0, 1L << 40);
-        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I64, Shape.of(3), wide)));
+        ByteBuffer int32Ids = ByteBuffer.allocate(12).order(ByteOrder.LITTLE_ENDIAN);
+        int32Ids.putInt(1).putInt(2).putInt(3).flip();
+        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I32, Shape.of(1, 3), int32Ids)));
+        assertThat(ids(tensor)).isEqualTo(expectedOutput);
+        ByteBuffer int64Ids = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+        int64Ids.putLong(1).putLong(2).putLong(3).flip();
+        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I64, Shape.of(3), int64Ids)));
+        assertThat(ids(tensor)).isEqualTo(expectedOutput);
+        int64Ids.putLong(0, 1L << 40);
+        TensorFile.write(tensor, List.of(new HostTensor("input_ids", DType.I64, Shape.of(3), int64Ids)));
         assertThat(CliRun.of("generate", "--model", model, "--ids", tensor, "--greedy")
                         .err())
                 .contains("input_ids holds 1099511627776");
-        TensorFile.write(tensor, List.of(new HostTensor("ids", DType.I64, Shape.of(3), wide)));
+        TensorFile.write(tensor, List.of(new HostTensor("ids", DType.I64, Shape.of(3), int64Ids)));
         assertThat(CliRun.of("generate", "--model", model, "--ids", tensor, "--greedy")
                         .err())
                 .contains("a tensor input_ids of shape [S] or [prompts, S] is needed");
@@ -215,7 +215,7 @@ class GenerateCommandTest {
     }
 
     @Test
-    void contradictionsAreRefused() throws IOException {
+    void rejectsConflictingOrInvalidOptions() throws IOException {
         Path ids = write("ids.json", "[1]");
         assertThat(CliRun.of("generate", "--model", model, "--prompt", "a", "--greedy", "--top-k", 3)
                         .err())
@@ -245,7 +245,7 @@ class GenerateCommandTest {
     }
 
     @Test
-    void aChatAnswers() {
+    void chatModeSucceeds() {
         CliRun run = CliRun.of(
                 "generate",
                 "--model",

@@ -53,26 +53,26 @@ class LogitsCommandTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.out()).isEmpty();
-        assertThat(difference(floats(out, "logits"), floats(in, "logits")))
+        assertThat(absError(floats(out, "logits"), floats(in, "logits")))
                 .isLessThanOrEqualTo(tolerances.path("logits").path("atol").asDouble());
-        assertThat(difference(floats(out, "loss"), floats(in, "loss")))
+        assertThat(absError(floats(out, "loss"), floats(in, "loss")))
                 .isLessThanOrEqualTo(tolerances.path("loss").path("atol").asDouble());
         Path gradients = TinyModel.golden(variant + "/grads.safetensors");
-        double bound = tolerances
+        double tolerance = tolerances
                 .path("grads")
                 .path("per_tensor_max_abs_diff_over_max_abs")
                 .asDouble();
-        List<String> names = names(gradients);
-        assertThat(names(out)).hasSize(names.size() + 2);
-        for (String name : names) {
+        List<String> tensorNames = names(gradients);
+        assertThat(names(out)).hasSize(tensorNames.size() + 2);
+        for (String name : tensorNames) {
             FloatBuffer expected = floats(gradients, name);
             double largest = 0;
             for (int i = 0; i < expected.limit(); i++) {
                 largest = Math.max(largest, Math.abs(expected.get(i)));
             }
-            assertThat(difference(floats(out, "grad." + name), expected) / largest)
+            assertThat(absError(floats(out, "grad." + name), expected) / largest)
                     .as(name)
-                    .isLessThanOrEqualTo(bound);
+                    .isLessThanOrEqualTo(tolerance);
         }
     }
 
@@ -92,7 +92,7 @@ class LogitsCommandTest {
         assertThat(other.err()).contains("--device tpu: give cpu or cuda");
     }
 
-    private Path policy() throws IOException {
+    private Path writePolicyModel() throws IOException {
         Path model = Files.createDirectories(folder.resolve("policy"));
         Files.copy(TinyModel.golden("raw_raw/config.json"), model.resolve("config.json"));
         Files.copy(TinyModel.golden("tuning/policy.safetensors"), model.resolve("model.safetensors"));
@@ -103,18 +103,18 @@ class LogitsCommandTest {
         return new ObjectMapper().readTree(TinyModel.golden("tuning/" + file).toFile());
     }
 
-    private static void checkNorms(Path out, JsonNode norms) throws IOException {
+    private static void checkGradNorms(Path out, JsonNode norms) throws IOException {
         assertThat(names(out)).hasSize(norms.size() + 2);
         for (String name : names(out)) {
             if (name.startsWith("grad.")) {
                 FloatBuffer gradient = floats(out, name);
-                double squares = 0;
+                double squaredNorm = 0;
                 while (gradient.hasRemaining()) {
                     double value = gradient.get();
-                    squares += value * value;
+                    squaredNorm += value * value;
                 }
                 double norm = norms.path(name.substring("grad.".length())).asDouble();
-                assertThat(Math.sqrt(squares)).as(name).isCloseTo(norm, within(Math.max(1e-6, 1e-4 * norm)));
+                assertThat(Math.sqrt(squaredNorm)).as(name).isCloseTo(norm, within(Math.max(1e-6, 1e-4 * norm)));
             }
         }
     }
@@ -128,7 +128,7 @@ class LogitsCommandTest {
                 "--objective",
                 "dpo",
                 "--model",
-                policy(),
+                writePolicyModel(),
                 "--in",
                 in,
                 "--out",
@@ -140,8 +140,8 @@ class LogitsCommandTest {
         assertThat(run.exitCode()).as(run.err()).isZero();
         JsonNode expected = expected("dpo.json");
         assertThat(floats(out, "loss").get(0)).isCloseTo(expected.path("loss").floatValue(), within(1e-5f));
-        assertThat(difference(floats(out, "logps"), floats(in, "policy_logps"))).isLessThan(2e-4);
-        checkNorms(out, expected.path("grad").path("per_param_l2"));
+        assertThat(absError(floats(out, "logps"), floats(in, "policy_logps"))).isLessThan(2e-4);
+        checkGradNorms(out, expected.path("grad").path("per_param_l2"));
 
         CliRun.of(with(arguments, "--set", "dpo.beta=0.5"));
         assertThat(floats(out, "loss").get(0))
@@ -153,8 +153,8 @@ class LogitsCommandTest {
         assertThat(names(out)).containsExactlyInAnyOrder("loss", "logps");
     }
 
-    private static Object[] with(List<Object> arguments, Object... more) {
-        return Stream.concat(arguments.stream(), Stream.of(more)).toArray();
+    private static Object[] with(List<Object> arguments, Object... extraArguments) {
+        return Stream.concat(arguments.stream(), Stream.of(extraArguments)).toArray();
     }
 
     @Test
@@ -177,7 +177,7 @@ class LogitsCommandTest {
                 "--objective",
                 "grpo",
                 "--model",
-                policy(),
+                writePolicyModel(),
                 "--in",
                 in,
                 "--out",
@@ -188,7 +188,7 @@ class LogitsCommandTest {
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(floats(out, "loss").get(0)).isCloseTo(expected.path("loss").floatValue(), within(1e-5f));
-        checkNorms(out, expected.path("grad_per_param_l2"));
+        checkGradNorms(out, expected.path("grad_per_param_l2"));
     }
 
     @Test
@@ -206,10 +206,10 @@ class LogitsCommandTest {
                 .contains("there is no tensor labels");
     }
 
-    private String refused(Path in, String... more) {
+    private String refused(Path in, String... extraArguments) {
         Path out = folder.resolve("refused.safetensors");
         List<Object> arguments = List.of("logits", "--model", TinyModel.golden("raw_raw"), "--in", in, "--out", out);
-        CliRun run = CliRun.of(with(arguments, (Object[]) more));
+        CliRun run = CliRun.of(with(arguments, (Object[]) extraArguments));
         assertThat(run.exitCode()).isNotZero();
         assertThat(out).doesNotExist();
         return run.err();
@@ -230,7 +230,7 @@ class LogitsCommandTest {
     }
 
     @Test
-    void badInputsAreNamed() throws IOException {
+    void reportsInvalidInputs() throws IOException {
         Path out = folder.resolve("out.safetensors");
         CliRun missing = logits(folder.resolve("nowhere.safetensors"), out);
         assertThat(missing.exitCode()).isEqualTo(4);
@@ -239,9 +239,9 @@ class LogitsCommandTest {
         Path garbage = Files.writeString(folder.resolve("garbage.safetensors"), "this is no tensor file at all");
         assertThat(logits(garbage, out).err()).contains("garbage.safetensors").contains("not a safetensors file");
 
-        CliRun outside = logits(file(DType.I64, Shape.of(1, 2), 4, 512), out);
-        assertThat(outside.exitCode()).isNotZero();
-        assertThat(outside.err()).contains("512");
+        CliRun outOfVocabulary = logits(file(DType.I64, Shape.of(1, 2), 4, 512), out);
+        assertThat(outOfVocabulary.exitCode()).isNotZero();
+        assertThat(outOfVocabulary.err()).contains("512");
 
         CliRun tooLong = logits(file(DType.I64, Shape.of(1, 257), new long[257]), out);
         assertThat(tooLong.exitCode()).isEqualTo(1);
@@ -255,10 +255,10 @@ class LogitsCommandTest {
         assertThat(logits(other, out).err()).contains("there is no tensor input_ids");
         assertThat(out).doesNotExist();
 
-        CliRun half = CliRun.of(
+        CliRun bf16Run = CliRun.of(
                 "logits", "--model", TinyModel.golden("raw_raw"), "--in", other, "--out", out, "--dtype", "bfloat16");
-        assertThat(half.exitCode()).isEqualTo(2);
-        assertThat(half.err()).contains("float32");
+        assertThat(bf16Run.exitCode()).isEqualTo(2);
+        assertThat(bf16Run.err()).contains("float32");
         CliRun noModel = CliRun.of("logits", "--model", folder.resolve("none"), "--in", other, "--out", out);
         assertThat(noModel.exitCode()).isNotZero();
     }
@@ -281,21 +281,21 @@ class LogitsCommandTest {
         return file;
     }
 
-    private static double difference(FloatBuffer a, FloatBuffer b) {
+    private static double absError(FloatBuffer a, FloatBuffer b) {
         assertThat(a.limit()).isEqualTo(b.limit());
         double largest = 0;
         for (int i = 0; i < a.limit(); i++) {
-            double difference = Math.abs((double) a.get(i) - b.get(i));
-            largest = Double.isNaN(difference) ? Double.POSITIVE_INFINITY : Math.max(largest, difference);
+            double absError = Math.abs((double) a.get(i) - b.get(i));
+            largest = Double.isNaN(absError) ? Double.POSITIVE_INFINITY : Math.max(largest, absError);
         }
         return largest;
     }
 
     private static List<String> names(Path file) throws IOException {
         try (SafetensorsReader reader = open(file)) {
-            List<String> names = new ArrayList<>();
-            reader.header().entries().forEach(entry -> names.add(entry.name()));
-            return names;
+            List<String> tensorNames = new ArrayList<>();
+            reader.header().entries().forEach(entry -> tensorNames.add(entry.name()));
+            return tensorNames;
         }
     }
 

@@ -36,7 +36,7 @@ class SampleCommandTest {
     }
 
     @Test
-    void shouldNameTheFaultOfARewardProgramOrOfARow() throws IOException {
+    void shouldReportInvalidRewardOutputAndInvalidRows() throws IOException {
         TinyModel.write(folder.resolve("model"));
         Files.writeString(folder.resolve("prompts.jsonl"), "{\"Question\": \"a\"}\n");
         Files.writeString(folder.resolve("reward.sh"), "while read -r l; do echo yes; done");
@@ -60,13 +60,13 @@ class SampleCommandTest {
                 folder.resolve("reward.sh"),
                 "while read -r l; do case $l in *'\"answer\":1'*) echo 1;; *) echo 0;; esac; done");
         Path answers = folder.resolve("out/answers.jsonl");
-        Path right = folder.resolve("out/right.jsonl");
+        Path correctAnswers = folder.resolve("out/right.jsonl");
 
         CliRun firstRun = sample(6);
         assertThat(firstRun.exitCode()).as(firstRun.err()).isZero();
         List<String> lines = Files.readAllLines(answers);
         assertThat(lines).hasSize(2);
-        assertThat(right)
+        assertThat(correctAnswers)
                 .content()
                 .contains("{\"messages\":[{\"role\":\"user\",\"content\":\"a\"}")
                 .doesNotContain("\"b\"");
@@ -75,8 +75,8 @@ class SampleCommandTest {
         assertThat(sample(6).err()).contains("prompt 2/2").doesNotContain("prompt 1/2");
         assertThat(Files.readAllLines(answers)).isEqualTo(lines);
 
-        CliRun other = sample(7);
-        assertThat(other.exitCode()).isEqualTo(2);
-        assertThat(other.err()).contains("use the same options to resume, or choose another folder");
+        CliRun differentOptions = sample(7);
+        assertThat(differentOptions.exitCode()).isEqualTo(2);
+        assertThat(differentOptions.err()).contains("use the same options to resume, or choose another folder");
     }
 }

@@ -23,8 +23,8 @@ class DemoPromptsTest {
                 "1984 | ''",
                 "Ω = 3 | Ω"
             })
-    void shouldTakeTheFirstMeaningfulWords(String text, String opening) {
-        assertThat(DemoPrompts.of(text)).isEqualTo(opening);
+    void shouldTakeTheFirstMeaningfulWords(String text, String expectedPrompt) {
+        assertThat(DemoPrompts.of(text)).isEqualTo(expectedPrompt);
     }
 
     private static String chat(String question, String answer) {
@@ -33,7 +33,7 @@ class DemoPromptsTest {
     }
 
     @Test
-    void shouldTakeWordsOfProseAndAQuestionOfAConversation(@TempDir Path dir) throws IOException {
+    void shouldExtractPromptsFromProseAndAQuestionFromChats(@TempDir Path dir) throws IOException {
         Path chats = Files.writeString(
                 dir.resolve("chats.jsonl"), chat("two\\nlines", "One.") + chat("为什么花会开？", "它喜欢阳光和水。"));
         Path prose = Files.writeString(dir.resolve("prose.jsonl"), "{\"text\": \"在山坡附近，下雨了。\"}\n");
@@ -48,7 +48,7 @@ class DemoPromptsTest {
     }
 
     @Test
-    void shouldTakeSentencesOfTheHeldOutTextAndNotItsCode(@TempDir Path dir) throws IOException {
+    void shouldExtractPromptsFromHeldOutProseAndSkipCode(@TempDir Path dir) throws IOException {
         Path all = Files.writeString(dir.resolve("all.jsonl"), "{\"text\": \"The first page is known.\"}\n");
         String page = String.join(
                 "\\n",

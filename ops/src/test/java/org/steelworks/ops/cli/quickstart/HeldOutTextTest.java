@@ -66,14 +66,14 @@ class HeldOutTextTest {
     }
 
     @Test
-    void shouldNotCutACharacterInTwo() throws IOException {
+    void shouldNotSplitSurrogatePairs() throws IOException {
         String line = "𠀀".repeat(1010);
 
         assertThat(split(List.of(line)).heldOut()).containsExactly("𠀀".repeat(51));
     }
 
     @Test
-    void shouldHoldOutLittleOfALargeTextAndNothingOfAFewWords() throws IOException {
+    void shouldCapTheHeldOutSizeAndSkipTinyInputs() throws IOException {
         List<String> large =
                 IntStream.range(0, 1000).mapToObj(i -> "A line.\n".repeat(500)).toList();
 

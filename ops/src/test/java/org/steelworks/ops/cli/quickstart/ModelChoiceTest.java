@@ -5,41 +5,41 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class ModelChoiceTest {
-    private static final int SEQUENCE = 256;
+    private static final int SEQUENCE_LENGTH = 256;
 
     /** Returns the throughput of a simulated machine, which falls as the parameter count grows. */
-    private static double pace(ModelChoice.Size size) {
+    private static double tokensPerSecond(ModelChoice.Size size) {
         return 3e9 / (size.parameters() + 300_000);
     }
 
     private static ModelChoice choose(long tokens, double seconds) {
-        return ModelChoice.of(tokens, seconds, SEQUENCE, ModelChoiceTest::pace);
+        return ModelChoice.of(tokens, seconds, SEQUENCE_LENGTH, ModelChoiceTest::tokensPerSecond);
     }
 
     @Test
-    void shouldTakeALargerModelWhereThereIsMoreTime() {
+    void shouldChooseALargerModelForALargerTimeBudget() {
         ModelChoice minutes = choose(1_000_000_000, 600);
         ModelChoice hours = choose(1_000_000_000, 36_000);
 
         assertThat(hours.size().parameters()).isGreaterThan(minutes.size().parameters());
-        assertThat(tokens(minutes) / pace(minutes.size())).isBetween(590.0, 610.0);
+        assertThat(tokens(minutes) / tokensPerSecond(minutes.size())).isBetween(590.0, 610.0);
         assertThat(hours.microBatch()).isGreaterThan(minutes.microBatch());
     }
 
     private static long tokens(ModelChoice choice) {
-        return choice.steps() * 8 * choice.microBatch() * SEQUENCE;
+        return choice.steps() * 8 * choice.microBatch() * SEQUENCE_LENGTH;
     }
 
     @Test
-    void shouldFillTheTimeWithASmallModelForASmallText() {
+    void shouldUseTheTimeBudgetWithASmallModelForASmallCorpus() {
         ModelChoice choice = choose(50_000, 600);
 
         assertThat(choice.size()).isEqualTo(ModelChoice.SIZES.get(0));
-        assertThat(tokens(choice) / pace(choice.size())).isBetween(590.0, 610.0);
+        assertThat(tokens(choice) / tokensPerSecond(choice.size())).isBetween(590.0, 610.0);
     }
 
     @Test
-    void shouldStopBeforeATinyTextIsReadTooOften() {
+    void shouldCapEpochsForATinyCorpus() {
         ModelChoice choice = choose(16_384, 300);
 
         assertThat(tokens(choice)).isEqualTo(16 * 16_384);
@@ -56,7 +56,7 @@ class ModelChoiceTest {
     }
 
     @Test
-    void shouldHaveWidthsThatHeadsDivideEvenly() {
+    void shouldHaveAnEvenHeadDimensionForEverySize() {
         assertThat(ModelChoice.SIZES).allSatisfy(size -> {
             assertThat(size.hiddenSize() % size.heads()).isZero();
             assertThat(size.hiddenSize() / size.heads() % 2).isZero();

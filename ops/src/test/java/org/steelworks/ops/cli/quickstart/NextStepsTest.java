@@ -43,7 +43,7 @@ class NextStepsTest {
     }
 
     @Test
-    void shouldPassTheOpeningOfATextAsOneWord() {
+    void shouldQuoteThePromptAsOneShellArgument() {
         List<String> steps =
                 new NextSteps(HOME, HOME, HOME.resolve("my-model"), 2).afterOwnText("it's a test", "what's that?");
 

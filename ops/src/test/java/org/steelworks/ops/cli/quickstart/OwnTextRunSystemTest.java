@@ -28,25 +28,25 @@ class OwnTextRunSystemTest {
     @TempDir
     private Path folder;
 
-    private record Recorder(List<String> output) implements QuickstartConsole {
+    private record RecordingConsole(List<String> output) implements QuickstartConsole {
         @Override
         public void println(String line) {
             output.add(line);
         }
 
         @Override
-        public void progress(String stage, double share, FittedLine detail) {}
+        public void progress(String stage, double fraction, FittedLine detail) {}
     }
 
     private List<String> run(Path in, String dir, boolean resume) throws Exception {
         List<String> output = new ArrayList<>();
         OwnTextSpec spec = new OwnTextSpec(
                 List.of(in), TextFileOptions.DEFAULT, folder.resolve(dir), Duration.ofMinutes(10), 2, resume, 0, null);
-        new OwnTextRun(spec, new Recorder(output)).run();
+        new OwnTextRun(spec, new RecordingConsole(output)).run();
         return output;
     }
 
-    private Path texts() throws IOException {
+    private Path writeInputFiles() throws IOException {
         Path in = Files.createDirectories(folder.resolve("texts"));
         StringBuilder novel = new StringBuilder();
         StringBuilder table = new StringBuilder("id,text\n");
@@ -78,8 +78,8 @@ class OwnTextRunSystemTest {
     }
 
     @Test
-    void shouldMakeAModelOfAFolderAndLeaveARecipeThatRuns() throws Exception {
-        List<String> output = run(texts(), "mine", false);
+    void shouldTrainOnAFolderAndWriteARunnableRecipe() throws Exception {
+        List<String> output = run(writeInputFiles(), "mine", false);
 
         assertThat(output)
                 .anyMatch(line -> line.startsWith("  Tokenizer: "))
@@ -104,7 +104,9 @@ class OwnTextRunSystemTest {
         assertThat(runDir.resolve("recipe.yaml")).content().contains("path: shards", "tokenizer: tokenizer");
 
         List<String> again = run(folder.resolve("texts"), "mine", true);
-        assertThat(again).as("resuming a finished run still prints the loss").anyMatch(line -> line.startsWith("Loss "));
+        assertThat(again)
+                .as("resuming a finished run still prints the loss")
+                .anyMatch(line -> line.startsWith("Loss "));
         assertThat(new ObjectMapper()
                         .readTree(runDir.resolve("summary.json").toFile())
                         .path("weights_sha256"))
@@ -114,7 +116,7 @@ class OwnTextRunSystemTest {
     /** The planned step count is overwritten with one that is far too low, so the run is extended at least once. */
     @Test
     @Tag("long")
-    void shouldUseItsTimeDespiteAWrongEstimateAndLeaveARecipeThatGivesTheSameWeights() throws Exception {
+    void shouldUseTheTimeBudgetDespiteABadEstimateAndStayReproducible() throws Exception {
         Random random = new Random(1);
         List<String> lines = new ArrayList<>();
         // random words, because cleaning drops a text that repeats its phrases
@@ -130,13 +132,13 @@ class OwnTextRunSystemTest {
         Path runDir = folder.resolve("timed");
         OwnTextSpec spec =
                 new OwnTextSpec(List.of(in), TextFileOptions.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
-        assertThatThrownBy(() -> new OwnTextRun(spec, new EndsAfterThePlan()).run())
+        assertThatThrownBy(() -> new OwnTextRun(spec, new CancelAfterPlanningConsole()).run())
                 .isInstanceOf(CancellationException.class);
         OwnTextRecipe.updateSteps(runDir, 150, 150);
 
         long startNs = System.nanoTime();
         List<String> output = new ArrayList<>();
-        new OwnTextRun(spec, new Recorder(output)).run();
+        new OwnTextRun(spec, new RecordingConsole(output)).run();
 
         assertThat((System.nanoTime() - startNs) / 60e9).as("%s", output).isBetween(0.85, 1.0);
         assertThat(output).anyMatch(line -> line.contains("steps fit the time"));
@@ -149,7 +151,7 @@ class OwnTextRunSystemTest {
                         CliRun.of("checkpoint", "hash", runDir.resolve("run")).out());
     }
 
-    private static final class EndsAfterThePlan implements QuickstartConsole {
+    private static final class CancelAfterPlanningConsole implements QuickstartConsole {
         @Override
         public void println(String line) {
             if (line.startsWith("Choose: done")) {
@@ -158,7 +160,7 @@ class OwnTextRunSystemTest {
         }
 
         @Override
-        public void progress(String stage, double share, FittedLine detail) {}
+        public void progress(String stage, double fraction, FittedLine detail) {}
     }
 
     @Test

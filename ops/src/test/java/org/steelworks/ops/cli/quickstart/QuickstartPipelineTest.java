@@ -16,11 +16,11 @@ class QuickstartPipelineTest {
         public void println(String line) {}
 
         @Override
-        public void progress(String stage, double share, FittedLine detail) {}
+        public void progress(String stage, double fraction, FittedLine detail) {}
     };
 
     @Test
-    void shouldRefuseAnEarlierQuickstartAndNotAFolderOfTexts(@TempDir Path dir) throws IOException {
+    void shouldRequireResumeOnlyIfQuickstartOutputExists(@TempDir Path dir) throws IOException {
         Path corpus = Files.createDirectories(dir.resolve("corpus"));
         QuickstartPipeline run = new QuickstartPipeline(dir, 1, CONSOLE, new Stages(dir, CONSOLE));
 
@@ -34,7 +34,7 @@ class QuickstartPipelineTest {
     }
 
     @Test
-    void shouldRefuseAnotherSeedThanThatOfTheFolder(@TempDir Path dir) throws IOException {
+    void shouldRejectASeedThatDiffersFromTheSavedRecipe(@TempDir Path dir) throws IOException {
         QuickstartPipeline run = new QuickstartPipeline(dir, 1, CONSOLE, new Stages(dir, CONSOLE));
         assertThat(run.seed(null)).isEqualTo(3407);
         assertThat(run.seed(5L)).isEqualTo(5);

@@ -27,20 +27,20 @@ class QuickstartSystemTest {
     Path folder;
 
     /** Records the output, and interrupts the quickstart like Ctrl-C after a line that contains {@code stopMarker}. */
-    private record Recorder(List<String> output, String stopMarker) implements QuickstartConsole {
+    private record RecordingConsole(List<String> output, String stopMarker) implements QuickstartConsole {
         @Override
         public void println(String line) {
             output.add(line);
             if (line.contains(stopMarker)) {
-                throw new Ended();
+                throw new SimulatedInterrupt();
             }
         }
 
         @Override
-        public void progress(String stage, double share, FittedLine detail) {}
+        public void progress(String stage, double fraction, FittedLine detail) {}
     }
 
-    private static final class Ended extends RuntimeException {
+    private static final class SimulatedInterrupt extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
@@ -48,7 +48,7 @@ class QuickstartSystemTest {
         List<String> output = new ArrayList<>();
         QuickstartSpec spec =
                 new QuickstartSpec(folder.resolve(dir), workers, 1, resume, 0, resume ? null : Long.valueOf(7), STEPS);
-        new QuickstartRun(spec, new Recorder(output, stopMarker)).run();
+        new QuickstartRun(spec, new RecordingConsole(output, stopMarker)).run();
         return output;
     }
 
@@ -58,7 +58,7 @@ class QuickstartSystemTest {
     void shouldAnswerNearlyAllQuestionsAfterAFullRun() throws Exception {
         QuickstartSpec spec = new QuickstartSpec(folder.resolve("full"), 2, 0, false, 0, 2L);
 
-        Path file = new QuickstartRun(spec, new Recorder(new ArrayList<>(), "no such line")).run();
+        Path file = new QuickstartRun(spec, new RecordingConsole(new ArrayList<>(), "no such line")).run();
 
         JsonNode questions = new ObjectMapper().readTree(file.toFile()).path("questions");
         assertThat(questions.path("asked").asInt()).isEqualTo(50);
@@ -67,7 +67,7 @@ class QuickstartSystemTest {
 
     @Test
     void shouldResumeInAMovedFolderWithOtherWorkersWithoutKillingAgain() throws Exception {
-        assertThatThrownBy(() -> run("q", 2, false, "recovered in")).isInstanceOf(Ended.class);
+        assertThatThrownBy(() -> run("q", 2, false, "recovered in")).isInstanceOf(SimulatedInterrupt.class);
         Files.move(folder.resolve("q"), folder.resolve("moved"));
 
         List<String> output = run("moved", 3, true, "no such line");
@@ -89,11 +89,11 @@ class QuickstartSystemTest {
                 .isNotEqualTo(summary.path("sample_before").asText());
         assertThat(folder.resolve("q")).doesNotExist();
 
-        String weights = summary.path("weights_sha256").asText();
+        String weightsHash = summary.path("weights_sha256").asText();
         List<String> again = run("moved", 1, true, "no such line");
         assertThat(again).anyMatch(line -> line.contains("step " + STEPS + " of " + STEPS + " is done"));
         JsonNode last =
                 new ObjectMapper().readTree(folder.resolve("moved/summary.json").toFile());
-        assertThat(last.path("weights_sha256").asText()).isEqualTo(weights);
+        assertThat(last.path("weights_sha256").asText()).isEqualTo(weightsHash);
     }
 }

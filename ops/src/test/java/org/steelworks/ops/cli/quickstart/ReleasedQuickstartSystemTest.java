@@ -23,7 +23,7 @@ class ReleasedQuickstartSystemTest {
     private static final int STEPS = 280;
     private static final int EXTRA_STEPS = 3;
 
-    private static final class Ended extends RuntimeException {
+    private static final class SimulatedInterrupt extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
@@ -31,26 +31,26 @@ class ReleasedQuickstartSystemTest {
     void shouldResumeWithTheRecipeInItsFolder(@TempDir Path folder) throws Exception {
         unpack(folder);
         Path ledger = folder.resolve("run/ledger.jsonl");
-        List<String> earlier = Files.readAllLines(ledger);
+        List<String> ledgerBefore = Files.readAllLines(ledger);
 
         QuickstartConsole console = new QuickstartConsole() {
             @Override
             public void println(String line) {}
 
             @Override
-            public void progress(String stage, double share, FittedLine detail) {
-                if (stage.equals(Stage.TRAIN.title()) && share * STEPS > earlier.size() + EXTRA_STEPS - 0.5) {
-                    throw new Ended();
+            public void progress(String stage, double fraction, FittedLine detail) {
+                if (stage.equals(Stage.TRAIN.title()) && fraction * STEPS > ledgerBefore.size() + EXTRA_STEPS - 0.5) {
+                    throw new SimulatedInterrupt();
                 }
             }
         };
         assertThatThrownBy(() -> new QuickstartRun(new QuickstartSpec(folder, 2, 0, true, 0, null), console).run())
-                .isInstanceOf(Ended.class);
+                .isInstanceOf(SimulatedInterrupt.class);
 
-        List<String> now = Files.readAllLines(ledger);
-        assertThat(now)
-                .hasSizeGreaterThanOrEqualTo(earlier.size() + EXTRA_STEPS)
-                .startsWith(earlier.toArray(String[]::new));
+        List<String> ledgerAfter = Files.readAllLines(ledger);
+        assertThat(ledgerAfter)
+                .hasSizeGreaterThanOrEqualTo(ledgerBefore.size() + EXTRA_STEPS)
+                .startsWith(ledgerBefore.toArray(String[]::new));
     }
 
     private static void unpack(Path folder) throws IOException {

@@ -11,19 +11,19 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 
 class TimeRuleTest {
-    private static final int WARMUP = 20;
-    private static final double START = 10;
-    private static final double FINISHING = 4;
-    private static final double RESTART = 1;
+    private static final int WARMUP_STEPS = 20;
+    private static final double STARTUP_SECONDS = 10;
+    private static final double FINALIZATION_SECONDS = 4;
+    private static final double RESTART_SECONDS = 1;
 
-    private static double rate(long steps, long step) {
-        TrainSpec.Schedule wsd = new TrainSpec.Schedule(TrainSpec.Schedule.Shape.WSD, WARMUP, 0.1, 8);
+    private static double learningRate(long steps, long step) {
+        TrainSpec.Schedule wsd = new TrainSpec.Schedule(TrainSpec.Schedule.Shape.WSD, WARMUP_STEPS, 0.1, 8);
         return new LearningRateSchedule(wsd, 1, steps).rate(step);
     }
 
     /**
-     * The plan assumes 0.1 s per step. A step takes {@code before} seconds until the fraction {@code change} of the
-     * time budget has elapsed, and {@code after} seconds from then on.
+     * The plan assumes 0.1 s per step. A step takes {@code initialStepSeconds} seconds until the fraction {@code changeFraction} of the
+     * time budget has elapsed, and {@code laterStepSeconds} seconds from then on.
      */
     @ParameterizedTest
     @CsvSource({
@@ -31,47 +31,50 @@ class TimeRuleTest {
         "120, 0.1, 0.5, 0.5", "120, 0.5, 0.5, 0.1", "120, 0.1, 0.87, 1", "120, 0.2, 0.87, 0.1", "600, 0.3, 0.7, 0.05"
     })
     void shouldUseMostOfTheTimeAndKeepEveryEarlierLearningRate(
-            double budget, double before, double change, double after) {
-        TimeRule rule = new TimeRule(budget, FINISHING, Long.MAX_VALUE);
-        long steps = Math.round((budget - START) / 0.1);
-        List<Double> rates = new ArrayList<>();
-        double now = START;
+            double budgetSeconds, double initialStepSeconds, double changeFraction, double laterStepSeconds) {
+        TimeRule rule = new TimeRule(budgetSeconds, FINALIZATION_SECONDS, Long.MAX_VALUE);
+        long steps = Math.round((budgetSeconds - STARTUP_SECONDS) / 0.1);
+        List<Double> learningRates = new ArrayList<>();
+        double now = STARTUP_SECONDS;
         int restarts = 0;
-        while (rates.size() < steps) {
-            double stepSeconds = now < change * budget ? before : after;
-            rates.add(rate(steps, rates.size()));
+        while (learningRates.size() < steps) {
+            double stepSeconds = now < changeFraction * budgetSeconds ? initialStepSeconds : laterStepSeconds;
+            learningRates.add(learningRate(steps, learningRates.size()));
             now += stepSeconds;
-            TimeRule.Position at = new TimeRule.Position(rates.size(), steps, WARMUP, stepSeconds, now);
-            if (rule.timeIsUp(at)) {
+            TimeRule.Position position =
+                    new TimeRule.Position(learningRates.size(), steps, WARMUP_STEPS, stepSeconds, now);
+            if (rule.timeIsUp(position)) {
                 break;
             }
-            long wanted = rule.steps(at);
-            if (wanted != steps) {
-                steps = wanted;
-                now += RESTART;
+            long revisedSteps = rule.steps(position);
+            if (revisedSteps != steps) {
+                steps = revisedSteps;
+                now += RESTART_SECONDS;
                 restarts++;
             }
         }
 
-        assertThat((now + FINISHING) / budget).isBetween(0.85, 1.0);
+        assertThat((now + FINALIZATION_SECONDS) / budgetSeconds).isBetween(0.85, 1.0);
         assertThat(restarts).isLessThanOrEqualTo(3);
-        for (int step = 0; step < rates.size(); step++) {
-            assertThat(rate(steps, step)).as("rate of step %d", step).isEqualTo(rates.get(step));
+        for (int step = 0; step < learningRates.size(); step++) {
+            assertThat(learningRate(steps, step)).as("rate of step %d", step).isEqualTo(learningRates.get(step));
         }
     }
 
     @Test
     void shouldKeepThePlanWhileTheSpeedIsUnknown() {
-        assertThat(new TimeRule(120, FINISHING, Long.MAX_VALUE)
-                        .steps(new TimeRule.Position(85, 100, WARMUP, Double.NaN, 20)))
+        assertThat(new TimeRule(120, FINALIZATION_SECONDS, Long.MAX_VALUE)
+                        .steps(new TimeRule.Position(85, 100, WARMUP_STEPS, Double.NaN, 20)))
                 .isEqualTo(100);
     }
 
     @Test
     void shouldShortenButNotExtendARunThatIsAtItsLimit() {
-        TimeRule rule = new TimeRule(120, FINISHING, 100);
+        TimeRule rule = new TimeRule(120, FINALIZATION_SECONDS, 100);
 
-        assertThat(rule.steps(new TimeRule.Position(85, 100, WARMUP, 0.1, 20))).isEqualTo(100);
-        assertThat(rule.steps(new TimeRule.Position(45, 100, WARMUP, 2, 100))).isBetween(46L, 55L);
+        assertThat(rule.steps(new TimeRule.Position(85, 100, WARMUP_STEPS, 0.1, 20)))
+                .isEqualTo(100);
+        assertThat(rule.steps(new TimeRule.Position(45, 100, WARMUP_STEPS, 2, 100)))
+                .isBetween(46L, 55L);
     }
 }

@@ -24,7 +24,7 @@ class TrainingStageTest {
             }
 
             @Override
-            public void progress(String stage, double share, FittedLine detail) {
+            public void progress(String stage, double fraction, FittedLine detail) {
                 progress.add(detail.fit(200, DisplayWidth.NARROW));
             }
         };
@@ -44,7 +44,7 @@ class TrainingStageTest {
     }
 
     @Test
-    void shouldKillOnceTheStepHasPassedAndTheWorkerTakesPart() throws Exception {
+    void shouldKillOnlyAfterTheStepIsReachedAndTheWorkerHasJoined() throws Exception {
         TrainingStage stage = stage(new Kill(4, 1));
         stage.event(event("joined", "node-1/w0"));
         stage.step(step(4));

@@ -19,7 +19,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.OnePromptTest;
+import org.steelworks.ops.cli.PromptConsistencyTest;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
@@ -64,7 +64,7 @@ class RecipeWarningsTest {
         "PRETRAIN, 1e-2, 135000000, false",
         "GRPO, 1e-2, 135000000, false"
     })
-    void shouldWarnOfARateFarAboveTheUsualRange(RunKind kind, double lr, long parameters, boolean warns) {
+    void shouldWarnOfAnUnusuallyHighLearningRate(RunKind kind, double lr, long parameters, boolean warns) {
         assertThat(SettingsRule.checkLearningRate(kind, lr, parameters).isPresent())
                 .isEqualTo(warns);
     }
@@ -117,14 +117,18 @@ class RecipeWarningsTest {
                 {"workers": [{"node": "a"}, {"node": "a"}], "jobs": [{"id": "own", "state": "running"}],
                  "nodes": [{"name": "a", "cores": 32}, {"name": "control", "cores": 4}]}
                 """;
-        StringWriter alone = new StringWriter();
-        StringWriter shared = new StringWriter();
+        StringWriter soleJobWarnings = new StringWriter();
+        StringWriter secondJobWarnings = new StringWriter();
 
-        RecipeWarnings.print(OnePromptTest.read(file, List.of()), "own", JSON.readTree(status), new PrintWriter(alone));
-        RecipeWarnings.print(read(NO_WARMUP), "second", JSON.readTree(status), new PrintWriter(shared));
+        RecipeWarnings.print(
+                PromptConsistencyTest.read(file, List.of()),
+                "own",
+                JSON.readTree(status),
+                new PrintWriter(soleJobWarnings));
+        RecipeWarnings.print(read(NO_WARMUP), "second", JSON.readTree(status), new PrintWriter(secondJobWarnings));
 
-        assertThat(alone.toString()).contains("stages.1.train.schedule.warmup_steps", "uses 2 of 32 cores");
-        assertThat(shared.toString()).isEmpty();
+        assertThat(soleJobWarnings.toString()).contains("stages.1.train.schedule.warmup_steps", "uses 2 of 32 cores");
+        assertThat(secondJobWarnings.toString()).isEmpty();
     }
 
     @Test
@@ -138,7 +142,7 @@ class RecipeWarningsTest {
     }
 
     private Recipe read(String... overrides) {
-        return OnePromptTest.read(recipe, List.of(overrides));
+        return PromptConsistencyTest.read(recipe, List.of(overrides));
     }
 
     private String warnings(Cpus cpus, String... overrides) {

@@ -17,21 +17,21 @@ class ConsoleMirrorTest {
     void anInterruptedRestoreOfAPipelineContinuesWithItsOtherStages() throws IOException {
         List<Path> stages = List.of(dir.resolve("1-pretrain"), dir.resolve("2-sft"), dir.resolve("3-dpo"));
 
-        begin(ConsoleMirror.restoreOrder(stages).get(0));
+        writeLedger(ConsoleMirror.restoreOrder(stages).get(0));
 
         assertThat(ConsoleMirror.restoreOrder(stages)).containsExactly(stages.get(1), stages.get(0));
     }
 
     @Test
-    void aPipelineThatHasBegunHereRestoresNothing() throws IOException {
+    void restoresNothingIfTheFirstStageExistsLocally() throws IOException {
         List<Path> stages = List.of(dir.resolve("1-pretrain"), dir.resolve("2-sft"));
 
-        begin(stages.get(0));
+        writeLedger(stages.get(0));
 
         assertThat(ConsoleMirror.restoreOrder(stages)).isEmpty();
     }
 
-    private static void begin(Path stage) throws IOException {
+    private static void writeLedger(Path stage) throws IOException {
         Files.writeString(Files.createDirectories(stage).resolve("ledger.jsonl"), "{}\n");
     }
 }

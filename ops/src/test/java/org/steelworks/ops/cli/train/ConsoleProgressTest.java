@@ -17,9 +17,9 @@ import org.steelworks.ops.cli.console.Streams;
 
 class ConsoleProgressTest {
     @Test
-    void shouldShowTheFirstStepOfEpochsOnlyWhenTheStepCountIsKnown() {
-        StringWriter shown = new StringWriter();
-        PrintWriter writer = new PrintWriter(shown);
+    void shouldDeferProgressOutputUntilTheTotalStepCountIsKnown() {
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
         AtomicLong nowNs = new AtomicLong();
         Streams streams = new Streams(InputStream.nullInputStream(), writer, writer, false);
         ConsoleProgress progress = new ConsoleProgress(new StatusLine(streams, false, nowNs::get));
@@ -27,10 +27,10 @@ class ConsoleProgressTest {
         progress.state(job(JobState.STARTING, 0));
         nowNs.set(60_000_000_000L);
         progress.step(JsonNodeFactory.instance.objectNode().put("step", 1).put("loss", 2.5));
-        assertThat(shown.toString()).isEmpty();
+        assertThat(output.toString()).isEmpty();
 
         progress.state(job(JobState.RUNNING, 12));
-        assertThat(shown.toString()).startsWith("  step 1/12  loss 2.500");
+        assertThat(output.toString()).startsWith("  step 1/12  loss 2.500");
     }
 
     private static JobView job(JobState state, long steps) {

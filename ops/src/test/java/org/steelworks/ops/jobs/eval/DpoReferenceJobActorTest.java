@@ -52,8 +52,9 @@ class DpoReferenceJobActorTest {
                         .toList());
         Path run = Files.createDirectory(temp.resolve("run"));
         Path inProcessRun = Files.createDirectory(temp.resolve("alone"));
-        RunSpec.Training gpu = recipe("cuda").training();
-        ReferencePass.Pairs pairs = assertThrows(ReferencePass.ScoresMissing.class, () -> TuningRun.prepare(gpu, run))
+        RunSpec.Training gpuSpec = recipe("cuda").training();
+        ReferencePass.Pairs pairs = assertThrows(
+                        ReferencePass.ScoresMissing.class, () -> TuningRun.prepare(gpuSpec, run))
                 .pairs();
 
         ActorTestKit kit = ActorTestKit.create();
@@ -71,9 +72,9 @@ class DpoReferenceJobActorTest {
                     false);
             CompletableFuture<ReferencePass.Scored> scored = new CompletableFuture<>();
             kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
-            kit.spawn(DpoReferenceJob.launch(request, pairs, news -> {}, Clock.systemUTC(), scored));
+            kit.spawn(DpoReferenceJob.launch(request, pairs, observation -> {}, Clock.systemUTC(), scored));
             TuningRun.prepare(recipe("cpu").training(), inProcessRun);
-            TuningRun.prepare(gpu, run, RowsProgress.NONE, scored.get());
+            TuningRun.prepare(gpuSpec, run, RowsProgress.NONE, scored.get());
         } finally {
             kit.shutdownTestKit();
         }

@@ -44,7 +44,7 @@ import org.steelworks.ops.run.scores.ScoresFile;
 /** Tests evaluation jobs with real evaluation processes. */
 @Timeout(400)
 class EvalJobActorTest {
-    private static final Duration WAIT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int QUESTIONS = 90;
 
     @TempDir
@@ -92,19 +92,19 @@ class EvalJobActorTest {
                 kit.system().ignoreRef(),
                 false,
                 false);
-        return kit.spawn(EvalJob.launch(request, news -> {}, Clock.systemUTC()), DispatcherSelector.blocking());
+        return kit.spawn(EvalJob.launch(request, observation -> {}, Clock.systemUTC()), DispatcherSelector.blocking());
     }
 
     private <T extends RunUpdate> T await(Class<T> kind) {
-        RunUpdate update = scheduler.receiveMessage(WAIT);
+        RunUpdate update = scheduler.receiveMessage(TIMEOUT);
         while (!kind.isInstance(update)) {
             assertThat(update).isNotInstanceOf(RunUpdate.Failed.class);
-            update = scheduler.receiveMessage(WAIT);
+            update = scheduler.receiveMessage(TIMEOUT);
         }
         return kind.cast(update);
     }
 
-    private static Stream<ProcessHandle> processes() {
+    private static Stream<ProcessHandle> evalProcesses() {
         return ProcessHandle.current()
                 .children()
                 .filter(child -> child.info().commandLine().orElse("").contains(EvalMain.class.getName()));
@@ -133,18 +133,19 @@ class EvalJobActorTest {
 
         ActorRef<RunCommand> first = launch("model", false, 1);
         assertThat(await(RunUpdate.UnitProgress.class).unitsTotal()).isEqualTo(QUESTIONS);
-        processes().forEach(ProcessHandle::destroyForcibly);
-        RunUpdate.UnitProgress more = await(RunUpdate.UnitProgress.class);
-        kit.stop(first, WAIT);
+        evalProcesses().forEach(ProcessHandle::destroyForcibly);
+        RunUpdate.UnitProgress progressAfterKill = await(RunUpdate.UnitProgress.class);
+        kit.stop(first, TIMEOUT);
         ActorRef<RunCommand> second = launch("model", true, 2);
 
-        assertThat(await(RunUpdate.UnitProgress.class).unitsDone()).isGreaterThanOrEqualTo(more.unitsDone());
+        assertThat(await(RunUpdate.UnitProgress.class).unitsDone())
+                .isGreaterThanOrEqualTo(progressAfterKill.unitsDone());
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
         assertThat(samples(temp.resolve("job/results"))).hasSize(1).isEqualTo(samples(temp.resolve("alone")));
         assertThat(EvalScores.read(temp.resolve("job")).get("cmmlu_arts")).containsOnlyKeys("acc");
 
         // the scheduler may stop before it receives the job's result
-        kit.stop(second, WAIT);
+        kit.stop(second, TIMEOUT);
         launch("model", true, 3);
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
     }
@@ -167,12 +168,12 @@ class EvalJobActorTest {
                 (task, done, total) -> {});
         kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
 
-        String all = ", limit: 12, checkpoints: all";
-        ActorRef<RunCommand> first = launch("run", all, false, 1);
+        String allCheckpointsKeys = ", limit: 12, checkpoints: all";
+        ActorRef<RunCommand> first = launch("run", allCheckpointsKeys, false, 1);
         await(RunUpdate.UnitProgress.class);
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000001");
-        kit.stop(first, WAIT);
-        launch("run", all, true, 2);
+        kit.stop(first, TIMEOUT);
+        launch("run", allCheckpointsKeys, true, 2);
         while (await(RunUpdate.UnitProgress.class).message().isEmpty()) {}
         assertThat(run.resolve("scoring-eval-1")).doesNotExist();
         assertThat(samples(temp.resolve("job/results"))).isEqualTo(samples(temp.resolve("alone")));
@@ -185,7 +186,7 @@ class EvalJobActorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "null", "{\"identity\": \"ab", "{\"samples\": {}}"})
-    void shouldFailOnADamagedFingerprintInsteadOfAdoptingAnother(String damaged) throws IOException {
+    void shouldFailOnCorruptMetadataWithoutOverwritingIt(String damaged) throws IOException {
         Path file = Files.createDirectories(temp.resolve("job")).resolve("evaluation.json");
         Files.writeString(file, damaged);
 
@@ -202,15 +203,15 @@ class EvalJobActorTest {
 
         launch("elsewhere", false, 1);
 
-        RunUpdate update = scheduler.receiveMessage(WAIT);
+        RunUpdate update = scheduler.receiveMessage(TIMEOUT);
         while (update instanceof RunUpdate.Waiting) {
-            update = scheduler.receiveMessage(WAIT);
+            update = scheduler.receiveMessage(TIMEOUT);
         }
         assertThat(((RunUpdate.Failed) update).reason()).contains("elsewhere: there is no such folder");
     }
 
     @Test
-    void shouldScoreOptionsTextAndOwnExamplesLikeOneProcess() throws IOException {
+    void shouldMatchASingleProcessOnPiqaBitsPerByteAndCustomExamples() throws IOException {
         Map<String, String> files = Map.of(
                 "piqa/valid.csv", "goal,sol1,sol2,label\nDry a cup,Soak it,Wipe it,1\nBoil,Heat it,Cool it,0\n",
                 "bpb/text.txt", "A line of text. ".repeat(40),

@@ -9,7 +9,7 @@ import org.steelworks.eval.task.EvalTask;
 
 class EvalTasksTest {
     @Test
-    void recipesShouldKnowEveryTask() {
+    void shouldListEveryTaskInTheRecipeSchema() {
         assertThat(Arrays.stream(EvalTask.values()).map(EvalTask::key)).containsExactlyElementsOf(EvaluationSpec.TASKS);
     }
 }

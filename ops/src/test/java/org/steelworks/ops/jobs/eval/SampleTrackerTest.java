@@ -17,7 +17,7 @@ class SampleTrackerTest {
     }
 
     @Test
-    void slicesHoldBatchesAndSkipEveryAnsweredSample() {
+    void shouldAlignSlicesToBatchesAndSkipAnsweredSamples() {
         SampleTracker tracker =
                 new SampleTracker(Map.of("sums", 100L), Map.of("sums", 16), 2, (task, sample) -> sample == 36);
 
@@ -45,8 +45,12 @@ class SampleTrackerTest {
         assertThat(tracker.assign("b")).contains(new Slice("arts", 4, 6));
         assertThat(tracker.assign("a")).as("the process already has a slice").isEmpty();
         assertThat(tracker.recordAnswer("a", 0)).contains("arts");
-        assertThat(tracker.recordAnswer("a", 0)).as("a duplicate answer is ignored").isEmpty();
-        assertThat(tracker.recordAnswer("a", 3)).as("an out-of-order answer is ignored").isEmpty();
+        assertThat(tracker.recordAnswer("a", 0))
+                .as("a duplicate answer is ignored")
+                .isEmpty();
+        assertThat(tracker.recordAnswer("a", 3))
+                .as("an out-of-order answer is ignored")
+                .isEmpty();
         assertThat(tracker.outstanding("a")).contains(new Slice("arts", 1, 4));
         assertThat(tracker.recordAnswer("b", 4)).contains("arts");
         assertThat(tracker.recordAnswer("b", 5)).contains("arts");

@@ -51,8 +51,9 @@ class StageRuleTest {
         "SUCCEEDED, false, false, NEXT",
         "SUCCEEDED, true,  true,  NEXT"
     })
-    void itFollowsItsStage(JobState state, boolean seenActive, boolean stopping, Action step) {
-        assertThat(StageRule.decide(stage(state), seenActive, stopping)).isEqualTo(step);
+    void shouldChooseTheActionFromTheStageState(
+            JobState state, boolean seenActive, boolean stopping, Action expectedAction) {
+        assertThat(StageRule.decide(stage(state), seenActive, stopping)).isEqualTo(expectedAction);
     }
 
     @Test

@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 
 class LocalPekkoClassLoaderTest {
     private final ClassLoader parent = LocalPekkoClassLoaderTest.class.getClassLoader();
-    private final ClassLoader modules = LocalPekkoClassLoader.of(parent);
+    private final ClassLoader filteringLoader = LocalPekkoClassLoader.of(parent);
 
     @Test
     void shouldExposeOnlyActorAndStreamSettings() throws Exception {
-        assertThat(Collections.list(modules.getResources("reference.conf")))
+        assertThat(Collections.list(filteringLoader.getResources("reference.conf")))
                 .extracting(URL::toString)
                 .hasSize(3)
                 .allSatisfy(url ->
@@ -24,7 +24,7 @@ class LocalPekkoClassLoaderTest {
 
     @Test
     void shouldHideClusterSettings() {
-        Config config = PrepareSystemSettings.config(modules);
+        Config config = PrepareSystemSettings.config(filteringLoader);
 
         assertThat(config.hasPath("pekko.remote")).isFalse();
         assertThat(config.hasPath("pekko.cluster")).isFalse();
@@ -37,15 +37,15 @@ class LocalPekkoClassLoaderTest {
 
     @Test
     void shouldLeaveClassesAndOtherFilesToTheParent() throws Exception {
-        assertThat(modules.loadClass(Config.class.getName())).isSameAs(Config.class);
-        assertThat(modules.getResource("version.conf")).isEqualTo(parent.getResource("version.conf"));
+        assertThat(filteringLoader.loadClass(Config.class.getName())).isSameAs(Config.class);
+        assertThat(filteringLoader.getResource("version.conf")).isEqualTo(parent.getResource("version.conf"));
     }
 
     @Test
     void shouldStillReadTheUsersSettings() throws Exception {
-        try (URLClassLoader users = new URLClassLoader(
+        try (URLClassLoader userLoader = new URLClassLoader(
                 new URL[] {LocalPekkoClassLoaderTest.class.getResource("/local-modules/")}, parent)) {
-            Config config = PrepareSystemSettings.config(LocalPekkoClassLoader.of(users));
+            Config config = PrepareSystemSettings.config(LocalPekkoClassLoader.of(userLoader));
 
             assertThat(config.getString("pekko.actor.default-dispatcher.throughput"))
                     .isEqualTo("7");

@@ -15,15 +15,14 @@ class PrepareEtaTest {
     }
 
     @Test
-    void shouldMeasureFromTheFirstProgressOn() {
-        PrepareEta pace = new PrepareEta();
+    void shouldMeasureThroughputSinceTheFirstReport() {
+        PrepareEta eta = new PrepareEta();
 
-        assertThat(pace.estimate(progress(4_000_000), 7 * SECOND).secondsLeft()).isNull();
-        assertThat(pace.estimate(progress(4_000_000), 9 * SECOND).secondsLeft()).isNull();
+        assertThat(eta.estimate(progress(4_000_000), 7 * SECOND).secondsLeft()).isNull();
+        assertThat(eta.estimate(progress(4_000_000), 9 * SECOND).secondsLeft()).isNull();
         // at 1 MB per 4 s, the remaining 5 MB take 20 s
-        assertThat(pace.estimate(progress(5_000_000), 11 * SECOND).secondsLeft())
-                .isEqualTo(20.0);
-        assertThat(pace.estimate(progress(10_000_000), 31 * SECOND).secondsLeft())
+        assertThat(eta.estimate(progress(5_000_000), 11 * SECOND).secondsLeft()).isEqualTo(20.0);
+        assertThat(eta.estimate(progress(10_000_000), 31 * SECOND).secondsLeft())
                 .isEqualTo(0.0);
     }
 

@@ -38,7 +38,7 @@ import org.steelworks.ops.run.files.RunObservation;
 
 @Timeout(120)
 class PrepareJobActorTest {
-    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
@@ -46,7 +46,7 @@ class PrepareJobActorTest {
 
     private ActorTestKit kit;
     private TestProbe<RunUpdate> scheduler;
-    private final Queue<RunObservation> news = new ConcurrentLinkedQueue<>();
+    private final Queue<RunObservation> observations = new ConcurrentLinkedQueue<>();
 
     @BeforeEach
     void start() throws IOException {
@@ -87,26 +87,27 @@ class PrepareJobActorTest {
                 kit.system().ignoreRef(),
                 false,
                 false);
-        return kit.spawn(PrepareJob.launch(request, news::add, Clock.systemUTC()), DispatcherSelector.blocking());
+        return kit.spawn(
+                PrepareJob.launch(request, observations::add, Clock.systemUTC()), DispatcherSelector.blocking());
     }
 
     private <T extends RunUpdate> T await(Class<T> kind) {
-        RunUpdate update = scheduler.receiveMessage(WAIT);
+        RunUpdate update = scheduler.receiveMessage(TIMEOUT);
         while (!kind.isInstance(update)) {
             assertThat(update).isNotInstanceOfAny(RunUpdate.Failed.class, RunUpdate.Finished.class);
-            update = scheduler.receiveMessage(WAIT);
+            update = scheduler.receiveMessage(TIMEOUT);
         }
         return kind.cast(update);
     }
 
-    private List<String> types() throws IOException {
-        List<String> types = new ArrayList<>();
+    private List<String> eventTypes() throws IOException {
+        List<String> eventTypes = new ArrayList<>();
         for (String line : Files.readAllLines(temp.resolve("job/events.jsonl"))) {
             JsonNode event = JSON.readTree(line);
             assertThat(event.path("reason").asText()).isNotEmpty();
-            types.add(event.path("type").asText());
+            eventTypes.add(event.path("type").asText());
         }
-        return types;
+        return eventTypes;
     }
 
     @Test
@@ -115,31 +116,31 @@ class PrepareJobActorTest {
         assertThat(await(RunUpdate.Waiting.class).reason()).contains("waits for a data node");
         first.tell(new RunCommand.Stop());
         await(RunUpdate.Stopped.class);
-        kit.stop(first, WAIT);
+        kit.stop(first, TIMEOUT);
         kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
 
         launch(true, 2);
         await(RunUpdate.Finished.class);
 
         // the resumed job may also wait until it discovers the node
-        assertThat(types())
+        assertThat(eventTypes())
                 .startsWith("started", "planned", "waiting", "stopped", "started", "planned")
                 .containsSubsequence("stopped", "planned", "node_joined", "ended")
                 .endsWith("ended");
-        assertThat(news)
+        assertThat(observations)
                 .filteredOn(item -> item instanceof RunObservation.JobNotice event
                         && !event.type().equals(RunObservation.JobNotice.PROGRESS))
                 .extracting(item -> ((RunObservation.JobNotice) item).type())
-                .containsExactlyElementsOf(types());
+                .containsExactlyElementsOf(eventTypes());
         assertThat(temp.resolve("job/texts.jsonl")).content().isEqualTo("{\"text\": \"long enough\"}\n");
     }
 
     @Test
-    void shouldLogAHeavyLossAndSkipTheOperatorOnItsDataNodes() throws IOException {
+    void shouldWarnIfMuchTextIsDroppedAndHonorSkipOperators() throws IOException {
         kit.spawn(UnitHost.create(1), DispatcherSelector.blocking());
         ActorRef<RunCommand> first = launch(false, 1);
         await(RunUpdate.Finished.class);
-        kit.stop(first, WAIT);
+        kit.stop(first, TIMEOUT);
         // the filter drops 2 of 13 bytes
         assertThat(temp.resolve("job/events.jsonl"))
                 .content()
@@ -149,11 +150,11 @@ class PrepareJobActorTest {
         await(RunUpdate.Finished.class);
 
         assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(2);
-        assertThat(types()).containsOnlyOnce("text_dropped");
+        assertThat(eventTypes()).containsOnlyOnce("text_dropped");
     }
 
     @Test
-    void shouldFailOnlyTheJobWhoseFileExhaustsAChildsMemory() throws IOException {
+    void shouldFailOnlyTheJobWhoseChildProcessRunsOutOfMemory() throws IOException {
         // This 30 MB line is within the line length limit, but its JSON tree takes more than 700 MB.
         Path large = Files.writeString(
                 temp.resolve("large.jsonl"),
@@ -167,7 +168,7 @@ class PrepareJobActorTest {
 
         assertThat(await(RunUpdate.Failed.class).reason())
                 .contains("cleaning " + large, "memory limit of 256 MiB", "steel.tasks.unit.memory");
-        kit.stop(first, WAIT);
+        kit.stop(first, TIMEOUT);
 
         Files.writeString(temp.resolve("unique.yaml"), "process:\n  - document_deduplicator:\n");
         Files.writeString(temp.resolve("twice.jsonl"), "{\"text\": \"the same\"}\n".repeat(2));

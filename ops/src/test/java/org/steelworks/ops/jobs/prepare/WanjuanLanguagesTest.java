@@ -26,12 +26,12 @@ class WanjuanLanguagesTest {
         file("raw/CN/Law-cn/part-2.jsonl.tar.gz");
         file("raw/EN/WebText-en/part-1.jsonl.tar.gz");
         Path chinese = file("flat/CN_Law-cn_part-3.jsonl");
-        Path none = file("flat/ENGLISH.jsonl");
+        Path unknownLanguage = file("flat/ENGLISH.jsonl");
         file("flat/README.md");
 
         assertThat(WanjuanLanguages.of("w", List.of(folder)))
                 .isEqualTo(Map.of(
-                        "w", List.of(none),
+                        "w", List.of(unknownLanguage),
                         "w_en", List.of(folder.resolve("raw/EN")),
                         "w_zh", List.of(chinese, folder.resolve("raw/CN"))));
     }

@@ -35,7 +35,7 @@ class DataBenchSystemTest {
     }
 
     @Test
-    void everyJobWorksThroughTheWholeCorpus() throws Exception {
+    void shouldProcessTheWholeCorpusInEveryBenchmark() throws Exception {
         BenchCorpus corpus = BenchCorpus.generate(folder, 1);
         assertThat(corpus.bytes()).isBetween(1_000_000L, 1_010_000L);
 
@@ -70,7 +70,7 @@ class DataBenchSystemTest {
     }
 
     @Test
-    void aCorpusWithoutTextsIsRefusedWithItsLine() throws Exception {
+    void shouldReportTheLineOfARowWithoutATextField() throws Exception {
         Path file = Files.writeString(folder.resolve("rows.jsonl"), "{\"text\":\"a\"}\n{\"body\":\"b\"}\n");
 
         assertThatThrownBy(() -> BenchCorpus.of(file))

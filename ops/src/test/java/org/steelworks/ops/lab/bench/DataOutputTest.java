@@ -27,7 +27,7 @@ class DataOutputTest {
     }
 
     @Test
-    void shouldNameHowOutputsDiffer() throws IOException {
+    void shouldDescribeHowOutputsDiffer() throws IOException {
         DataOutput ours = documents("a", "b", "b", "c");
 
         assertThat(documents("a", "b", "\\u0062", "c").differenceFrom(ours, "steel"))
@@ -58,12 +58,12 @@ class DataOutputTest {
     @Test
     void shouldIgnorePaddingInTheLastShard() throws IOException {
         Path ours = shards("ours", new int[][] {{1, 2, 3, 4, 5, 9}});
-        Path theirs = shards("theirs", new int[][] {{1, 2, 3}, {4, 5, 9, 9, 9, 9}});
-        Path others = shards("others", new int[][] {{1, 2, 3}, {4, 5, 6}});
+        Path padded = shards("theirs", new int[][] {{1, 2, 3}, {4, 5, 9, 9, 9, 9}});
+        Path different = shards("others", new int[][] {{1, 2, 3}, {4, 5, 6}});
 
-        assertThat(DataOutput.blocks(theirs, 3).differenceFrom(DataOutput.blocks(ours, 3), "steel"))
+        assertThat(DataOutput.blocks(padded, 3).differenceFrom(DataOutput.blocks(ours, 3), "steel"))
                 .isEmpty();
-        assertThat(DataOutput.blocks(others, 3).differenceFrom(DataOutput.blocks(ours, 3), "steel"))
+        assertThat(DataOutput.blocks(different, 3).differenceFrom(DataOutput.blocks(ours, 3), "steel"))
                 .isPresent();
     }
 

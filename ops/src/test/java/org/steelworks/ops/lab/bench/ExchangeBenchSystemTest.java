@@ -25,7 +25,7 @@ class ExchangeBenchSystemTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void membersExchangeAndAgree(int members) throws IOException {
+    void shouldAllReduceGradientsAndReportBandwidth(int members) throws IOException {
         List<String> progress = new ArrayList<>();
 
         ObjectNode report = new ExchangeComparison(new ExchangeBench(8, members, 3), null, 1, progress::add).run(dir);

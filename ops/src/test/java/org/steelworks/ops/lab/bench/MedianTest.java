@@ -23,7 +23,7 @@ class MedianTest {
     }
 
     @Test
-    void ratiosAreTakenWithinPairs() {
+    void shouldTakeTheMedianOfPairwiseRatios() {
         List<Double> ours = List.of(10.0, 2.0, 6.0);
         List<Double> theirs = List.of(5.0, 2.0, 2.0);
         assertThat(Median.ofRatios(ours, theirs, Double::doubleValue)).isEqualTo(new Median(2, 1, 3));

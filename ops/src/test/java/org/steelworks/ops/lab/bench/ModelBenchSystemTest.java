@@ -26,7 +26,7 @@ class ModelBenchSystemTest {
     private final List<String> progress = new ArrayList<>();
 
     @Test
-    void questionsAreAskedAndMeasured() throws IOException {
+    void shouldMeasureEvalTimePerQuestion() throws IOException {
         ObjectNode report = new EvalBench(TINY, 3, 1, null, 1, progress::add).run(dir);
 
         assertThat(report.at("/steel/ms_per_question").asDouble()).isPositive();

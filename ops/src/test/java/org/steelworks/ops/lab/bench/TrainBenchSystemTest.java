@@ -19,7 +19,7 @@ class TrainBenchSystemTest {
     private Path dir;
 
     @Test
-    void twoWorkersTrainAndAreMeasured() throws IOException {
+    void shouldMeasureThroughputAndMemoryWithTwoWorkers() throws IOException {
         TrainBench bench = new TrainBench(TestLauncher.write(dir, 0), TINY, "fp32", "cpu", 2, 1, 3);
         bench.prepare(dir);
 

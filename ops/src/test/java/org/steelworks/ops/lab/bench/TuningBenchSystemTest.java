@@ -36,7 +36,7 @@ class TuningBenchSystemTest {
     }
 
     @Test
-    void shouldCompareAGivenModelWithItsPlan() throws IOException {
+    void shouldCompareMeasurementsWithThePlannersEstimates() throws IOException {
         RandomModelExport.write(TINY, dir);
         JsonNode report = new ModelTuningBench(
                         TestLauncher.write(dir, 0), dir.resolve("model"), 0, 1, 1, null, 1, line -> {})

@@ -33,7 +33,7 @@ class CampaignReportTest {
     }
 
     @Test
-    void shouldReportWhetherRecoveryTimesWereMet() throws IOException {
+    void shouldReportWhetherRecoveryTimeTargetsWereMet() throws IOException {
         report("ab", true).write(folder);
 
         String json = Files.readString(folder.resolve("campaign.json"));

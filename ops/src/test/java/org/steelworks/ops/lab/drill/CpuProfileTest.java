@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class CpuProfileTest {
     private static final ThreadMXBean CLOCK = ManagementFactory.getThreadMXBean();
 
-    private static void compute(double seconds) {
+    private static void burnCpu(double seconds) {
         long untilNs = CLOCK.getCurrentThreadCpuTime() + (long) (seconds * 1e9);
         while (CLOCK.getCurrentThreadCpuTime() < untilNs) {
             Thread.onSpinWait();
@@ -20,20 +20,20 @@ class CpuProfileTest {
 
     @Test
     void shouldAttributeCpuTimeSinceTheStartToTheThreadsCategory() throws Exception {
-        CompletableFuture<Double> counted = new CompletableFuture<>();
+        CompletableFuture<Double> measuredSeconds = new CompletableFuture<>();
         Runnable device = () -> {
-            compute(0.5);
+            burnCpu(0.5);
             try (CpuProfile profile = new CpuProfile(() -> List.of(ProcessHandle.current()))) {
-                compute(0.3);
-                counted.complete(profile.seconds().get(CpuCategory.KERNELS));
+                burnCpu(0.3);
+                measuredSeconds.complete(profile.seconds().get(CpuCategory.KERNELS));
             } catch (RuntimeException e) {
-                counted.completeExceptionally(e);
+                measuredSeconds.completeExceptionally(e);
             }
         };
         new Thread(device, "steel-device").start();
 
         // The OS accounts CPU time in 10 ms ticks, and this thread also spends CPU time on reading the profile.
-        assertThat(counted.get()).isBetween(0.27, 0.75);
+        assertThat(measuredSeconds.get()).isBetween(0.27, 0.75);
     }
 
     @Test

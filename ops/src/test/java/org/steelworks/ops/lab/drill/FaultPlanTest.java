@@ -24,23 +24,25 @@ class FaultPlanTest {
         assertThat(plan.size()).isBetween(9_500, 10_500);
         assertThat(plan).isSortedAccordingTo(Comparator.comparingDouble(Fault::atSeconds));
         assertThat(plan).noneMatch(fault -> fault.kind() == FaultKind.STOP_DATABASE);
-        List<Fault> shared = FaultPlan.of(1, 15, 150_000, 3, 4, true);
+        List<Fault> withSharedDatabase = FaultPlan.of(1, 15, 150_000, 3, 4, true);
         for (FaultKind kind : FaultKind.values()) {
-            assertThat(shared).anyMatch(fault -> fault.kind() == kind);
+            assertThat(withSharedDatabase).anyMatch(fault -> fault.kind() == kind);
         }
-        assertThat(shared).anyMatch(fault -> fault.workers() == 4);
-        assertThat(shared).anyMatch(fault -> fault.kind() == FaultKind.CUT_MACHINE && fault.machine() == 1);
+        assertThat(withSharedDatabase).anyMatch(fault -> fault.workers() == 4);
+        assertThat(withSharedDatabase).anyMatch(fault -> fault.kind() == FaultKind.CUT_MACHINE && fault.machine() == 1);
     }
 
     @Test
-    void burstsTakeAllWorkerMachinesAtEachGapAndLastUntilAllAreRemoved() {
-        for (boolean shared : List.of(false, true)) {
-            List<Integer> workerMachines = shared ? List.of(4, 5, 6) : List.of(2, 3, 4);
+    void shouldPlanStaggeredBurstsThatTakeDownAllWorkerMachines() {
+        for (boolean withSharedDatabase : List.of(false, true)) {
+            List<Integer> workerMachines = withSharedDatabase ? List.of(4, 5, 6) : List.of(2, 3, 4);
             // single faults last 10 s at most, and the faults of a burst end together
-            Collection<List<Fault>> bursts = FaultPlan.of(3, 15, 20_000, workerMachines.get(2), 4, shared).stream()
-                    .filter(fault -> fault.durationSeconds() > 14)
-                    .collect(Collectors.groupingBy(fault -> Math.round(fault.atSeconds() + fault.durationSeconds())))
-                    .values();
+            Collection<List<Fault>> bursts =
+                    FaultPlan.of(3, 15, 20_000, workerMachines.get(2), 4, withSharedDatabase).stream()
+                            .filter(fault -> fault.durationSeconds() > 14)
+                            .collect(Collectors.groupingBy(
+                                    fault -> Math.round(fault.atSeconds() + fault.durationSeconds())))
+                            .values();
 
             assertThat(bursts).allSatisfy(burst -> assertThat(burst)
                     .extracting(Fault::machine)

@@ -39,7 +39,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldCountUnevenUndisturbedStepsAsUseful() {
+    void shouldCountUnevenFaultFreeStepsAsUseful() {
         steps(3, 1, 2, 1.5);
         for (int i = 0; i < 5; i++) {
             // Every fourth step saves a checkpoint.
@@ -52,7 +52,7 @@ class TimeBudgetTest {
     }
 
     @Test
-    void shouldUseCalibrationStepsIfAllCampaignStepsAreDisturbed() {
+    void shouldUseCalibrationStepsIfFaultsAffectEveryStep() {
         steps(10, 1, 2, 9);
         double warmupEnd = now;
         steps(3, 2, 2, 5);

@@ -2,8 +2,8 @@ package org.steelworks.ops.node.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
-import static org.steelworks.ops.remote.hub.LocalHub.NAME;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST_COMMIT;
+import static org.steelworks.ops.remote.hub.LocalHub.REPO_ID;
 
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -42,11 +42,11 @@ class HubAccessTest {
     @BeforeEach
     void fillTheCache() throws IOException {
         server = new LocalHub();
-        server.push("main", FIRST, LocalHub.tinyModel(folder.resolve("model")));
+        server.push("main", FIRST_COMMIT, LocalHub.tinyModel(folder.resolve("model")));
         Path home = Files.createDirectories(folder.resolve("home"));
         Files.writeString(home.resolve("token"), "marker-of-file");
         hub = server.settings(home, "HF_TOKEN", "marker-of-environment");
-        snapshot = new Hub(hub, HubProgress.NONE).fetch(new HubName(NAME, ""), HubPart.MODEL);
+        snapshot = new Hub(hub, HubProgress.NONE).fetch(new HubName(REPO_ID, ""), HubPart.MODEL);
         assertThat(server.seen)
                 .extracting(LocalHub.RecordedRequest::authorization)
                 .contains("Bearer marker-of-environment");
@@ -60,7 +60,7 @@ class HubAccessTest {
 
     @Test
     void shouldAllowAPublicModelWithoutSendingTheNodesToken() {
-        require(NAME, "");
+        checkAccess(REPO_ID, "");
         assertThat(server.seen)
                 .isNotEmpty()
                 .extracting(LocalHub.RecordedRequest::authorization)
@@ -76,24 +76,24 @@ class HubAccessTest {
     void shouldRefuseACachedModelThatNeedsAToken(String refusedPaths) {
         server.fault = exchange -> exchange.getRequestURI().getPath().contains(refusedPaths)
                 && !exchange.getRequestHeaders().containsKey("Authorization")
-                && LocalHub.refuse(
+                && LocalHub.sendEmptyResponse(
                         exchange, 401, "X-Error-Code", refusedPaths.equals("/") ? "RepoNotFound" : "GatedRepo");
-        for (String name : List.of(NAME, NAME + "@" + FIRST)) {
+        for (String name : List.of(REPO_ID, REPO_ID + "@" + FIRST_COMMIT)) {
             assertRefused(name, "hub-models = [\"other/*\"]", "steel.access.hub-models");
-            require(name, "hub-models = [\"acme/tiny\"]");
-            require(name, "hub-models = [\"acme/*\"]");
+            checkAccess(name, "hub-models = [\"acme/tiny\"]");
+            checkAccess(name, "hub-models = [\"acme/*\"]");
         }
         assertRefused(snapshot.toString(), "", "steel.access.read-roots");
     }
 
     @Test
-    void shouldCheckTheBaseOfAnAdapter(@TempDir Path elsewhere) throws IOException {
-        Path inside = TinyModel.write(folder.resolve("base"));
-        TinyLora.writeAdapter(folder.resolve("open"), inside, 1);
-        TinyLora.writeAdapter(folder.resolve("closed"), TinyModel.write(elsewhere), 1);
+    void shouldCheckTheBaseOfAnAdapter(@TempDir Path outsideReadRoots) throws IOException {
+        Path allowedBase = TinyModel.write(folder.resolve("base"));
+        TinyLora.writeAdapter(folder.resolve("open"), allowedBase, 1);
+        TinyLora.writeAdapter(folder.resolve("closed"), TinyModel.write(outsideReadRoots), 1);
 
-        require("open", "");
-        require("open-run", "");
+        checkAccess("open", "");
+        checkAccess("open-run", "");
         for (String model : List.of("closed", "closed-run", "closed-run/checkpoints/step-00000001")) {
             assertRefused(model, "", "steel.access.read-roots");
         }
@@ -101,8 +101,8 @@ class HubAccessTest {
 
     @Test
     void shouldReportARateLimitAsUnavailable() {
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=55");
-        assertThatThrownBy(() -> require(NAME, "")).isInstanceOfSatisfying(AccessRefused.class, e -> {
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "RateLimit", "\"api\";r=0;t=55");
+        assertThatThrownBy(() -> checkAccess(REPO_ID, "")).isInstanceOfSatisfying(AccessRefused.class, e -> {
             assertThat(e.kind()).isEqualTo(AccessRefused.Kind.UNAVAILABLE);
             assertThat(e.hint()).startsWith("Try again");
         });
@@ -110,25 +110,25 @@ class HubAccessTest {
 
     @Test
     void shouldNotTrustTheCacheWhileTheHubIsDown() {
-        server.fault = exchange -> LocalHub.refuse(exchange, 503, "Retry-After", "0");
-        assertRefused(NAME, "", "steel.access.hub-models");
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 503, "Retry-After", "0");
+        assertRefused(REPO_ID, "", "steel.access.hub-models");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"read-roots = [data]", "reward-commands = [\"python3 r.py\"]", "hub-models = [acme]"})
-    void shouldNameAWrongSetting(String setting) {
-        assertThatThrownBy(() -> require(NAME, setting))
+    void shouldReportAnInvalidSetting(String setting) {
+        assertThatThrownBy(() -> checkAccess(REPO_ID, setting))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("steel.access." + setting.substring(0, setting.indexOf(' ')));
     }
 
     private void assertRefused(String model, String settings, String expectedHint) {
-        assertThatThrownBy(() -> require(model, settings))
+        assertThatThrownBy(() -> checkAccess(model, settings))
                 .isInstanceOfSatisfying(
                         AccessRefused.class, e -> assertThat(e.hint()).contains(expectedHint));
     }
 
-    private void require(String model, String settings) {
+    private void checkAccess(String model, String settings) {
         AccessSettings access = AccessSettings.from(
                 ConfigFactory.parseString("steel.access {read-roots = [\"" + folder + "\"]\n" + settings + "}")
                         .withFallback(ConfigFactory.load()),

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
-import org.steelworks.ops.browser.Visit;
 import org.steelworks.ops.node.http.RunningServer;
 
 /** Tests the page that compares two evaluations, in a real browser. */
@@ -33,11 +33,11 @@ class ComparisonPageTest {
 
     private TestBrowser browser;
     private RunningServer server;
-    private String first;
-    private String second;
-    private String waiting;
-    private String training;
-    private Visit visit;
+    private String firstJobId;
+    private String secondJobId;
+    private String pendingJobId;
+    private String trainingJobId;
+    private BrowserSession visit;
     private Page page;
 
     @BeforeAll
@@ -45,15 +45,15 @@ class ComparisonPageTest {
         browser = new TestBrowser();
         server = new RunningServer(folder);
         // The models disagree on 30 arts questions, and on two law questions (one in each direction).
-        first = evaluated("one", "+".repeat(30) + "+-", "+-+");
-        second = evaluated("two", "-".repeat(30) + "+-", "-++");
-        waiting = submit("three", RECIPE).id().value();
-        training = submit("four", RunningServer.RECIPE).id().value();
+        firstJobId = submitWithResults("one", "+".repeat(30) + "+-", "+-+");
+        secondJobId = submitWithResults("two", "-".repeat(30) + "+-", "-++");
+        pendingJobId = submit("three", RECIPE).id().value();
+        trainingJobId = submit("four", RunningServer.RECIPE).id().value();
     }
 
-    private String evaluated(String name, String arts, String law) throws Exception {
+    private String submitWithResults(String name, String arts, String law) throws Exception {
         JobView job = submit(name, RECIPE);
-        SavedAnswers.write(Path.of(job.dir(), "results", name), name, name.equals("one") ? 0 : 5, arts, law);
+        FakeEvalResults.write(Path.of(job.dir(), "results", name), name, name.equals("one") ? 0 : 5, arts, law);
         return job.id().value();
     }
 
@@ -77,7 +77,7 @@ class ComparisonPageTest {
 
     @BeforeEach
     void signIn() {
-        visit = browser.audit("en-GB", 1280, 900);
+        visit = browser.newAccessibilitySession("en-GB", 1280, 900);
         page = visit.page();
         page.navigate(server.url() + "/ui/login");
         page.fill("#token", server.admin);
@@ -97,9 +97,9 @@ class ComparisonPageTest {
     }
 
     @Test
-    void shouldCompareWithAJobThatIsChosenAndFilterByKeyboard() {
-        page.navigate(server.url() + "/ui/runs/" + first);
-        page.selectOption("select[name=with]", second);
+    void shouldSelectAJobByKeyboardAndFilterTheComparison() {
+        page.navigate(server.url() + "/ui/runs/" + firstJobId);
+        page.selectOption("select[name=with]", secondJobId);
         page.press("select[name=with]", "Tab");
         page.keyboard().press("Enter");
 
@@ -127,7 +127,7 @@ class ComparisonPageTest {
     @Test
     void shouldRenderInChineseAndFitAPhone() {
         page.setViewportSize(390, 844);
-        page.navigate(server.url() + "/ui/runs/" + first + "/compare?with=" + second + "&show=all");
+        page.navigate(server.url() + "/ui/runs/" + firstJobId + "/compare?with=" + secondJobId + "&show=all");
         page.locator("a.tongue").click();
 
         assertThat(page.locator("h1")).hasText("两次评测对比");
@@ -140,17 +140,17 @@ class ComparisonPageTest {
 
     @Test
     void shouldSayWhyThereIsNothingToCompare() {
-        String compare = server.url() + "/ui/runs/" + first + "/compare?with=";
+        String compare = server.url() + "/ui/runs/" + firstJobId + "/compare?with=";
 
-        page.navigate(compare + waiting);
+        page.navigate(compare + pendingJobId);
         assertThat(page.locator("#compared"))
-                .hasText(waiting + " has no results yet: they come when all its questions" + " are answered");
+                .hasText(pendingJobId + " has no results yet: they come when all its questions" + " are answered");
         page.navigate(compare + "never-was");
         assertThat(page.locator("#compared")).containsText("There is no evaluation never-was any more");
-        page.navigate(compare + training);
-        assertThat(page.locator("#compared")).containsText("There is no evaluation " + training);
-        page.navigate(server.url() + "/ui/runs/" + training + "/compare?with=" + first);
-        assertThat(page.locator("main")).containsText("there is no training job '" + first + "'");
+        page.navigate(compare + trainingJobId);
+        assertThat(page.locator("#compared")).containsText("There is no evaluation " + trainingJobId);
+        page.navigate(server.url() + "/ui/runs/" + trainingJobId + "/compare?with=" + firstJobId);
+        assertThat(page.locator("main")).containsText("there is no training job '" + firstJobId + "'");
         visit.ignoreErrors("404");
     }
 }

@@ -10,24 +10,24 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.ops.run.files.Completions;
 
 class CompletionsSectionTest {
-    private static final Completions ANSWERS = new Completions(
+    private static final Completions COMPLETIONS = new Completions(
             1200,
             Map.of("right", 2, "cut_off", 1),
             List.of(
                     new Completions.Completion(7, "1 + 1 = ?", "#### 2", "right", 1, 0.707, 5),
                     new Completions.Completion(7, "1 + 1 = ?", "<b>well", "cut_off", 0, -0.707, 16)));
 
-    private static String page(Language language, String verdict, Completions answers) {
+    private static String render(Language language, String verdict, Completions completions) {
         Html html = new Html();
         CompletionsSection.Options options =
                 CompletionsSection.Options.of(Map.of("verdict", verdict, "answers_of", "x"));
-        new CompletionsSection(html, new Words(language)).of(new JobId("train-0001"), options, answers);
+        new CompletionsSection(html, new Words(language)).of(new JobId("train-0001"), options, completions);
         return html.toString();
     }
 
     @Test
-    void shouldShowAnswersOfAPromptTogetherWithVerdictAndReward() {
-        assertThat(page(Language.EN, "cut_off", ANSWERS))
+    void shouldGroupCompletionsByPromptWithVerdictAndReward() {
+        assertThat(render(Language.EN, "cut_off", COMPLETIONS))
                 .containsOnlyOnce("1 + 1 = ?")
                 .contains(
                         "#### 2",
@@ -35,13 +35,13 @@ class CompletionsSectionTest {
                         "Answers of step 1\u202f200",
                         "reward 1.00 · advantage 0.71 · 5 tokens")
                 .contains("<option value=\"cut_off\" selected=\"\">Cut off (1)</option>", "No answer found (0)");
-        assertThat(page(Language.ZH, "nonsense", ANSWERS))
+        assertThat(render(Language.ZH, "nonsense", COMPLETIONS))
                 .contains("被截断", "奖励 1.00")
                 .doesNotContain("selected");
     }
 
     @Test
     void shouldRenderNothingWithoutCompletions() {
-        assertThat(page(Language.EN, "", Completions.NONE)).isEmpty();
+        assertThat(render(Language.EN, "", Completions.NONE)).isEmpty();
     }
 }

@@ -36,8 +36,8 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
-import org.steelworks.ops.browser.Visit;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.RunEvent;
@@ -58,13 +58,13 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
 class DashboardBrowserTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The maximum delay before a lost worker appears on the page. */
-    private static final double SHOWN_WITHIN_MS = 2_000;
+    private static final double MAX_UPDATE_LATENCY_MS = 2_000;
 
     private Path folder;
     private TestBrowser browser;
     private RunningServer server;
     private RunRequest run;
-    private Visit visit;
+    private BrowserSession visit;
     private Page page;
 
     @BeforeAll
@@ -84,7 +84,7 @@ class DashboardBrowserTest {
 
     @BeforeEach
     void openPage() {
-        visit = browser.visit("en-GB", 1280, 900);
+        visit = browser.newSession("en-GB", 1280, 900);
         page = visit.page();
     }
 
@@ -99,7 +99,7 @@ class DashboardBrowserTest {
         RunRequest started = server.nextRun();
         Files.createDirectories(started.dir());
         for (int step = 1; step <= 120; step++) {
-            append(started, step);
+            appendMetrics(started, step);
         }
         String score =
                 "{\"step\":%d,\"task\":\"cmmlu\",\"metric\":\"acc\",\"value\":%s,\"time\":\"2026-01-02T12:00:00Z\"}\n";
@@ -120,9 +120,9 @@ class DashboardBrowserTest {
         return ((JobAnswer.Accepted) answer).job();
     }
 
-    private static void append(RunRequest to, int step) throws IOException {
+    private static void appendMetrics(RunRequest target, int step) throws IOException {
         Files.writeString(
-                to.dir().resolve("metrics.jsonl"),
+                target.dir().resolve("metrics.jsonl"),
                 StepMetricsJson.object(metrics(step)) + "\n",
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
@@ -130,10 +130,23 @@ class DashboardBrowserTest {
 
     private static StepMetrics metrics(int step) {
         double loss = 2.1 + 4.2 * Math.exp(-step / 35.0) + 0.08 * Math.sin(step * 1.7);
-        double rate = step > 60 && step < 66 ? 900 : 2400 + 120 * Math.sin(step);
+        double tokensPerSecond = step > 60 && step < 66 ? 900 : 2400 + 120 * Math.sin(step);
         double lr = 3e-4 * (step < 20 ? step / 20.0 : 0.5 * (1 + Math.cos(Math.PI * (step - 20) / 180)));
         return new StepMetrics(
-                step, loss, 1.4, lr, 4096, 4096L * step, 1.7, rate, null, 3, step > 62 ? 2 : 1, null, null, 0);
+                step,
+                loss,
+                1.4,
+                lr,
+                4096,
+                4096L * step,
+                1.7,
+                tokensPerSecond,
+                null,
+                3,
+                step > 62 ? 2 : 1,
+                null,
+                null,
+                0);
     }
 
     private void populateBoard() {
@@ -181,9 +194,9 @@ class DashboardBrowserTest {
             String worker,
             Long step,
             String reason,
-            Double recovery) {
+            Double recoverySeconds) {
         server.board.tell(new StatusBoard.RunHappened(
-                new RunEvent(timeMs, job, type, generation, worker, step, Reason.plain(reason), recovery)));
+                new RunEvent(timeMs, job, type, generation, worker, step, Reason.plain(reason), recoverySeconds)));
     }
 
     private WorkerView worker(int slot, WorkerView.State state, String failure) {
@@ -254,14 +267,14 @@ class DashboardBrowserTest {
                 new StatusBoard.WorkerChanged(worker(1, WorkerView.State.LOST, "process 4243 was killed (signal 9)")));
 
         assertThat(workerRow("node-1/w1"))
-                .containsText("Lost", new LocatorAssertions.ContainsTextOptions().setTimeout(SHOWN_WITHIN_MS));
+                .containsText("Lost", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
         assertThat(workerRow("node-1/w1")).containsText("signal 9");
         assertThat(page.locator("#tiles")).containsText("1 lost");
         screenshot("overview-lost");
 
         server.board.tell(new StatusBoard.WorkerChanged(worker(1, WorkerView.State.RUNNING, null)));
         assertThat(workerRow("node-1/w1"))
-                .containsText("Running", new LocatorAssertions.ContainsTextOptions().setTimeout(SHOWN_WITHIN_MS));
+                .containsText("Running", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
     }
 
     @Test
@@ -288,7 +301,8 @@ class DashboardBrowserTest {
                 0)));
         Locator coordinator = page.locator("#actors tr", new Page.LocatorOptions().setHasText("run coordinator"));
         assertThat(coordinator)
-                .containsText("Restarting", new LocatorAssertions.ContainsTextOptions().setTimeout(SHOWN_WITHIN_MS));
+                .containsText(
+                        "Restarting", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
         assertThat(coordinator).containsText("journal timed out");
     }
 
@@ -313,10 +327,10 @@ class DashboardBrowserTest {
         assertFitsAPhone();
         page.setViewportSize(1280, 900);
 
-        append(run, 121);
+        appendMetrics(run, 121);
         run.replyTo().tell(new RunUpdate.Progress(121, 200, 2.2, 2412, 2, 3));
         assertThat(page.locator("#chart-loss tbody tr").first())
-                .containsText("121", new LocatorAssertions.ContainsTextOptions().setTimeout(SHOWN_WITHIN_MS));
+                .containsText("121", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
         assertThat(page.locator("#chart-loss details")).hasAttribute("open", "");
 
         page.onDialog(Dialog::accept);

@@ -57,7 +57,7 @@ class EvaluationPageTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldShowThePartsThatAreVerifiedAndWhatDiffers(Language language) {
+    void shouldShowVerifiedStepRangesAndMismatches(Language language) {
         String difference = "step 12 does not repeat the ledger: gradient digest was ab, now cd";
         String page = RunPage.renderVerification(
                 language,

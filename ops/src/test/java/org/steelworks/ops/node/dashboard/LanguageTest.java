@@ -17,14 +17,14 @@ class LanguageTest {
     void shouldHaveTheSameKeysInBothLanguages() {
         assertThat(Language.ZH.keys()).isEqualTo(Language.EN.keys());
         for (String key : Language.EN.keys()) {
-            assertThat(placeholders(Language.ZH.translate(key)))
+            assertThat(countPlaceholders(Language.ZH.translate(key)))
                     .as(key)
-                    .isEqualTo(placeholders(Language.EN.translate(key)));
+                    .isEqualTo(countPlaceholders(Language.EN.translate(key)));
         }
     }
 
-    private static long placeholders(String words) {
-        return words.chars().filter(c -> c == '{').count();
+    private static long countPlaceholders(String text) {
+        return text.chars().filter(c -> c == '{').count();
     }
 
     @ParameterizedTest

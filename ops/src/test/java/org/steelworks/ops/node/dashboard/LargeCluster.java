@@ -33,9 +33,9 @@ final class LargeCluster {
     static final String LARGEST_JOB = "pretrain-0101";
 
     private static final int NODES = 125;
-    private static final int SLOTS = 8;
+    private static final int WORKERS_PER_NODE = 8;
     private static final int JOBS = 200;
-    private static final long HOUR = 3_600_000;
+    private static final long HOUR_MS = 3_600_000;
     private static final String[] KINDS = {"pretrain", "sft", "dpo", "grpo", "eval", "prepare", "pipeline"};
     private static final String[] ROLES = {
         "worker supervisor",
@@ -92,7 +92,7 @@ final class LargeCluster {
     /** Reports the resource usage of every node, stamped with the current time. */
     void reportMachines() {
         for (int node = 1; node <= NODES; node++) {
-            figures(node);
+            reportNodeStats(node);
         }
     }
 
@@ -106,7 +106,7 @@ final class LargeCluster {
         }
         board.accept(new StatusBoard.MembersChanged(new ClusterView(members)));
         for (int node = 1; node <= NODES; node++) {
-            actors(node);
+            reportActors(node);
         }
         for (int number = 1; number <= JOBS; number++) {
             board.accept(new StatusBoard.JobChanged(job(number, 0)));
@@ -129,7 +129,7 @@ final class LargeCluster {
     /** Reports a training step for all workers and their runs. */
     void step(long step) {
         for (int node = 1; node <= NODES; node++) {
-            for (int slot = 0; slot < SLOTS; slot++) {
+            for (int slot = 0; slot < WORKERS_PER_NODE; slot++) {
                 board.accept(new StatusBoard.WorkerChanged(worker(node, slot, step, node == 97 && slot == 3)));
             }
         }
@@ -139,7 +139,7 @@ final class LargeCluster {
     }
 
     /** Reports another worker as lost. The next {@link #step} restores it. */
-    void lose(int node, int slot) {
+    void reportWorkerLost(int node, int slot) {
         board.accept(new StatusBoard.WorkerChanged(worker(node, slot, 0, true)));
     }
 
@@ -157,13 +157,13 @@ final class LargeCluster {
                 idle || lost ? 0 : 7,
                 lost ? 1 : 0,
                 lost ? ReasonCode.PROCESS_KILLED.of() : null,
-                now - HOUR,
+                now - HOUR_MS,
                 idle ? now : now + step);
     }
 
-    private void figures(int node) {
+    private void reportNodeStats(int node) {
         List<NodeFigures.Device> devices = new ArrayList<>();
-        for (int slot = 0; slot < SLOTS; slot++) {
+        for (int slot = 0; slot < WORKERS_PER_NODE; slot++) {
             devices.add(new NodeFigures.Device("cuda:" + slot, 0.9 + slot / 100.0, 80L << 30, 70L << 30));
         }
         board.accept(new StatusBoard.NodeRead(new NodeFigures(
@@ -182,7 +182,7 @@ final class LargeCluster {
                 0)));
     }
 
-    private void actors(int node) {
+    private void reportActors(int node) {
         for (int i = 0; i < ROLES.length; i++) {
             String path = "/user/" + ROLES[i].replace(' ', '-');
             boolean restarting = ROLES[i].equals("run coordinator") && node == 98;
@@ -221,9 +221,9 @@ final class LargeCluster {
             reason = QUEUE_REASONS[number % QUEUE_REASONS.length];
         }
         boolean running = state == JobState.RUNNING;
-        boolean trains = !List.of("eval", "prepare", "pipeline").contains(kind);
+        boolean isTrainingJob = !List.of("eval", "prepare", "pipeline").contains(kind);
         // Jobs that ended more than a day ago raise no alert.
-        long changed = number <= 100 ? now - (148 - number) * HOUR : now - (201 - number) * 60_000L;
+        long changedAtMs = number <= 100 ? now - (148 - number) * HOUR_MS : now - (201 - number) * 60_000L;
         return new JobView(
                 new JobId(id),
                 "study " + number + " of the " + kind + " team",
@@ -231,15 +231,15 @@ final class LargeCluster {
                 state,
                 Reason.plain(reason),
                 number % 6,
-                state == JobState.QUEUED || number == 107 ? 0 : trains ? 40_000 + step : 12,
-                trains ? 100_000 : 40,
-                running && trains ? 2.0 + number / 1000.0 : null,
-                running && trains ? 1_000_000.0 + number : null,
+                state == JobState.QUEUED || number == 107 ? 0 : isTrainingJob ? 40_000 + step : 12,
+                isTrainingJob ? 100_000 : 40,
+                running && isTrainingJob ? 2.0 + number / 1000.0 : null,
+                running && isTrainingJob ? 1_000_000.0 + number : null,
                 running ? 7 : 0,
-                number == 101 ? 512 : running && trains ? 8 : 0,
+                number == 101 ? 512 : running && isTrainingJob ? 8 : 0,
                 dir + "/" + id,
-                changed - HOUR,
-                changed,
+                changedAtMs - HOUR_MS,
+                changedAtMs,
                 running && kind.equals("prepare")
                         ? new JobView.Cleaning(5_000_000_000L, 40_000_000_000L, 900_000, 610_000, 3, 5400.0)
                         : null,

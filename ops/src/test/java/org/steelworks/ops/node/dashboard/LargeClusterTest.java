@@ -36,7 +36,7 @@ import org.steelworks.ops.node.status.StatusBoard;
 class LargeClusterTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The promised limit for the first paint. Two otherwise idle cores need about half of it. */
-    private static final double PAINTED_WITHIN_MS = 1_000;
+    private static final double MAX_FIRST_PAINT_MS = 1_000;
     /**
      * Timings are retried because the server, the browser and other tests share two cores. A slow page fails every
      * attempt.
@@ -46,7 +46,7 @@ class LargeClusterTest {
     private static final int MAX_BYTES = 300 * 1024;
     private static final int MAX_ROWS = 25;
     /** The maximum delay before a lost worker appears on the page, even during other updates. */
-    private static final double SHOWN_WITHIN_MS = 2_000;
+    private static final double MAX_UPDATE_LATENCY_MS = 2_000;
 
     private static final double LONG_TIMEOUT_MS = 20_000;
     private static final LocatorAssertions.ContainsTextOptions LONG_TIMEOUT =
@@ -55,7 +55,7 @@ class LargeClusterTest {
     /**
      * A clock that starts five minutes slow, so that the stuck job has already waited that long when the tests begin.
      */
-    private static final class LateClock extends Clock {
+    private static final class LaggingClock extends Clock {
         private volatile Duration lag = Duration.ofMinutes(5);
 
         @Override
@@ -82,7 +82,7 @@ class LargeClusterTest {
     @BeforeAll
     void start(@TempDir Path folder) throws Exception {
         browser = new TestBrowser();
-        LateClock clock = new LateClock();
+        LaggingClock clock = new LaggingClock();
         server = new RunningServer(folder, clock);
         cluster = new LargeCluster(server.board::tell, folder.toString());
         cluster.writeMetrics();
@@ -94,7 +94,7 @@ class LargeClusterTest {
         clock.lag = Duration.ZERO;
         cluster.reportMachines();
         cluster.step(2);
-        page = browser.visit("en-GB", 1280, 900).page();
+        page = browser.newSession("en-GB", 1280, 900).page();
         page.onDialog(Dialog::dismiss);
         page.navigate(server.url() + "/ui/login");
         page.fill("#token", server.admin);
@@ -116,11 +116,11 @@ class LargeClusterTest {
         assertThat(page.locator("#link.on")).isVisible();
     }
 
-    private double paintedMs() {
+    private double firstPaintMs() {
         String paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime";
         // Poll from Java, because the page's Content Security Policy blocks waiting on a script inside the page.
-        Object painted = Awaitility.await().pollInSameThread().until(() -> page.evaluate(paint), Objects::nonNull);
-        return ((Number) painted).doubleValue();
+        Object paintMs = Awaitility.await().pollInSameThread().until(() -> page.evaluate(paint), Objects::nonNull);
+        return ((Number) paintMs).doubleValue();
     }
 
     private void screenshot(String name) {
@@ -138,14 +138,14 @@ class LargeClusterTest {
             strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST_JOB, "/ui/runs/" + LargeCluster.STUCK_JOB
             })
     void shouldPaintWithinASecondWithTheAlertOnTopAndPaginatedTables(String path) {
-        List<Double> painted = new ArrayList<>();
+        List<Double> paintMs = new ArrayList<>();
         do {
             open(path);
-            painted.add(paintedMs());
-        } while (painted.get(painted.size() - 1) >= PAINTED_WITHIN_MS && painted.size() < MAX_ATTEMPTS);
+            paintMs.add(firstPaintMs());
+        } while (paintMs.get(paintMs.size() - 1) >= MAX_FIRST_PAINT_MS && paintMs.size() < MAX_ATTEMPTS);
 
-        assertThat(painted).as("first paints, ms").last().satisfies(ms -> assertThat(ms)
-                .isLessThan(PAINTED_WITHIN_MS));
+        assertThat(paintMs).as("first paints, ms").last().satisfies(ms -> assertThat(ms)
+                .isLessThan(MAX_FIRST_PAINT_MS));
         assertThat(((Number) page.evaluate("performance.getEntriesByType('navigation')[0].decodedBodySize")).intValue())
                 .isLessThan(MAX_BYTES);
         for (Locator table : page.locator("main tbody:visible").all()) {
@@ -220,14 +220,16 @@ class LargeClusterTest {
         List<Double> latenciesMs = new ArrayList<>();
         do {
             long lostNs = System.nanoTime();
-            cluster.lose(50, 5);
+            cluster.reportWorkerLost(50, 5);
             assertThat(page.locator(".contents")).containsText("2 to look at", LONG_TIMEOUT);
             latenciesMs.add((System.nanoTime() - lostNs) / 1e6);
             cluster.step(98);
             assertThat(page.locator(".contents")).not().containsText("2 to look at", LONG_TIMEOUT);
-        } while (latenciesMs.get(latenciesMs.size() - 1) >= SHOWN_WITHIN_MS && latenciesMs.size() < MAX_ATTEMPTS);
-        assertThat(latenciesMs).as("latency until a lost worker is shown, in ms").last().satisfies(ms -> assertThat(ms)
-                .isLessThan(SHOWN_WITHIN_MS));
+        } while (latenciesMs.get(latenciesMs.size() - 1) >= MAX_UPDATE_LATENCY_MS && latenciesMs.size() < MAX_ATTEMPTS);
+        assertThat(latenciesMs)
+                .as("latency until a lost worker is shown, in ms")
+                .last()
+                .satisfies(ms -> assertThat(ms).isLessThan(MAX_UPDATE_LATENCY_MS));
         assertThat(page.locator("#link.on")).isVisible();
     }
 }

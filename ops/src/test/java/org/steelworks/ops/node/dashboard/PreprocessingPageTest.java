@@ -70,7 +70,7 @@ class PreprocessingPageTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldShowTheUnitsOfAFinishedJob(Language language) {
+    void shouldShowTheWorkUnitCountsOfAFinishedJob(Language language) {
         String page = RunPage.render(
                 language,
                 job(JobState.SUCCEEDED, null),

@@ -14,7 +14,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.run.files.ReasonJson;
 
 class ReasonsTest {
-    private static final Reason GENERATION = ReasonCode.WORKER_LOST
+    private static final Reason WORKER_LOST_REASON = ReasonCode.WORKER_LOST
             .of("node-1/w1", ReasonCode.NO_HEARTBEAT.of(4))
             .withDetail(ReasonCode.LEAF_RANGES.of(4, 8, 2));
 
@@ -35,11 +35,11 @@ class ReasonsTest {
 
     @Test
     void shouldShowTheCauseAndCollapseTheDetails() {
-        assertThat(new Words(Language.EN).reason(GENERATION))
+        assertThat(new Words(Language.EN).reason(WORKER_LOST_REASON))
                 .isEqualTo(
                         "node-1/w1 was lost: no heartbeat for 4 s<details class=\"internals\"><summary>Details</summary>"
                                 + "<ul><li>The largest range has 4 of 8 leaves, and there are 2 subtree roots</li></ul></details>");
-        assertThat(new Words(Language.ZH).reason(GENERATION))
+        assertThat(new Words(Language.ZH).reason(WORKER_LOST_REASON))
                 .startsWith("node-1/w1 已丢失：4 秒没有心跳<details")
                 .contains("<summary>详情</summary>", "共 2 个子树根");
     }
@@ -53,8 +53,8 @@ class ReasonsTest {
     }
 
     @Test
-    void shouldWriteTheCodeBesideTheTextAndReadItBack() throws IOException {
-        JsonNode written = ReasonJson.put(JsonNodeFactory.instance.objectNode(), GENERATION);
+    void shouldRoundTripReasonCodeAndTextThroughJson() throws IOException {
+        JsonNode written = ReasonJson.put(JsonNodeFactory.instance.objectNode(), WORKER_LOST_REASON);
 
         assertThat(written)
                 .isEqualTo(
@@ -66,11 +66,11 @@ class ReasonsTest {
          "reason_arguments": ["node-1/w1", {"code": "no_heartbeat", "arguments": ["4"]}],
          "reason_details": [{"code": "leaf_ranges", "arguments": ["4", "8", "2"]}]}
         """));
-        assertThat(ReasonJson.read(written)).isEqualTo(GENERATION);
+        assertThat(ReasonJson.read(written)).isEqualTo(WORKER_LOST_REASON);
     }
 
     @Test
-    void shouldShowEventsOfOlderAndNewerVersionsByTheirText() {
+    void shouldFallBackToTheTextIfTheReasonCodeIsMissingOrUnknown() {
         ObjectNode event = JsonNodeFactory.instance
                 .objectNode()
                 .put("reason", "gpu-2/w0 joins; largest range 2 of 8 leaves, 4 of 2 machines' and 4 subtree roots");

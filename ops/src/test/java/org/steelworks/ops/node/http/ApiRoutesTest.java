@@ -135,7 +135,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldExplainInvalidWeights() throws Exception {
+    void shouldExplainInvalidMixtureWeights() throws Exception {
         for (String body : List.of("{}", "{\"weights\": [1, 2]}", "{\"weights\": {}}")) {
             HttpResponse<String> none = server.post("/api/v1/jobs/pretrain-0001/mixture", body);
             assertThat(none.statusCode()).isEqualTo(400);
@@ -157,9 +157,9 @@ class ApiRoutesTest {
         Path recipe = folder.resolve("recipe.yaml");
         Files.writeString(recipe, RunningServer.RECIPE);
 
-        HttpResponse<String> answer = server.post("/api/v1/jobs", "{\"recipe\": \"" + recipe + "\"}");
+        HttpResponse<String> response = server.post("/api/v1/jobs", "{\"recipe\": \"" + recipe + "\"}");
 
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(202);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(202);
     }
 
     @Test
@@ -200,7 +200,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldNameTheMethodsOfAPathAndAnswerHeadWithoutABody() throws Exception {
+    void shouldSendTheAllowHeaderAndSupportHeadRequests() throws Exception {
         HttpResponse<String> wrong = server.send(server.request("/api/v1/jobs")
                 .header("Authorization", "Bearer " + server.admin)
                 .method("PUT", HttpRequest.BodyPublishers.ofString("{}")));
@@ -346,7 +346,7 @@ class ApiRoutesTest {
                 0)));
 
         JsonNode status = server.pollUntil(
-                "/api/v1/status", answer -> answer.path("nodes").size() == 2);
+                "/api/v1/status", response -> response.path("nodes").size() == 2);
 
         JsonNode other = status.at("/nodes/0");
         assertThat(other.path("name").asText()).isEqualTo("gpu-2");
@@ -387,7 +387,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldMergeChangesHoweverManyThereAre() throws Exception {
+    void shouldCoalesceBurstsOfChangeEvents() throws Exception {
         WorkerView worker =
                 new WorkerView("merged/w0", "merged", 1, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 0, null, 1, 1);
         try (BufferedReader in = reader(stream("/api/v1/events?every=100", null))) {
@@ -481,22 +481,22 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldDescribeEveryRouteAndServeEveryDescribedOne() throws Exception {
-        HttpResponse<String> answer = server.send(server.request("/api/v1/openapi.json"));
-        JsonNode paths = json(answer).path("paths");
-        Set<String> described = new TreeSet<>();
+    void shouldServeExactlyTheRoutesInTheOpenApiSpec() throws Exception {
+        HttpResponse<String> response = server.send(server.request("/api/v1/openapi.json"));
+        JsonNode paths = json(response).path("paths");
+        Set<String> documented = new TreeSet<>();
         paths.fieldNames().forEachRemaining(path -> paths.path(path)
                 .fieldNames()
-                .forEachRemaining(method -> described.add(method.toUpperCase(java.util.Locale.ROOT) + " " + path)));
+                .forEachRemaining(method -> documented.add(method.toUpperCase(java.util.Locale.ROOT) + " " + path)));
         Set<String> served = new TreeSet<>();
         server.router.endpoints().stream()
                 .filter(endpoint -> !endpoint.template().startsWith("/ui")
                         && !endpoint.template().equals("/"))
                 .forEach(endpoint -> served.add(endpoint.method() + " " + endpoint.template()));
-        assertThat(served).isEqualTo(described);
+        assertThat(served).isEqualTo(documented);
 
         startRun();
-        for (String route : described) {
+        for (String route : documented) {
             String method = route.substring(0, route.indexOf(' '));
             String path = route.substring(route.indexOf(' ') + 1);
             int status = statusOf(
@@ -534,7 +534,7 @@ class ApiRoutesTest {
     }
 
     @Test
-    void shouldListNewestFirstAndByStateAPageAtATime() throws Exception {
+    void shouldSortFilterAndPaginateJobs() throws Exception {
         for (int i = 0; i < 5; i++) {
             server.post("/api/v1/jobs", submitBody());
         }

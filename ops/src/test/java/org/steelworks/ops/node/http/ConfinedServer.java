@@ -21,14 +21,14 @@ import org.steelworks.ops.remote.hub.HubSettings;
 /** A server with {@code steel.access} settings, a token of each role, and marker files that only an administrator may read. */
 final class ConfinedServer implements AutoCloseable {
     static final ObjectMapper JSON = new ObjectMapper();
-    static final String MARKER = "marker-7f3a91";
-    static final List<String> REWARD = List.of("/usr/bin/env", "reward", "--strict");
+    static final String SECRET_MARKER = "marker-7f3a91";
+    static final List<String> ALLOWED_REWARD_COMMAND = List.of("/usr/bin/env", "reward", "--strict");
     static final int MAX_PRIORITY = 5;
 
     /** The read root. It contains the node's folder and {@code HF_HOME}. */
-    final Path root;
+    final Path readRoot;
     /** The write root, inside the read root. */
-    final Path scratch;
+    final Path writeRoot;
     /** A folder outside all roots. */
     final Path outside;
 
@@ -36,24 +36,25 @@ final class ConfinedServer implements AutoCloseable {
     private final Map<Role, String> tokens = new EnumMap<>(Role.class);
 
     ConfinedServer(Path temp) throws Exception {
-        root = Files.createDirectories(temp.resolve("root"));
-        scratch = Files.createDirectories(root.resolve("scratch"));
-        outside = write(temp.resolve("outside/marker"), MARKER).getParent();
+        readRoot = Files.createDirectories(temp.resolve("root"));
+        writeRoot = Files.createDirectories(readRoot.resolve("scratch"));
+        outside = write(temp.resolve("outside/marker"), SECRET_MARKER).getParent();
         Map<String, Object> settings = Map.of(
-                "steel.access.read-roots", List.of(root.toString()),
-                "steel.access.write-roots", List.of(scratch.toString()),
-                "steel.access.reward-commands", List.of(REWARD),
+                "steel.access.read-roots", List.of(readRoot.toString()),
+                "steel.access.write-roots", List.of(writeRoot.toString()),
+                "steel.access.reward-commands", List.of(ALLOWED_REWARD_COMMAND),
                 "steel.access.max-priority", MAX_PRIORITY,
-                "steel.aeron.key-file", write(root.resolve("keys/link"), MARKER).toString());
+                "steel.aeron.key-file",
+                        write(readRoot.resolve("keys/link"), SECRET_MARKER).toString());
         server = new RunningServer(
-                Files.createDirectories(root.resolve("node")),
+                Files.createDirectories(readRoot.resolve("node")),
                 ConfigFactory.parseMap(settings),
                 new HubSettings(
-                        Map.of("HF_HOME", root.resolve("hf").toString(), "HF_HUB_OFFLINE", "1"), Duration.ZERO));
+                        Map.of("HF_HOME", readRoot.resolve("hf").toString(), "HF_HUB_OFFLINE", "1"), Duration.ZERO));
         for (Role role : Role.values()) {
             tokens.put(role, token(role.key() + "-1", role));
         }
-        write(root.resolve("model/config.json"), "{}");
+        write(readRoot.resolve("model/config.json"), "{}");
     }
 
     static Path write(Path file, String text) throws IOException {
@@ -72,15 +73,15 @@ final class ConfinedServer implements AutoCloseable {
     }
 
     /** Returns a valid SFT recipe with {@code data} as its training data path. */
-    String sft(Object data) {
+    String sftRecipe(Object data) {
         return "kind: sft\nmodel: {init: '%s'}\ndata: {train: [{path: '%s'}]}\ntrain: {steps: 1, global_batch: 8}\n"
-                .formatted(root.resolve("model"), data);
+                .formatted(readRoot.resolve("model"), data);
     }
 
     /**
      * @param fields alternating field names and values. The field {@code key} is sent as the Idempotency-Key header.
      */
-    Answer submit(String token, Object recipe, Object... fields) throws Exception {
+    ApiResponse submit(String token, Object recipe, Object... fields) throws Exception {
         Map<String, Object> body = new HashMap<>(Map.of("recipe", recipe.toString()));
         for (int i = 0; i < fields.length; i += 2) {
             body.put((String) fields[i], fields[i + 1] instanceof Path path ? path.toString() : fields[i + 1]);
@@ -92,30 +93,30 @@ final class ConfinedServer implements AutoCloseable {
         return send(token, request, body);
     }
 
-    Answer post(String token, String path, Map<String, ?> body) throws Exception {
+    ApiResponse post(String token, String path, Map<String, ?> body) throws Exception {
         return send(token, server.request(path), body);
     }
 
-    private Answer send(String token, HttpRequest.Builder request, Map<String, ?> body) throws Exception {
+    private ApiResponse send(String token, HttpRequest.Builder request, Map<String, ?> body) throws Exception {
         HttpResponse<String> response = server.send(request.header("Authorization", "Bearer " + token)
                 .POST(HttpRequest.BodyPublishers.ofString(JSON.writeValueAsString(body))));
-        return new Answer(response.statusCode(), JSON.readTree(response.body()));
+        return new ApiResponse(response.statusCode(), JSON.readTree(response.body()));
     }
 
-    record Answer(int status, JsonNode body) {
-        Answer is(int expected) {
+    record ApiResponse(int status, JsonNode body) {
+        ApiResponse hasStatus(int expected) {
             assertThat(status).as(body.toString()).isEqualTo(expected);
             return this;
         }
 
-        Answer quotesNothing() {
-            assertThat(body.toString()).doesNotContain(MARKER);
+        ApiResponse leaksNoSecret() {
+            assertThat(body.toString()).doesNotContain(SECRET_MARKER);
             return this;
         }
 
         /** @param setting the key under {@code steel.access} that the hint must name */
-        Answer forbidden(String setting) {
-            is(403).quotesNothing();
+        ApiResponse isForbiddenBy(String setting) {
+            hasStatus(403).leaksNoSecret();
             assertThat(text("hint")).contains("steel.access." + setting);
             return this;
         }

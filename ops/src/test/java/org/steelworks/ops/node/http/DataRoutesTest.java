@@ -25,7 +25,7 @@ import org.steelworks.core.job.RunCommand;
 @Timeout(60)
 class DataRoutesTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String DATA = "/api/v1/jobs/pretrain-0001/data";
+    private static final String DATA_PATH = "/api/v1/jobs/pretrain-0001/data";
     private static final JobAnswer ADDED = new JobAnswer.DataAdded(new JobId("pretrain-0001"), 0, 3, 40);
     private static final JobAnswer REFUSED = new JobAnswer.Refused(JobAnswer.Cause.DATA_REFUSED, "it is 坏", "Pack");
 
@@ -51,12 +51,12 @@ class DataRoutesTest {
         server.close();
     }
 
-    private CompletableFuture<HttpResponse<String>> add(String prefer) {
-        HttpRequest.Builder request = server.request(DATA)
+    private CompletableFuture<HttpResponse<String>> postAddData(String preferHeader) {
+        HttpRequest.Builder request = server.request(DATA_PATH)
                 .header("Authorization", "Bearer " + server.admin)
                 .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/数据/more\"]}"));
-        if (prefer != null) {
-            request.header("Prefer", prefer);
+        if (preferHeader != null) {
+            request.header("Prefer", preferHeader);
         }
         return server.client().sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
     }
@@ -71,7 +71,7 @@ class DataRoutesTest {
 
     @Test
     void shouldReturnAPollingUrlImmediately() throws Exception {
-        HttpResponse<String> accepted = add("respond-async").get(20, TimeUnit.SECONDS);
+        HttpResponse<String> accepted = postAddData("respond-async").get(20, TimeUnit.SECONDS);
         assertThat(accepted.statusCode()).isEqualTo(202);
         assertThat(json(accepted).path("state").asText()).isEqualTo("working");
         String location = accepted.headers().firstValue("Location").orElseThrow();
@@ -85,7 +85,7 @@ class DataRoutesTest {
         assertThat(done.at("/result/shards").asInt()).isEqualTo(3);
         assertThat(done.at("/result/blocks").asInt()).isEqualTo(40);
 
-        CompletableFuture<HttpResponse<String>> pending = add("respond-async, wait=20");
+        CompletableFuture<HttpResponse<String>> pending = postAddData("respond-async, wait=20");
         nextCommand().replyTo().tell(ADDED);
         assertThat(json(pending.get(20, TimeUnit.SECONDS)).path("shards").asInt())
                 .as("the change completed within the requested wait")
@@ -94,55 +94,59 @@ class DataRoutesTest {
 
     @Test
     void shouldReportARefusalWhenPolled() throws Exception {
-        HttpResponse<String> accepted = add("respond-async").get(20, TimeUnit.SECONDS);
+        HttpResponse<String> accepted = postAddData("respond-async").get(20, TimeUnit.SECONDS);
         nextCommand().replyTo().tell(REFUSED);
 
-        JsonNode end = server.pollUntil(
+        JsonNode finalStatus = server.pollUntil(
                 accepted.headers().firstValue("Location").orElseThrow(),
                 change -> !change.path("state").asText().equals("working"));
 
-        assertThat(end.path("state").asText()).isEqualTo("refused");
-        assertThat(end.at("/problem/detail").asText()).isEqualTo("it is 坏");
-        assertThat(end.at("/problem/code").asText()).isEqualTo("STEEL-2009");
+        assertThat(finalStatus.path("state").asText()).isEqualTo("refused");
+        assertThat(finalStatus.at("/problem/detail").asText()).isEqualTo("it is 坏");
+        assertThat(finalStatus.at("/problem/code").asText()).isEqualTo("STEEL-2009");
         assertThat(server.get("/api/v1/jobs/pretrain-0001/changes/none").statusCode())
                 .isEqualTo(404);
     }
 
     @Test
     void shouldRespondToSynchronousClientsAfterALongWait() throws Exception {
-        CompletableFuture<HttpResponse<String>> quick = add(null);
+        CompletableFuture<HttpResponse<String>> quick = postAddData(null);
         nextCommand().replyTo().tell(REFUSED);
         assertThat(quick.get(20, TimeUnit.SECONDS).statusCode()).isEqualTo(422);
 
         CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
                 .sendAsync(
-                        server.request(DATA)
+                        server.request(DATA_PATH)
                                 .header("Authorization", "Bearer " + server.admin)
                                 .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
                                 .build(),
                         HttpResponse.BodyHandlers.ofInputStream());
         RunCommand.AddData command = nextCommand();
-        HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
-        assertThat(head.statusCode()).as("headers are sent before the change completes").isEqualTo(202);
+        HttpResponse<java.io.InputStream> streamingResponse = slow.get(20, TimeUnit.SECONDS);
+        assertThat(streamingResponse.statusCode())
+                .as("headers are sent before the change completes")
+                .isEqualTo(202);
         command.replyTo().tell(ADDED);
-        assertThat(JSON.readTree(head.body()).path("shards").asInt()).isEqualTo(3);
+        assertThat(JSON.readTree(streamingResponse.body()).path("shards").asInt())
+                .isEqualTo(3);
     }
 
     @Test
     void shouldAbortTheResponseOnALateRefusal() throws Exception {
         CompletableFuture<HttpResponse<java.io.InputStream>> slow = server.client()
                 .sendAsync(
-                        server.request(DATA)
+                        server.request(DATA_PATH)
                                 .header("Authorization", "Bearer " + server.admin)
                                 .POST(HttpRequest.BodyPublishers.ofString("{\"paths\": [\"/more\"]}"))
                                 .build(),
                         HttpResponse.BodyHandlers.ofInputStream());
         RunCommand.AddData command = nextCommand();
-        HttpResponse<java.io.InputStream> head = slow.get(20, TimeUnit.SECONDS);
+        HttpResponse<java.io.InputStream> streamingResponse = slow.get(20, TimeUnit.SECONDS);
         command.replyTo().tell(REFUSED);
 
-        assertThatThrownBy(() -> head.body().readAllBytes()).isInstanceOf(IOException.class);
-        JsonNode change = json(server.get(head.headers().firstValue("Location").orElseThrow()));
+        assertThatThrownBy(() -> streamingResponse.body().readAllBytes()).isInstanceOf(IOException.class);
+        JsonNode change = json(
+                server.get(streamingResponse.headers().firstValue("Location").orElseThrow()));
         assertThat(change.path("state").asText()).isEqualTo("refused");
     }
 }

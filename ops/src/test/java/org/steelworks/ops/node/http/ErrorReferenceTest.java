@@ -22,7 +22,7 @@ class ErrorReferenceTest {
     private static final Pattern CODE = Pattern.compile("STEEL-[0-9]{4}");
 
     private final ReferencePage page = new ReferencePage("Error codes");
-    private final List<String> listed = new ArrayList<>();
+    private final List<String> documentedCodes = new ArrayList<>();
 
     @Test
     void shouldDocumentEveryCode() throws IOException {
@@ -31,29 +31,29 @@ class ErrorReferenceTest {
         page.heading(2, "Recipes");
         page.table("Code", "Meaning");
         for (RecipeProblem.Code code : RecipeProblem.Code.values()) {
-            listed.add(code.number());
+            documentedCodes.add(code.number());
             page.row(code(code.number()), meaning(code));
         }
         problems(
                 "Job scheduler",
                 Stream.of(JobAnswer.Cause.values()).map(cause -> Problem.of(new JobAnswer.Refused(cause, "", ""))));
         problems("HTTP API", Stream.of(ErrorCode.values()).map(code -> code.problem("", "")));
-        exitCodes();
+        addExitCodeTable();
 
-        assertThat(listed).doesNotHaveDuplicates().containsAll(codesInSources());
-        page.assertStoredAs("errors.md");
+        assertThat(documentedCodes).doesNotHaveDuplicates().containsAll(codesInSources());
+        page.assertMatchesFile("errors.md");
     }
 
     private void problems(String title, Stream<Problem> problems) {
         page.heading(2, title);
         page.table("Code", "HTTP status", "Meaning");
         for (Problem problem : problems.toList()) {
-            listed.add(problem.code());
+            documentedCodes.add(problem.code());
             page.row(code(problem.code()), Integer.toString(problem.status()), problem.title());
         }
     }
 
-    private void exitCodes() {
+    private void addExitCodeTable() {
         page.heading(2, "Exit codes");
         page.table("Code", "Meaning");
         page.row("0", "Success");
@@ -83,7 +83,7 @@ class ErrorReferenceTest {
         for (String module : List.of("cluster-core/model", "cluster-core", "ops")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    CODE.matcher(Files.readString(file)).results().forEach(found -> codes.add(found.group()));
+                    CODE.matcher(Files.readString(file)).results().forEach(match -> codes.add(match.group()));
                 }
             }
         }

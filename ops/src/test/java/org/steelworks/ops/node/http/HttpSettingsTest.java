@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class HttpSettingsTest {
-    private static HttpSettings with(Map<String, Object> values) {
+    private static HttpSettings settingsWith(Map<String, Object> values) {
         return HttpSettings.from(ConfigFactory.parseMap(values).withFallback(ConfigFactory.defaultReference()));
     }
 
@@ -29,7 +29,7 @@ class HttpSettingsTest {
                         "body-timeout",
                         "idle-timeout");
 
-        HttpSettings settings = with(Map.of(
+        HttpSettings settings = settingsWith(Map.of(
                 "steel.http.host", "localhost",
                 "steel.http.port", 7601,
                 "steel.http.max-connections", 5,
@@ -45,13 +45,13 @@ class HttpSettingsTest {
 
     @Test
     void shouldRefuseToListenBeyondLoopbackWithoutTls() {
-        assertThatThrownBy(() -> with(Map.of("steel.http.host", "0.0.0.0")))
+        assertThatThrownBy(() -> settingsWith(Map.of("steel.http.host", "0.0.0.0")))
                 .hasMessageContaining("steel.http.host")
                 .hasMessageContaining("TLS");
     }
 
     @Test
-    void shouldNeedAKeyForOtherMachines() {
+    void shouldRequireAKeyStoreForTheExternalListener() {
         Config config = ConfigFactory.parseMap(Map.of("steel.http.tls.host", "10.0.0.1"))
                 .withFallback(ConfigFactory.defaultReference());
 
@@ -66,7 +66,7 @@ class HttpSettingsTest {
 
     @Test
     void shouldNameTheKeyStoreThatCannotBeRead() {
-        assertThatThrownBy(() -> with(Map.of("steel.http.tls.key-store", "/none.p12")))
+        assertThatThrownBy(() -> settingsWith(Map.of("steel.http.tls.key-store", "/none.p12")))
                 .hasMessageContaining("/none.p12");
     }
 }

@@ -38,24 +38,24 @@ public final class OpenApiContract {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        JsonNode closed = document.deepCopy();
-        close(closed);
+        JsonNode strictDocument = document.deepCopy();
+        forbidExtraProperties(strictDocument);
         factory = JsonSchemaFactory.getInstance(
                 SpecVersion.VersionFlag.V202012, builder -> builder.metaSchema(OpenApi31.getInstance())
                         .defaultMetaSchemaIri(OpenApi31.getInstance().getIri())
-                        .schemaLoaders(loaders -> loaders.schemas(Map.of(LOCATION, closed.toString()))));
+                        .schemaLoaders(loaders -> loaders.schemas(Map.of(LOCATION, strictDocument.toString()))));
     }
 
     /**
      * Forbids extra properties at every reference to a named schema, except where another schema extends it with allOf.
      */
-    private static void close(JsonNode node) {
+    private static void forbidExtraProperties(JsonNode node) {
         if (node.path("$ref").asText().startsWith("#/components/schemas/")) {
             ((ObjectNode) node).put("unevaluatedProperties", false);
         }
         for (JsonNode child : node) {
             if (!child.equals(node.get("allOf"))) {
-                close(child);
+                forbidExtraProperties(child);
             }
         }
     }
@@ -77,15 +77,15 @@ public final class OpenApiContract {
                 .map(item -> "/paths/" + escaped(item.getKey()) + "/" + verb)
                 .findFirst()
                 .orElse(null);
-        List<String> found;
+        List<String> messages;
         if (operation == null) {
-            found = status == 404 || status == 405 ? List.of() : List.of("the operation is not documented");
+            messages = status == 404 || status == 405 ? List.of() : List.of("the operation is not documented");
         } else {
             String exact = operation + "/responses/" + status;
             String range = operation + "/responses/" + status / 100 + "XX";
-            found = violations(document.at(exact).isMissingNode() ? range : exact, mediaType, body);
+            messages = violations(document.at(exact).isMissingNode() ? range : exact, mediaType, body);
         }
-        return found.stream()
+        return messages.stream()
                 .map(violation -> method + " " + path + " " + status + ": " + violation)
                 .toList();
     }

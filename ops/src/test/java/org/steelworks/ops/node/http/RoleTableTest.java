@@ -2,7 +2,7 @@ package org.steelworks.ops.node.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.ops.node.http.ConfinedServer.JSON;
-import static org.steelworks.ops.node.http.ConfinedServer.MARKER;
+import static org.steelworks.ops.node.http.ConfinedServer.SECRET_MARKER;
 import static org.steelworks.ops.node.http.ConfinedServer.write;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.recipe.RecipeSchema;
-import org.steelworks.ops.node.http.ConfinedServer.Answer;
+import org.steelworks.ops.node.http.ConfinedServer.ApiResponse;
 
 /**
  * Tests authorization for every role on every route, and on every recipe key that holds a path or a command. New routes
@@ -88,7 +88,7 @@ class RoleTableTest {
             """;
 
     /** Free-text keys that hold neither a path nor a command. */
-    private static final Set<String> PLAIN_TEXT = Set.of(
+    private static final Set<String> PLAIN_TEXT_KEYS = Set.of(
             "data.system",
             "train.optimizer.no_decay",
             "eval.tasks",
@@ -106,7 +106,7 @@ class RoleTableTest {
             "data.fields.system",
             "data.fields.tools");
 
-    private enum Use {
+    private enum AccessKind {
         READS_FOLDER,
         READS_FILE,
         WRITES,
@@ -118,45 +118,47 @@ class RoleTableTest {
      *
      * @param shape the key's value in JSON, with {@code %s} for the path or the command
      */
-    private record Key(String kind, String name, Use use, String shape) {
-        Key(String kind, String name, Use use) {
+    private record Key(String kind, String name, AccessKind use, String shape) {
+        Key(String kind, String name, AccessKind use) {
             this(kind, name, use, "%s");
         }
     }
 
     private static final String SOURCES = "[{\"path\": %s}]";
     private static final List<Key> KEYS = List.of(
-            new Key("pipeline", "stages", Use.READS_FILE, "[%s]"),
-            new Key("pretrain", "model.config", Use.READS_FILE),
-            new Key("pretrain", "model.init", Use.READS_FOLDER),
-            new Key("pretrain", "model.tokenizer", Use.READS_FOLDER),
-            new Key("pretrain", "data.train", Use.READS_FOLDER, SOURCES),
-            new Key("pretrain", "data.validation", Use.READS_FOLDER, SOURCES),
-            new Key("pretrain", "checkpoint.dir", Use.WRITES),
-            new Key("sft", "model.init", Use.READS_FOLDER),
-            new Key("sft", "model.tokenizer", Use.READS_FOLDER),
-            new Key("sft", "data.train", Use.READS_FILE, SOURCES),
-            new Key("sft", "data.validation", Use.READS_FOLDER, SOURCES),
-            new Key("sft", "fork.run", Use.READS_FOLDER),
-            new Key("dpo", "dpo.reference", Use.READS_FOLDER),
-            new Key("grpo", "grpo.reward.command", Use.RUNS),
-            new Key("prepare", "prepare.in", Use.READS_FOLDER, "[%s]"),
-            new Key("prepare", "prepare.recipe", Use.READS_FILE),
-            new Key("prepare", "prepare.out", Use.WRITES),
-            new Key("eval", "eval.model", Use.READS_FOLDER),
-            new Key("eval", "eval.tokenizer", Use.READS_FOLDER),
-            new Key("eval", "eval.data", Use.READS_FOLDER),
-            new Key("verify", "verify.run", Use.READS_FOLDER),
-            new Key("verify", "verify.checkpoints", Use.READS_FOLDER));
+            new Key("pipeline", "stages", AccessKind.READS_FILE, "[%s]"),
+            new Key("pretrain", "model.config", AccessKind.READS_FILE),
+            new Key("pretrain", "model.init", AccessKind.READS_FOLDER),
+            new Key("pretrain", "model.tokenizer", AccessKind.READS_FOLDER),
+            new Key("pretrain", "data.train", AccessKind.READS_FOLDER, SOURCES),
+            new Key("pretrain", "data.validation", AccessKind.READS_FOLDER, SOURCES),
+            new Key("pretrain", "checkpoint.dir", AccessKind.WRITES),
+            new Key("sft", "model.init", AccessKind.READS_FOLDER),
+            new Key("sft", "model.tokenizer", AccessKind.READS_FOLDER),
+            new Key("sft", "data.train", AccessKind.READS_FILE, SOURCES),
+            new Key("sft", "data.validation", AccessKind.READS_FOLDER, SOURCES),
+            new Key("sft", "fork.run", AccessKind.READS_FOLDER),
+            new Key("dpo", "dpo.reference", AccessKind.READS_FOLDER),
+            new Key("grpo", "grpo.reward.command", AccessKind.RUNS),
+            new Key("prepare", "prepare.in", AccessKind.READS_FOLDER, "[%s]"),
+            new Key("prepare", "prepare.recipe", AccessKind.READS_FILE),
+            new Key("prepare", "prepare.out", AccessKind.WRITES),
+            new Key("eval", "eval.model", AccessKind.READS_FOLDER),
+            new Key("eval", "eval.tokenizer", AccessKind.READS_FOLDER),
+            new Key("eval", "eval.data", AccessKind.READS_FOLDER),
+            new Key("verify", "verify.run", AccessKind.READS_FOLDER),
+            new Key("verify", "verify.checkpoints", AccessKind.READS_FOLDER));
 
     private static ConfinedServer cluster;
     private static Path run;
-    private static final AtomicInteger FOLDERS = new AtomicInteger();
+    private static final AtomicInteger FOLDER_COUNTER = new AtomicInteger();
 
     @BeforeAll
     static void start(@TempDir Path temp) throws Exception {
         cluster = new ConfinedServer(temp);
-        run = write(cluster.scratch.resolve("run/recipe.resolved.yaml"), cluster.sft(cluster.root.resolve("model")))
+        run = write(
+                        cluster.writeRoot.resolve("run/recipe.resolved.yaml"),
+                        cluster.sftRecipe(cluster.readRoot.resolve("model")))
                 .getParent();
     }
 
@@ -167,15 +169,15 @@ class RoleTableTest {
 
     @Test
     void shouldLetEachRoleUseItsRoutesAndNoOthers() throws Exception {
-        Map<String, String> lowest = new TreeMap<>();
-        ROUTES.lines().map(line -> line.split(" +", 2)).forEach(line -> lowest.put(line[1], line[0]));
+        Map<String, String> minRoleByRoute = new TreeMap<>();
+        ROUTES.lines().map(line -> line.split(" +", 2)).forEach(line -> minRoleByRoute.put(line[1], line[0]));
         assertThat(cluster.server.router.endpoints())
                 .extracting(endpoint -> endpoint.method() + " " + endpoint.template())
                 .as("every route needs a line in ROUTES")
-                .containsExactlyInAnyOrderElementsOf(lowest.keySet());
+                .containsExactlyInAnyOrderElementsOf(minRoleByRoute.keySet());
 
-        List<String> order = List.of("anyone", "viewer", "submitter", "operator", "admin");
-        for (var route : lowest.entrySet()) {
+        List<String> rolesByPrivilege = List.of("anyone", "viewer", "submitter", "operator", "admin");
+        for (var route : minRoleByRoute.entrySet()) {
             if (route.getValue().equals("anyone")) {
                 // The login route rejects the empty request body.
                 assertThat(status(route.getKey(), null))
@@ -186,7 +188,7 @@ class RoleTableTest {
             // pages redirect to the login form
             assertThat(status(route.getKey(), null)).as(route.getKey()).isIn(401, 303);
             for (Role role : Role.values()) {
-                boolean allowed = order.indexOf(role.key()) >= order.indexOf(route.getValue());
+                boolean allowed = rolesByPrivilege.indexOf(role.key()) >= rolesByPrivilege.indexOf(route.getValue());
                 assertThat(status(route.getKey(), cluster.token(role)))
                         .as(role + " " + route.getKey())
                         .isIn(allowed ? List.of(200, 400, 404) : List.of(403));
@@ -211,23 +213,23 @@ class RoleTableTest {
 
     @Test
     void shouldListEveryKeyThatTakesFreeText() throws Exception {
-        Set<String> free = new TreeSet<>();
-        addFreeText("", JSON.readTree(RecipeSchema.json()), free);
-        assertThat(free.remove("checkpoint.mirror"))
+        Set<String> freeTextKeys = new TreeSet<>();
+        collectFreeTextKeys("", JSON.readTree(RecipeSchema.json()), freeTextKeys);
+        assertThat(freeTextKeys.remove("checkpoint.mirror"))
                 .as("takes only S3 URLs, which JobInputsTest covers")
                 .isTrue();
-        assertThat(free)
+        assertThat(freeTextKeys)
                 .as("every key that takes free text needs a line in KEYS or in PLAIN_TEXT")
-                .isEqualTo(new TreeSet<>(Stream.concat(KEYS.stream().map(Key::name), PLAIN_TEXT.stream())
+                .isEqualTo(new TreeSet<>(Stream.concat(KEYS.stream().map(Key::name), PLAIN_TEXT_KEYS.stream())
                         .toList()));
     }
 
-    private static void addFreeText(String prefix, JsonNode section, Set<String> free) {
+    private static void collectFreeTextKeys(String prefix, JsonNode section, Set<String> freeTextKeys) {
         section.path("properties").fields().forEachRemaining(key -> {
             if (key.getValue().has("properties") && !key.getValue().has("description")) {
-                addFreeText(prefix + key.getKey() + ".", key.getValue(), free);
+                collectFreeTextKeys(prefix + key.getKey() + ".", key.getValue(), freeTextKeys);
             } else if (key.getValue().findValues("type").toString().contains("\"string\"")) {
-                free.add(prefix + key.getKey());
+                freeTextKeys.add(prefix + key.getKey());
             }
         });
     }
@@ -238,76 +240,80 @@ class RoleTableTest {
 
     @ParameterizedTest
     @MethodSource("keys")
-    void shouldConfineAKeyForEveryRoleBelowAdmin(Key key) throws Exception {
+    void shouldEnforceAllowlistsForNonAdminRoles(Key key) throws Exception {
         for (Role role : List.of(Role.SUBMITTER, Role.OPERATOR)) {
-            submit(role, key, true).is(202);
+            submit(role, key, true).hasStatus(202);
             String setting =
                     switch (key.use()) {
                         case READS_FILE, READS_FOLDER -> "read-roots";
                         case WRITES -> "write-roots";
                         case RUNS -> "reward-commands";
                     };
-            assertThat(submit(role, key, false).forbidden(setting).text("detail"))
+            assertThat(submit(role, key, false).isForbiddenBy(setting).text("detail"))
                     .startsWith(key.name());
         }
-        submit(Role.VIEWER, key, true).is(403);
-        submit(Role.ADMIN, key, false).is(202);
+        submit(Role.VIEWER, key, true).hasStatus(403);
+        submit(Role.ADMIN, key, false).hasStatus(202);
     }
 
     @ParameterizedTest
     @MethodSource("keys")
-    void shouldConfineAKeyInTheStagesOfAPipeline(Key key) throws Exception {
+    void shouldEnforceAllowlistsInPipelineStages(Key key) throws Exception {
         if (Set.of("pipeline", "prepare", "verify").contains(key.kind())) {
             String nested = "kind: pipeline\nstages: [" + recipe(key, value(key, cluster.outside)) + "]";
-            cluster.submit(cluster.token(Role.SUBMITTER), nested).is(422).quotesNothing();
+            cluster.submit(cluster.token(Role.SUBMITTER), nested).hasStatus(422).leaksNoSecret();
             return;
         }
         String stage = recipe(key, value(key, cluster.outside));
-        for (Object given : List.of(stage, write(cluster.root.resolve("stage.yaml"), stage))) {
-            Answer answer = cluster.submit(cluster.token(Role.SUBMITTER), "kind: pipeline\nstages: [" + given + "]");
-            assertThat(answer.is(403).text("detail")).startsWith("stages.1." + key.name());
+        for (Object stageEntry : List.of(stage, write(cluster.readRoot.resolve("stage.yaml"), stage))) {
+            ApiResponse answer =
+                    cluster.submit(cluster.token(Role.SUBMITTER), "kind: pipeline\nstages: [" + stageEntry + "]");
+            assertThat(answer.hasStatus(403).text("detail")).startsWith("stages.1." + key.name());
         }
     }
 
     static Stream<Key> readingKeys() {
-        return KEYS.stream().filter(key -> key.use() == Use.READS_FILE || key.use() == Use.READS_FOLDER);
+        return KEYS.stream().filter(key -> key.use() == AccessKind.READS_FILE || key.use() == AccessKind.READS_FOLDER);
     }
 
     @ParameterizedTest
     @MethodSource("readingKeys")
-    void shouldResolveLinksAndNotRevealWhatExists(Key key) throws Exception {
-        Path links = Files.createDirectories(cluster.scratch.resolve("links-" + FOLDERS.incrementAndGet()));
-        Path target = cluster.outside.resolve("target-" + FOLDERS.get());
+    void shouldResolveSymlinksWithoutRevealingWhetherTargetsExist(Key key) throws Exception {
+        Path links = Files.createDirectories(cluster.writeRoot.resolve("links-" + FOLDER_COUNTER.incrementAndGet()));
+        Path target = cluster.outside.resolve("target-" + FOLDER_COUNTER.get());
         Path link = Files.createSymbolicLink(links.resolve("link"), links.relativize(target));
         List<Path> paths =
-                List.of(target, cluster.root.resolve("../outside").resolve(target.getFileName()), link, links);
+                List.of(target, cluster.readRoot.resolve("../outside").resolve(target.getFileName()), link, links);
 
-        List<String> absent = refusals(key, paths);
-        write(key.use() == Use.READS_FILE ? target : target.resolve("config.json"), MARKER);
-        assertThat(refusals(key, paths)).isEqualTo(absent);
+        List<String> errorsWhileMissing = denialMessages(key, paths);
+        write(key.use() == AccessKind.READS_FILE ? target : target.resolve("config.json"), SECRET_MARKER);
+        assertThat(denialMessages(key, paths)).isEqualTo(errorsWhileMissing);
     }
 
-    private static List<String> refusals(Key key, List<Path> paths) throws Exception {
+    private static List<String> denialMessages(Key key, List<Path> paths) throws Exception {
         List<String> details = new ArrayList<>();
         for (Path path : paths) {
-            Answer answer = cluster.submit(cluster.token(Role.SUBMITTER), recipe(key, path.toString()));
-            details.add(answer.forbidden("read-roots").text("detail"));
+            ApiResponse answer = cluster.submit(cluster.token(Role.SUBMITTER), recipe(key, path.toString()));
+            details.add(answer.isForbiddenBy("read-roots").text("detail"));
         }
         return details;
     }
 
-    private static Answer submit(Role role, Key key, boolean allowed) throws Exception {
-        Path dir = cluster.scratch.resolve("job-" + FOLDERS.incrementAndGet());
-        Path folder = !allowed ? cluster.outside : key.use() == Use.WRITES ? dir : cluster.scratch;
+    private static ApiResponse submit(Role role, Key key, boolean allowed) throws Exception {
+        Path dir = cluster.writeRoot.resolve("job-" + FOLDER_COUNTER.incrementAndGet());
+        Path folder = !allowed ? cluster.outside : key.use() == AccessKind.WRITES ? dir : cluster.writeRoot;
         return cluster.submit(cluster.token(role), recipe(key, value(key, folder)), "dir", dir);
     }
 
     /** Creates a valid value for the key, using a path inside {@code folder}. */
     private static Object value(Key key, Path folder) throws Exception {
         Path path = folder.resolve(key.kind() + "-" + key.name());
-        String sft = cluster.sft(cluster.root.resolve("model"));
+        String sft = cluster.sftRecipe(cluster.readRoot.resolve("model"));
         return switch (key.use()) {
-            case RUNS -> folder.equals(cluster.outside) ? List.of("/usr/bin/env", "reward") : ConfinedServer.REWARD;
+            case RUNS ->
+                folder.equals(cluster.outside)
+                        ? List.of("/usr/bin/env", "reward")
+                        : ConfinedServer.ALLOWED_REWARD_COMMAND;
             case WRITES -> path.toString();
             case READS_FILE ->
                 write(path, key.name().equals("prepare.recipe") ? "process: [clean_email_mapper: {}]" : sft)
@@ -323,7 +329,7 @@ class RoleTableTest {
     private static String recipe(Key key, Object value) throws Exception {
         String data = "'data': {'train': [{'path': 'MODEL'}], 'sequence_length': 8}, ";
         String train = "'train': {'steps': 1, 'global_batch': 8}";
-        String rest =
+        String baseRecipe =
                 switch (key.kind()) {
                     case "pretrain" -> "'model': {'config': 'MODEL/config.json'}, " + data + train;
                     case "sft", "dpo" -> "'model': {'init': 'MODEL'}, " + data + train;
@@ -336,8 +342,9 @@ class RoleTableTest {
                     default -> "";
                 };
         ObjectNode recipe = (ObjectNode) JSON.readTree("{"
-                + rest.replace('\'', '"')
-                        .replace("MODEL", cluster.root.resolve("model").toString()) + "}");
+                + baseRecipe
+                        .replace('\'', '"')
+                        .replace("MODEL", cluster.readRoot.resolve("model").toString()) + "}");
         recipe.put("kind", key.kind());
         ObjectNode section = recipe;
         List<String> parts = List.of(key.name().split("\\."));

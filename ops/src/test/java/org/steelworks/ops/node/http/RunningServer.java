@@ -73,7 +73,7 @@ public final class RunningServer implements AutoCloseable {
 
     private final ActorTestKit kit;
     private final HttpServer server;
-    private final CheckedResponses responses = new CheckedResponses();
+    private final OpenApiResponseChecker responses = new OpenApiResponseChecker();
     private final HttpClient client = HttpClient.newHttpClient();
     public final Path folder;
     public final Tokens tokens;
@@ -112,12 +112,12 @@ public final class RunningServer implements AutoCloseable {
     private RunningServer(Path folder, Clock boardClock, Config overrides, HubSettings hub) throws Exception {
         this.folder = folder;
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        Config root = overrides
+        Config config = overrides
                 .withFallback(ConfigFactory.parseMap(Map.of("steel.http.port", 0)))
                 .withFallback(ConfigFactory.load());
-        JobSettings jobs = JobSettings.from(root, folder);
+        JobSettings jobs = JobSettings.from(config, folder);
         JournalSchema.ensure(jobs.database());
-        kit = ActorTestKit.create("http", jobs.pekkoConfig().withFallback(root));
+        kit = ActorTestKit.create("http", jobs.pekkoConfig().withFallback(config));
         scheduler = kit.spawn(JobScheduler.create(
                 jobs,
                 new RecipeReader(path -> MODEL),
@@ -136,7 +136,7 @@ public final class RunningServer implements AutoCloseable {
         admin = Files.readString(tokens.tokenFile()).strip();
         var state = StatusBoard.source(board, kit.system());
         uploads = new Uploads(
-                new UploadStore(UploadSettings.from(root, jobs.dir()), Clock.systemUTC()),
+                new UploadStore(UploadSettings.from(config, jobs.dir()), Clock.systemUTC()),
                 new UploadReferences(kit.system(), scheduler),
                 UploadReplicator.NONE);
         RunCurves curves = new RunCurves();
@@ -148,15 +148,15 @@ public final class RunningServer implements AutoCloseable {
                 curves,
                 folder,
                 tokens,
-                (recipe, name, at, confined) -> recipeCheckResult,
-                new AccessControl(AccessSettings.from(root, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
+                (recipe, name, baseDir, confined) -> recipeCheckResult,
+                new AccessControl(AccessSettings.from(config, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
                 uploads);
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());
         Dashboard dashboard = new Dashboard(kit.system(), state, curves, api.history(), tokens, false);
         endpoints.addAll(dashboard.endpoints());
         endpoints.addAll(
                 new DownloadRoute(kit.system(), scheduler, state, kit.spawn(DownloadHost.create())).endpoints());
-        HttpSettings settings = HttpSettings.from(root);
+        HttpSettings settings = HttpSettings.from(config);
         router = new Router(
                 endpoints,
                 tokens,
@@ -165,7 +165,7 @@ public final class RunningServer implements AutoCloseable {
                 dashboard::problemPage,
                 "test",
                 new AuditLog(folder, Clock.systemUTC()));
-        server = HttpServer.bind(kit.system(), settings, responses.checking(router::handle))
+        server = HttpServer.bind(kit.system(), settings, responses.wrap(router::handle))
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
     }
@@ -196,7 +196,7 @@ public final class RunningServer implements AutoCloseable {
     }
 
     /** Stops the scheduler, to simulate the loss of its machine. */
-    public void loseScheduler() {
+    public void stopScheduler() {
         kit.stop(scheduler, Duration.ofSeconds(20));
     }
 

@@ -29,7 +29,7 @@ import org.steelworks.ops.platform.machine.Processors;
 /** Pins the API's field names, their order, nulls and number formats. */
 class StatusJsonTest {
     private static final Reason KILLED = ReasonCode.KILLED_ON_REQUEST.of().withDetail(Reason.plain("by ada"));
-    private static final JobView FULL = new JobView(
+    private static final JobView FULL_JOB = new JobView(
             new JobId("sft-0001"),
             "tea",
             "sft",
@@ -49,7 +49,7 @@ class StatusJsonTest {
             new JobOwner("ada", 1, 2, "0123456789ab", true),
             13,
             new JobView.Training(List.of(), "cpu", 14));
-    private static final JobView BARE = new JobView(
+    private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",
             "eval",
@@ -78,7 +78,7 @@ class StatusJsonTest {
             List.of(
                     new WorkerView("w1", "a", 1, "cpu", "sft-0001", WorkerView.State.STARTING, 2, 3, 4, KILLED, 5, 6),
                     new WorkerView("w2", "b", 0, "cpu", null, WorkerView.State.STARTING, 0, 0, 0, null, 0, 0)),
-            List.of(FULL, BARE),
+            List.of(FULL_JOB, MINIMAL_JOB),
             List.of(
                     new ActorView("/x", "feed", "a", ActorView.State.RUNNING, 1, 2, 3, "failed", 4, 5, 6),
                     new ActorView("/y", "feed", "b", ActorView.State.RUNNING, 0, 0, 0, null, 0, 0, 0)),
@@ -116,8 +116,8 @@ class StatusJsonTest {
         String replies = Stream.of(
                         StatusJson.status(CLUSTER),
                         StatusJson.actors(CLUSTER),
-                        StatusJson.job(FULL),
-                        change(StatusChange.Subject.JOB, BARE),
+                        StatusJson.job(FULL_JOB),
+                        change(StatusChange.Subject.JOB, MINIMAL_JOB),
                         change(StatusChange.Subject.JOB, null),
                         change(StatusChange.Subject.WORKER, CLUSTER.workers().get(0)),
                         change(StatusChange.Subject.ATTENTION, CLUSTER.alerts()),

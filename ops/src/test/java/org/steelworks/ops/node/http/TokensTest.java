@@ -31,7 +31,7 @@ class TokensTest {
     }
 
     @Test
-    void shouldKeepTokensAndCookiesOverARestart() throws Exception {
+    void shouldKeepTokensAndCookiesAcrossARestart() throws Exception {
         Tokens first = open(0);
         String admin = Files.readString(first.tokenFile()).strip();
         String viewer = first.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
@@ -71,15 +71,15 @@ class TokensTest {
     void shouldAcceptATokenAgainAfterAClockJumpIsCorrected() throws Exception {
         Tokens.Issued bob = open(0).create(new JobOwner("bob", 0, 0), Role.OPERATOR, Duration.ofMinutes(30), "admin");
 
-        Tokens ahead = open(Duration.ofHours(1).toMillis());
-        assertThat(ahead.byToken(bob.token())).isEmpty();
-        ahead.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
+        Tokens withFastClock = open(Duration.ofHours(1).toMillis());
+        assertThat(withFastClock.byToken(bob.token())).isEmpty();
+        withFastClock.create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin");
 
         assertThat(open(5000).byToken(bob.token())).isPresent();
     }
 
     @Test
-    void shouldKeepTheLastAdministrator() throws Exception {
+    void shouldNotRevokeTheLastAdminToken() throws Exception {
         Tokens tokens = open(0);
         String first = tokens.valid().get(0).id();
 
@@ -118,7 +118,7 @@ class TokensTest {
         Tokens firstNode = openLegacyFile("one", clock);
         Tokens secondNode = openLegacyFile("two", clock);
         String eve;
-        try (Connection open = DriverManager.getConnection(url)) {
+        try (Connection connection = DriverManager.getConnection(url)) {
             for (Tokens tokens : List.of(firstNode, secondNode)) {
                 tokens.attachDatabase(database);
                 tokens.sync("node");
@@ -136,7 +136,9 @@ class TokensTest {
             secondNode.sync("node");
             assertThat(secondNode.byToken(eve)).get().extracting("name", "role").containsExactly("eve", Role.VIEWER);
             secondNode.revoke(issued.entry().id());
-            assertThat(firstNode.byToken(eve)).as("the first node has not synced since the revocation").isPresent();
+            assertThat(firstNode.byToken(eve))
+                    .as("the first node has not synced since the revocation")
+                    .isPresent();
             firstNode.sync("node");
             assertThat(firstNode.byToken(eve))
                     .as("a stale local copy does not restore a revoked token")
@@ -146,7 +148,7 @@ class TokensTest {
                     .create(new JobOwner("eve", 0, 0), Role.VIEWER, null, "admin")
                     .token();
             firstNode.sync("node");
-            open.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
+            connection.createStatement().execute("ALTER TABLE steel_tokens RENAME TO gone");
             firstNode.sync("node");
             assertThat(firstNode.byToken(eve))
                     .as("accepted during a database outage")
@@ -164,15 +166,18 @@ class TokensTest {
     void shouldMigrateTheTableOfAnEarlierRelease() throws Exception {
         String url = "jdbc:h2:mem:old-" + folder.getFileName() + ";DATABASE_TO_UPPER=false";
         Clock clock = Clock.fixed(Instant.ofEpochMilli(5), ZoneOffset.UTC);
-        try (Connection open = DriverManager.getConnection(url)) {
-            open.createStatement()
+        try (Connection connection = DriverManager.getConnection(url)) {
+            connection
+                    .createStatement()
                     .execute("CREATE TABLE steel_tokens (token_sha256 VARCHAR(64) PRIMARY KEY, token_name VARCHAR(200)"
                             + " NOT NULL, token_role VARCHAR(20) NOT NULL, expires_ms BIGINT NOT NULL, created_ms BIGINT"
                             + " NOT NULL, made_by VARCHAR(200), revoked_ms BIGINT)");
-            open.createStatement()
+            connection
+                    .createStatement()
                     .execute("CREATE TABLE steel_secrets (secret_name VARCHAR(40) PRIMARY KEY, secret VARCHAR(200)"
                             + " NOT NULL)");
-            open.createStatement()
+            connection
+                    .createStatement()
                     .execute("INSERT INTO steel_tokens VALUES ('" + sha256("steel_old")
                             + "', 'old', 'VIEWER', 9223372036854775807, 1, 'admin', NULL)");
             Tokens firstNode = openLegacyFile("one", clock);

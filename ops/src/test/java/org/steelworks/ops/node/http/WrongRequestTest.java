@@ -41,7 +41,7 @@ class WrongRequestTest implements Fuzzed {
     Path folder;
 
     @Test
-    void shouldAnswerAnyBytes(Random random) throws Exception {
+    void shouldNeverReturn500ForMalformedRequests(Random random) throws Exception {
         try (RunningServer server = new RunningServer(folder)) {
             inputs(server).run(1_500, random);
 

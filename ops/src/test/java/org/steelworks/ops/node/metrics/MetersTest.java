@@ -20,7 +20,7 @@ class MetersTest {
             0, 0, List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), Map.of(), List.of(), List.of());
 
     @Test
-    void shouldGiveTheNamesAndValuesThatOperatorsScrape() {
+    void shouldExportTheExpectedMetricNamesAndValues() {
         Meters meters = new Meters();
         meters.onStep(
                 "pretrain-0001",
@@ -100,7 +100,7 @@ class MetersTest {
     }
 
     @Test
-    void shouldForgetEndedRuns() {
+    void shouldRemoveTheMetricsOfEndedRuns() {
         Meters meters = new Meters();
         meters.onStep(
                 "pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, null, 2, 3, null, null, 0));

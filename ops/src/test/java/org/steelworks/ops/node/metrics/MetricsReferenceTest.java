@@ -2,7 +2,7 @@ package org.steelworks.ops.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.testkit.ReferencePage.code;
-import static org.steelworks.core.testkit.ReferencePage.escaped;
+import static org.steelworks.core.testkit.ReferencePage.escape;
 
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class MetricsReferenceTest {
             Pattern.compile("(?m)^# HELP (steel_\\w+) (.*)\n# TYPE \\w+ (\\w+)\n\\w+(\\{.*})? ");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
     private static final Pattern METER_IN_SOURCE = Pattern.compile("\"(steel\\.[a-z.]+)\"");
-    private static final String NAME = "pretrain-0001";
+    private static final String JOB_NAME = "pretrain-0001";
     private static final String ONE_NODE =
             """
             pekko.actor.provider = cluster
@@ -59,13 +59,13 @@ class MetricsReferenceTest {
         page.paragraph(
                 "A run's metrics come from the control node that coordinates it. Every control node exposes those"
                         + " of members, nodes, actors and jobs.");
-        describe(scrapeOfNode(), "Meters.java");
+        addMetricsTable(scrapeOfNode(), "Meters.java");
         page.heading(2, "Model server");
-        describe(ServeMetricsSample.scrape(), "ServeMetrics.java");
-        page.assertStoredAs("metrics.md");
+        addMetricsTable(ServeMetricsSample.scrape(), "ServeMetrics.java");
+        page.assertMatchesFile("metrics.md");
     }
 
-    private void describe(String scrape, String source) throws IOException {
+    private void addMetricsTable(String scrape, String source) throws IOException {
         for (String meter : metersIn(source)) {
             assertThat(scrape).as("the sample records " + meter).contains("# HELP " + meter.replace('.', '_'));
         }
@@ -74,7 +74,7 @@ class MetricsReferenceTest {
                 .results()
                 .filter(family -> !family.group(1).endsWith("_max"))
                 .forEach(family ->
-                        page.row(code(family.group(1)), family.group(3), labels(family), escaped(family.group(2))));
+                        page.row(code(family.group(1)), family.group(3), labels(family), escape(family.group(2))));
     }
 
     private static String labels(MatchResult family) {
@@ -99,7 +99,7 @@ class MetricsReferenceTest {
 
     private static String scrapeOfNode() throws ReflectiveOperationException {
         Meters meters = new Meters();
-        meters.onStep(NAME, (StepMetrics) sample(StepMetrics.class));
+        meters.onStep(JOB_NAME, (StepMetrics) sample(StepMetrics.class));
         meters.recordRecovery(1);
         meters.recordCheckpoint(1);
         meters.recordQueueTime(1);
@@ -128,35 +128,35 @@ class MetricsReferenceTest {
                     ? Map.of(sample(typeArguments[0]), sample(typeArguments[1]))
                     : List.of(sample(typeArguments[0]));
         }
-        Class<?> kind = (Class<?>) type;
-        if (kind == Reason.class) {
+        Class<?> rawType = (Class<?>) type;
+        if (rawType == Reason.class) {
             return Reason.NONE;
         }
-        if (kind.isRecord()) {
-            return sampleRecord(kind);
+        if (rawType.isRecord()) {
+            return sampleRecord(rawType);
         }
-        if (kind.isEnum()) {
-            return kind == JobState.class ? JobState.RUNNING : kind.getEnumConstants()[0];
+        if (rawType.isEnum()) {
+            return rawType == JobState.class ? JobState.RUNNING : rawType.getEnumConstants()[0];
         }
-        return switch (kind.getSimpleName()) {
-            case "String" -> NAME;
+        return switch (rawType.getSimpleName()) {
+            case "String" -> JOB_NAME;
             case "boolean", "Boolean" -> true;
             case "int", "Integer" -> 1;
             case "long", "Long" -> 1L;
             case "double", "Double" -> 1.0;
-            default -> throw new IllegalArgumentException("add a sample of " + kind);
+            default -> throw new IllegalArgumentException("add a sample of " + rawType);
         };
     }
 
-    private static Object sampleRecord(Class<?> kind) throws ReflectiveOperationException {
-        RecordComponent[] components = kind.getRecordComponents();
+    private static Object sampleRecord(Class<?> rawType) throws ReflectiveOperationException {
+        RecordComponent[] components = rawType.getRecordComponents();
         Class<?>[] types = new Class<?>[components.length];
         Object[] values = new Object[components.length];
         for (int i = 0; i < components.length; i++) {
             types[i] = components[i].getType();
             values[i] = sample(components[i].getGenericType());
         }
-        Constructor<?> constructor = kind.getDeclaredConstructor(types);
+        Constructor<?> constructor = rawType.getDeclaredConstructor(types);
         constructor.setAccessible(true);
         return constructor.newInstance(values);
     }

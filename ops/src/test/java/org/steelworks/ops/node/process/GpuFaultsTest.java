@@ -13,35 +13,37 @@ import org.steelworks.gpu.tensor.DeviceFault;
 
 class GpuFaultsTest {
     private static final String ECC = "CUDA error: uncorrectable ECC error encountered";
-    private static final String FULL = "CUDA out of memory";
+    private static final String OUT_OF_MEMORY = "CUDA out of memory";
 
     private final GpuFaults faults = new GpuFaults();
 
     @Test
     void theSecondErrorWithinAnHourRetiresTheGpuFromAllGpuRuns() {
-        ended(ECC, "a", 0);
-        ended(ECC, "a", 61);
-        assertThat(refusal("a", TrainSpec.Device.CUDA)).isEmpty();
+        recordFault(ECC, "a", 0);
+        recordFault(ECC, "a", 61);
+        assertThat(rejectionReason("a", TrainSpec.Device.CUDA)).isEmpty();
 
-        ended(ECC, "a", 120);
-        assertThat(refusal("a", TrainSpec.Device.CUDA)).contains("GPU 3 failed: " + ECC, "2 times", "retired");
-        assertThat(refusal("b", TrainSpec.Device.CUDA)).contains("retired");
-        assertThat(refusal("b", TrainSpec.Device.CPU)).isEmpty();
+        recordFault(ECC, "a", 120);
+        assertThat(rejectionReason("a", TrainSpec.Device.CUDA)).contains("GPU 3 failed: " + ECC, "2 times", "retired");
+        assertThat(rejectionReason("b", TrainSpec.Device.CUDA)).contains("retired");
+        assertThat(rejectionReason("b", TrainSpec.Device.CPU)).isEmpty();
     }
 
     @Test
-    void runningOutOfMemoryTwiceConcernsThatRunOnly() {
-        ended(FULL, "a", 0);
-        ended(FULL, "b", 1);
-        assertThat(refusal("b", TrainSpec.Device.CUDA)).isEmpty();
+    void shouldRejectOnlyTheRunThatRanOutOfMemoryTwice() {
+        recordFault(OUT_OF_MEMORY, "a", 0);
+        recordFault(OUT_OF_MEMORY, "b", 1);
+        assertThat(rejectionReason("b", TrainSpec.Device.CUDA)).isEmpty();
 
-        ended(FULL, "b", 2);
-        assertThat(refusal("a", TrainSpec.Device.CUDA)).isEmpty();
-        assertThat(refusal("b", TrainSpec.Device.CUDA)).contains(FULL, "train.micro_batch");
-        assertThat(refusal("b", TrainSpec.Device.CUDA)).as("the run is accepted again on resume").isEmpty();
+        recordFault(OUT_OF_MEMORY, "b", 2);
+        assertThat(rejectionReason("a", TrainSpec.Device.CUDA)).isEmpty();
+        assertThat(rejectionReason("b", TrainSpec.Device.CUDA)).contains(OUT_OF_MEMORY, "train.micro_batch");
+        assertThat(rejectionReason("b", TrainSpec.Device.CUDA))
+                .as("the run is accepted again on resume")
+                .isEmpty();
     }
 
-    private void ended(String error, String run, int minute) {
+    private void recordFault(String error, String run, int minute) {
         faults.recordFault(
                 new DeviceFault(error),
                 ReasonCode.GPU_ERROR.of("3", error),
@@ -49,7 +51,7 @@ class GpuFaultsTest {
                 Duration.ofMinutes(minute).toNanos());
     }
 
-    private String refusal(String run, TrainSpec.Device device) {
+    private String rejectionReason(String run, TrainSpec.Device device) {
         TrainSpec train = new TrainSpec(
                 1,
                 1,

@@ -11,23 +11,23 @@ class OomKillTrackerTest {
     private static final RunId RUN = new RunId("pretrain-0001");
 
     @Test
-    void shouldKeepAWorkerOutOfARunThatItWasKilledInTwice() {
-        OomKillTracker kills = new OomKillTracker();
+    void shouldExcludeAWorkerFromARunAfterTwoOomKills() {
+        OomKillTracker tracker = new OomKillTracker();
 
-        assertThat(kills.recordKill(RUN, 20_000).english()).isEmpty();
-        assertThat(kills.recordKill(RUN, 20_000).english())
+        assertThat(tracker.recordKill(RUN, 20_000).english()).isEmpty();
+        assertThat(tracker.recordKill(RUN, 20_000).english())
                 .contains("killed the worker 2 times because memory ran out");
-        assertThat(kills.recordKill(new RunId("pretrain-0002"), 20_000).english())
+        assertThat(tracker.recordKill(new RunId("pretrain-0002"), 20_000).english())
                 .as("another run may need less memory")
                 .isEmpty();
     }
 
     @Test
     void shouldNotRefuseAfterALongUptimeOrAKillOutsideARun() {
-        OomKillTracker kills = new OomKillTracker();
+        OomKillTracker tracker = new OomKillTracker();
 
-        assertThat(kills.recordKill(RUN, 20_000).english()).isEmpty();
-        assertThat(kills.recordKill(null, 20_000).english()).isEmpty();
-        assertThat(kills.recordKill(RUN, 3_600_000).english()).isEmpty();
+        assertThat(tracker.recordKill(RUN, 20_000).english()).isEmpty();
+        assertThat(tracker.recordKill(null, 20_000).english()).isEmpty();
+        assertThat(tracker.recordKill(RUN, 3_600_000).english()).isEmpty();
     }
 }

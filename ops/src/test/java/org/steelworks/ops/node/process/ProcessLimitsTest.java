@@ -31,7 +31,7 @@ class ProcessLimitsTest {
     private Path folder;
 
     @Test
-    void shouldRefuseFewerFilesAndThreadsThanAProcessNeeds() {
+    void shouldRejectFileAndThreadLimitsBelowTheMinimum() {
         assertThat(ProcessLimits.refusal(LIMITS.formatted("9999", "511"), true))
                 .isEqualTo("a process may have only 511 files open here, and needs 512: run  ulimit -n 4096  first, or"
                         + " set LimitNOFILE=65536 in its service");
@@ -70,9 +70,9 @@ class ProcessLimitsTest {
     void shouldExitImmediatelyIfTheThreadLimitIsTooLow() throws Exception {
         List<String> commandPrefix = new ArrayList<>();
         if ("root".equals(System.getProperty("user.name"))) {
-            String rights = "+dac_read_search";
+            String capabilities = "+dac_read_search";
             commandPrefix.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
-            commandPrefix.addAll(List.of("--inh-caps", rights, "--ambient-caps", rights));
+            commandPrefix.addAll(List.of("--inh-caps", capabilities, "--ambient-caps", capabilities));
         }
         commandPrefix.addAll(List.of("prlimit", "--nproc=200"));
 
@@ -90,7 +90,9 @@ class ProcessLimitsTest {
                 .redirectOutput(outputFile.toFile())
                 .start();
         try {
-            assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("the process exits").isTrue();
+            assertThat(process.waitFor(60, TimeUnit.SECONDS))
+                    .as("the process exits")
+                    .isTrue();
         } finally {
             process.destroyForcibly();
         }

@@ -11,19 +11,19 @@ class RestartScheduleTest {
     private final RestartSchedule schedule = RestartSchedule.DEFAULT;
 
     @Test
-    void shouldDoubleThePauseUpToTenSeconds() {
+    void shouldDoubleTheBackoffUpToTenSeconds() {
         long[] expected = {100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000};
         History history = History.NONE;
-        for (long pause : expected) {
+        for (long expectedDelayMs : expected) {
             Decision decision = schedule.decide(history, new Exit("killed", true, 1000));
             assertThat(decision.restart()).isTrue();
-            assertThat(decision.delayMs()).isEqualTo(pause);
+            assertThat(decision.delayMs()).isEqualTo(expectedDelayMs);
             history = decision.history();
         }
     }
 
     @Test
-    void shouldNeverOverflowThePause() {
+    void shouldNeverOverflowTheBackoff() {
         History history = new History(1_000_000, 0, "");
 
         assertThat(schedule.decide(history, new Exit("killed", true, 0)).delayMs())
@@ -59,7 +59,7 @@ class RestartScheduleTest {
     }
 
     @Test
-    void shouldNotGiveUpIfFailuresDifferOrAProcessCameUp() {
+    void shouldKeepRestartingIfFailuresDifferOrStartupSucceeded() {
         History history = new History(4, 4, "code 3");
 
         assertThat(schedule.decide(history, new Exit("code 4", false, 10)).restart())

@@ -19,8 +19,9 @@ public final class WaitingWorker {
     public static void main(String[] arguments) throws IOException {
         System.out.println("called with " + String.join(" ", arguments));
         System.out.flush();
-        String broken = System.getProperty("refuse.while", "");
-        if (System.getProperty("refuse") != null || (!broken.isEmpty() && Files.exists(Path.of(broken)))) {
+        String failureMarkerFile = System.getProperty("refuse.while", "");
+        if (System.getProperty("refuse") != null
+                || (!failureMarkerFile.isEmpty() && Files.exists(Path.of(failureMarkerFile)))) {
             System.out.println("no device in this machine");
             System.exit(7);
         }

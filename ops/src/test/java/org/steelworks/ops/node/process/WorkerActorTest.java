@@ -42,7 +42,7 @@ import org.steelworks.core.testkit.Faults;
 class WorkerActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final WorkerId WORKER = new WorkerId("node-1", 0);
-    private static final RestartSchedule QUICK = new RestartSchedule(10, 100, 30_000, 3, 300_000);
+    private static final RestartSchedule FAST_RESTARTS = new RestartSchedule(10, 100, 30_000, 3, 300_000);
 
     @TempDir
     Path folder;
@@ -50,7 +50,7 @@ class WorkerActorTest {
     private final Map<Integer, SlotStatus> slots = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<SlotStatus> history = new ConcurrentLinkedQueue<>();
     private final List<ChildProcess> started = new ArrayList<>();
-    private final RetainedWorkers kept = new RetainedWorkers();
+    private final RetainedWorkers retainedWorkers = new RetainedWorkers();
     private ActorTestKit kit;
     private ActorRef<WorkerSupervisor.Command> supervisor;
     private TestProbe<SlotProtocol.FromSlot> coordinator;
@@ -72,11 +72,11 @@ class WorkerActorTest {
         started.forEach(ChildProcess::kill);
     }
 
-    private void supervise(String... flags) {
-        supervise(QUICK, flags);
+    private void startSupervisor(String... flags) {
+        startSupervisor(FAST_RESTARTS, flags);
     }
 
-    private void supervise(RestartSchedule schedule, String... flags) {
+    private void startSupervisor(RestartSchedule schedule, String... flags) {
         WorkerSettings settings = new WorkerSettings(
                 "node-1",
                 folder,
@@ -89,8 +89,8 @@ class WorkerActorTest {
                 16,
                 WaitingWorker.class.getName(),
                 List.of(flags));
-        supervisor = kit.spawn(
-                WorkerSupervisor.create(settings, new WorkerStreams(), kept, schedule, Clock.systemUTC(), status -> {
+        supervisor = kit.spawn(WorkerSupervisor.create(
+                settings, new WorkerStreams(), retainedWorkers, schedule, Clock.systemUTC(), status -> {
                     slots.put(status.worker().slot(), status);
                     history.add(status);
                 }));
@@ -113,11 +113,12 @@ class WorkerActorTest {
 
     /** Resolves the actor that a process reports to, from its logged command line. */
     private ActorRef<WorkerProtocol.FromWorker> inbox(long incarnation) {
-        Pattern call = Pattern.compile("--node-actor (\\S+) --worker node-1/w0 --incarnation " + incarnation + " .*");
+        Pattern commandLinePattern =
+                Pattern.compile("--node-actor (\\S+) --worker node-1/w0 --incarnation " + incarnation + " .*");
         String path = await().atMost(DEADLINE)
                 .until(
                         () -> log().lines()
-                                .map(call::matcher)
+                                .map(commandLinePattern::matcher)
                                 .filter(Matcher::find)
                                 .map(m -> m.group(1))
                                 .findFirst()
@@ -133,12 +134,12 @@ class WorkerActorTest {
 
     private ActorRef<SlotProtocol.ToSlot> slot() {
         return await().atMost(DEADLINE)
-                .until(this::listed, found -> !found.isEmpty())
+                .until(this::registeredSlots, found -> !found.isEmpty())
                 .iterator()
                 .next();
     }
 
-    private Set<ActorRef<SlotProtocol.ToSlot>> listed() {
+    private Set<ActorRef<SlotProtocol.ToSlot>> registeredSlots() {
         TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
         kit.system().receptionist().tell(Receptionist.find(SlotProtocol.KEY, listings.getRef()));
         return listings.receiveMessage(DEADLINE).getServiceInstances(SlotProtocol.KEY);
@@ -152,7 +153,7 @@ class WorkerActorTest {
         return new RunSetup(new RunId(run), null, null, 64, "", "/checkpoints", 10, 0);
     }
 
-    private SlotStatus up() {
+    private SlotStatus simulateWorkerUp() {
         SlotStatus status = awaitStart(0);
         inbox(status.incarnation()).tell(new WorkerProtocol.Up(process.getRef(), status.pid()));
         return status;
@@ -160,8 +161,8 @@ class WorkerActorTest {
 
     @Test
     void shouldReportAnExitImmediatelyAndRejoinTheRunAfterTheRestart() {
-        supervise();
-        SlotStatus first = up();
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         assertThat(coordinator.receiveMessage(DEADLINE)).isInstanceOf(SlotProtocol.Claimed.class);
@@ -188,8 +189,8 @@ class WorkerActorTest {
 
     @Test
     void shouldDropMessagesFromADeadProcess() {
-        supervise();
-        SlotStatus first = up();
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
@@ -209,13 +210,13 @@ class WorkerActorTest {
     }
 
     @Test
-    void shouldEnterARunThatClaimedBeforeTheProcessWasUpAndLeaveItOnRelease() {
-        supervise();
+    void shouldHonorAClaimMadeDuringStartupAndLeaveTheRunOnRelease() {
+        startSupervisor();
         awaitStart(0);
         claim("run-1", coordinator);
         assertThat(coordinator.receiveMessage(DEADLINE)).isInstanceOf(SlotProtocol.Claimed.class);
 
-        up();
+        simulateWorkerUp();
 
         assertThat(process.receiveMessage(DEADLINE)).isInstanceOf(WorkerProtocol.EnterRun.class);
         TestProbe<SlotProtocol.FromSlot> other = kit.createTestProbe(SlotProtocol.FromSlot.class);
@@ -236,8 +237,8 @@ class WorkerActorTest {
 
     @Test
     void shouldKillAProcessThatTheCoordinatorExpels() {
-        supervise();
-        SlotStatus first = up();
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
@@ -252,7 +253,7 @@ class WorkerActorTest {
 
     @Test
     void shouldGiveUpAfterRepeatedFailuresAndReportTheLogTail() {
-        supervise("-Drefuse=yes");
+        startSupervisor("-Drefuse=yes");
 
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
 
@@ -260,87 +261,90 @@ class WorkerActorTest {
                 .contains("given up after 3 starts")
                 .contains("code 7")
                 .contains("no device in this machine");
-        await().atMost(DEADLINE).until(() -> listed().isEmpty());
-        assertThat(answer(WorkerControl.restart(kit.system(), "node-1/w0")).done())
+        await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
+        assertThat(awaitReply(WorkerControl.restart(kit.system(), "node-1/w0")).done())
                 .isTrue();
         awaitStart(failed.incarnation());
     }
 
     @Test
     void shouldRetryAFailedSlotAndRegisterItOnceUp() throws Exception {
-        Path broken = Files.writeString(folder.resolve("broken"), "");
-        supervise(new RestartSchedule(10, 100, 30_000, 2, 500), "-Drefuse.while=" + broken);
+        Path failureMarker = Files.writeString(folder.resolve("broken"), "");
+        startSupervisor(new RestartSchedule(10, 100, 30_000, 2, 500), "-Drefuse.while=" + failureMarker);
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
         awaitStart(failed.incarnation());
         assertThat(slots.get(0).state()).isEqualTo(SlotStatus.State.FAILED);
-        assertThat(listed()).isEmpty();
+        assertThat(registeredSlots()).isEmpty();
 
-        Files.delete(broken);
+        Files.delete(failureMarker);
 
         await().atMost(DEADLINE).until(() -> {
-            SlotStatus now = slots.get(0);
-            if (now.pid() != 0) {
-                inbox(now.incarnation()).tell(new WorkerProtocol.Up(process.getRef(), now.pid()));
+            SlotStatus status = slots.get(0);
+            if (status.pid() != 0) {
+                inbox(status.incarnation()).tell(new WorkerProtocol.Up(process.getRef(), status.pid()));
             }
-            return now.state() == SlotStatus.State.IDLE;
+            return status.state() == SlotStatus.State.IDLE;
         });
         assertThat(slot()).isNotNull();
     }
 
     @Test
     void shouldRestartARunningWorkerOnRequest() {
-        supervise();
-        SlotStatus first = up();
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
 
-        assertThat(answer(WorkerControl.restart(kit.system(), "node-1/w0")).done())
+        assertThat(awaitReply(WorkerControl.restart(kit.system(), "node-1/w0")).done())
                 .isTrue();
 
         awaitStart(first.incarnation());
-        assertThat(answer(WorkerControl.restart(kit.system(), "node-1/w7")).reason())
+        assertThat(awaitReply(WorkerControl.restart(kit.system(), "node-1/w7")).reason())
                 .contains("no worker node-1/w7");
-        assertThat(answer(WorkerControl.restart(kit.system(), "node-2/w0")).reason())
+        assertThat(awaitReply(WorkerControl.restart(kit.system(), "node-2/w0")).reason())
                 .contains("no node node-2");
-        assertThat(answer(WorkerControl.restart(kit.system(), "w0")).done()).isFalse();
+        assertThat(awaitReply(WorkerControl.restart(kit.system(), "w0")).done()).isFalse();
     }
 
-    private static WorkerControl.Answer answer(CompletionStage<WorkerControl.Answer> reply) {
+    private static WorkerControl.Answer awaitReply(CompletionStage<WorkerControl.Answer> reply) {
         return reply.toCompletableFuture().join();
     }
 
     @Test
     void shouldStayDrainedAcrossNodeRestarts() {
-        supervise();
-        up();
+        startSupervisor();
+        simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
         awaitState(SlotStatus.State.IN_RUN);
 
-        assertThat(answer(WorkerControl.drain(kit.system(), "node-1", true)).done())
+        assertThat(awaitReply(WorkerControl.drain(kit.system(), "node-1", true)).done())
                 .isTrue();
 
         SlotProtocol.Leaving leaving = coordinator.expectMessageClass(SlotProtocol.Leaving.class, DEADLINE);
-        assertThat(answer(WorkerControl.leave(kit.system(), "node-1")).done()).isFalse();
-        assertThat(listed()).hasSize(1);
+        assertThat(awaitReply(WorkerControl.leave(kit.system(), "node-1")).done())
+                .isFalse();
+        assertThat(registeredSlots()).hasSize(1);
         leaving.slot().tell(new SlotProtocol.Release(new RunId("run-1"), "drained"));
         awaitState(SlotStatus.State.DRAINED);
-        assertThat(answer(WorkerControl.leave(kit.system(), "node-1")).done()).isTrue();
+        assertThat(awaitReply(WorkerControl.leave(kit.system(), "node-1")).done())
+                .isTrue();
         process.fishForMessage(
                 DEADLINE,
                 message -> message instanceof WorkerProtocol.Leave
                         ? org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.complete()
                         : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore());
-        await().atMost(DEADLINE).until(() -> listed().isEmpty());
+        await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
         kit.stop(supervisor, DEADLINE);
-        kept.close();
+        retainedWorkers.close();
         history.clear();
-        supervise();
-        up();
+        startSupervisor();
+        simulateWorkerUp();
         awaitState(SlotStatus.State.DRAINED);
-        assertThat(listed()).isEmpty();
+        assertThat(registeredSlots()).isEmpty();
 
-        assertThat(answer(WorkerControl.drain(kit.system(), "node-1", false)).done())
+        assertThat(awaitReply(WorkerControl.drain(kit.system(), "node-1", false))
+                        .done())
                 .isTrue();
 
         awaitState(SlotStatus.State.IDLE);
@@ -358,7 +362,7 @@ class WorkerActorTest {
 
     @Test
     void shouldKillAStartingProcessWhenTheSupervisorStops() {
-        supervise();
+        startSupervisor();
         long pid = awaitStart(0).pid();
         assertThat(ProcessHandle.of(pid)).isPresent();
 
@@ -371,23 +375,23 @@ class WorkerActorTest {
 
     @Test
     void shouldHandALiveProcessAndItsRunToTheNextSupervisor() {
-        supervise();
-        SlotStatus first = up();
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
         kit.stop(supervisor, DEADLINE);
-        await().atMost(DEADLINE).until(() -> listed().isEmpty());
+        await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
         slots.clear();
 
-        supervise();
+        startSupervisor();
         WorkerProtocol.Reattach reattach = (WorkerProtocol.Reattach) await().atMost(DEADLINE)
                 .until(() -> process.receiveMessage(DEADLINE), WorkerProtocol.Reattach.class::isInstance);
         reattach.node().tell(new WorkerProtocol.Up(process.getRef(), first.pid()));
 
-        SlotStatus again = awaitState(SlotStatus.State.IN_RUN);
-        assertThat(again.pid()).isEqualTo(first.pid());
-        assertThat(again.incarnation()).isEqualTo(first.incarnation());
+        SlotStatus reattached = awaitState(SlotStatus.State.IN_RUN);
+        assertThat(reattached.pid()).isEqualTo(first.pid());
+        assertThat(reattached.incarnation()).isEqualTo(first.incarnation());
         claim("run-2", coordinator);
         assertThat(coordinator.receiveMessage(DEADLINE)).isInstanceOf(SlotProtocol.Busy.class);
         claim("run-1", coordinator);
@@ -395,14 +399,14 @@ class WorkerActorTest {
 
         kit.stop(supervisor, DEADLINE);
         ProcessHandle handle = ProcessHandle.of(first.pid()).orElseThrow();
-        kept.close();
+        retainedWorkers.close();
         assertThat(handle.onExit()).succeedsWithin(DEADLINE);
     }
 
     @Test
-    void shouldKillASuspectedProcessOnlyIfItIsSilent() {
-        supervise();
-        SlotStatus first = up();
+    void shouldKillASuspectedProcessOnlyIfItSendsNoMessages() {
+        startSupervisor();
+        SlotStatus first = simulateWorkerUp();
         awaitState(SlotStatus.State.IDLE);
         claim("run-1", coordinator);
         coordinator.receiveMessage(DEADLINE);
@@ -423,11 +427,11 @@ class WorkerActorTest {
                 .endsWith("no heartbeat");
     }
 
-    private SlotStatus awaitFailure(String part) {
+    private SlotStatus awaitFailure(String messageFragment) {
         return await().atMost(DEADLINE)
                 .until(
                         () -> history.stream()
-                                .filter(s -> s.lastFailure().english().contains(part))
+                                .filter(s -> s.lastFailure().english().contains(messageFragment))
                                 .findFirst()
                                 .orElse(null),
                         found -> found != null);
@@ -436,7 +440,7 @@ class WorkerActorTest {
     @Test
     @Faults(22)
     void shouldRestartAProcessThatRunsOutOfHeap() {
-        supervise("-Dfill=1");
+        startSupervisor("-Dfill=1");
 
         assertThat(awaitFailure("ended with code 3").lastFailure().english()).contains("OutOfMemoryError");
         awaitStart(history.peek().incarnation());
@@ -444,8 +448,8 @@ class WorkerActorTest {
 
     @Test
     @Faults(16)
-    void shouldKeepTheReportOfANativeCrashAndSayWhereItIs() throws Exception {
-        supervise();
+    void shouldKeepTheNativeCrashLogAndReportItsPath() throws Exception {
+        startSupervisor();
         SlotStatus first = awaitStart(0);
         await().atMost(DEADLINE).until(() -> log().contains("called with"));
 
@@ -477,21 +481,21 @@ class WorkerActorTest {
     void shouldWaitForLeftoverProcessesBeforeStarting() throws Exception {
         WorkerSettings settings = new WorkerSettings(
                 "node-1", folder, folder, "m", List.of(""), false, 1, 64, 16, WaitingWorker.class.getName(), List.of());
-        ChildProcess old =
+        ChildProcess leftoverProcess =
                 WorkerCommand.of(settings, WORKER, 5, 1, "pekko://x/user/inbox").start();
-        started.add(old);
-        new PidFile(folder).started(0, old.pid());
-        assertThat(new PidFile(folder).alive()).containsExactly(old.handle());
+        started.add(leftoverProcess);
+        new PidFile(folder).started(0, leftoverProcess.pid());
+        assertThat(new PidFile(folder).alive()).containsExactly(leftoverProcess.handle());
 
-        supervise();
+        startSupervisor();
 
         awaitStart(0);
-        assertThat(old.isAlive()).isFalse();
-        assertThat(new PidFile(folder).alive()).extracting(ProcessHandle::pid).doesNotContain(old.pid());
+        assertThat(leftoverProcess.isAlive()).isFalse();
+        assertThat(new PidFile(folder).alive()).extracting(ProcessHandle::pid).doesNotContain(leftoverProcess.pid());
     }
 
     @Test
-    void shouldGiveASlotOfARunWithoutCoordinatorToAnotherRunAfterHalfAMinute() {
+    void shouldReassignAnOrphanedSlotAfterTheTimeout() {
         SlotClaim claim =
                 new SlotClaim(WORKER, kit.<SlotProtocol.ToSlot>createTestProbe().getRef(), false);
         SlotProtocol.Claim firstClaim = new SlotProtocol.Claim(setup("run-1"), coordinator.getRef());

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.ChildProcess;
 
 class WorkerCommandTest {
-    private static int adjustment(long pid) throws IOException {
+    private static int oomScoreAdj(long pid) throws IOException {
         return Integer.parseInt(
                 Files.readString(Path.of("/proc/" + pid + "/oom_score_adj")).strip());
     }
 
     @Test
-    void shouldOfferTheWorkerToTheOomKillerBeforeItsNode(@TempDir Path dir) throws IOException {
-        int node = adjustment(ProcessHandle.current().pid());
+    void shouldGiveTheWorkerAHigherOomScoreThanItsNode(@TempDir Path dir) throws IOException {
+        int nodeScoreAdj = oomScoreAdj(ProcessHandle.current().pid());
 
         // A fake java executable that ignores its flags.
         Path program = Files.writeString(dir.resolve("java"), "#!/bin/sh\nexec cat\n");
@@ -28,8 +28,8 @@ class WorkerCommandTest {
         ChildProcess worker =
                 new WorkerCommand(List.of(program.toString()), Map.of(), dir.resolve("worker.log")).start();
         try {
-            assertThat(adjustment(worker.pid())).isEqualTo(Math.min(1000, node + 500));
-            assertThat(adjustment(ProcessHandle.current().pid())).isEqualTo(node);
+            assertThat(oomScoreAdj(worker.pid())).isEqualTo(Math.min(1000, nodeScoreAdj + 500));
+            assertThat(oomScoreAdj(ProcessHandle.current().pid())).isEqualTo(nodeScoreAdj);
         } finally {
             worker.kill();
         }

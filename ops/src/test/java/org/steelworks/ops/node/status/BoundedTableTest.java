@@ -23,7 +23,7 @@ class BoundedTableTest {
     }
 
     @Test
-    void shouldSayWhetherAnythingChanged() {
+    void shouldReturnWhetherTheTableChanged() {
         BoundedTable<String> table = new BoundedTable<>(3, value -> false);
 
         assertThat(table.put("a", "x")).isTrue();

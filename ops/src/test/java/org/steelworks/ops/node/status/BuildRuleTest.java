@@ -22,7 +22,7 @@ class BuildRuleTest {
     }
 
     @Test
-    void shouldCompareWithTheControlNode() {
+    void shouldReportNodesWhoseBuildDiffersFromTheControlNode() {
         assertThat(BuildRule.mismatchedNodes(
                         MEMBERS, List.of(runs("gpu-2", "b"), runs("gpu-3", "a"), runs("node-1", "a"))))
                 .containsExactly("gpu-2");

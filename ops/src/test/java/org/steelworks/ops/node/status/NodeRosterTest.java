@@ -30,7 +30,7 @@ class NodeRosterTest {
                 .toList();
     }
 
-    private NodeRoster restarted() {
+    private NodeRoster rosterAfterRestart() {
         NodeRoster next = new NodeRoster("control");
         next.merge(roster.all());
         return next;
@@ -43,12 +43,12 @@ class NodeRosterTest {
         observe(roster, 2, SELF);
         observe(roster, 48 * 60 * MINUTE, SELF);
         assertThat(missing(roster)).containsExactly("gpu LOST");
-        NodeRoster stale = restarted();
+        NodeRoster stale = rosterAfterRestart();
 
         observe(roster, 49 * 60 * MINUTE, SELF, UP);
         roster.merge(stale.all());
         assertThat(missing(roster)).isEmpty();
-        assertThat(missing(restarted())).containsExactly("gpu EXPECTED");
+        assertThat(missing(rosterAfterRestart())).containsExactly("gpu EXPECTED");
         assertThat(roster.dismiss("gpu")).isFalse();
     }
 
@@ -73,7 +73,7 @@ class NodeRosterTest {
     @Test
     void shouldListANodeThatDoesNotRejoinWithinAMinuteOfARestart() {
         observe(roster, 0, SELF, UP);
-        NodeRoster next = restarted();
+        NodeRoster next = rosterAfterRestart();
         observe(next, MINUTE);
         observe(next, 10 * MINUTE, SELF);
         observe(next, 11 * MINUTE - 1, SELF);
@@ -83,18 +83,18 @@ class NodeRosterTest {
     }
 
     @Test
-    void shouldLearnFromAnotherControlNodeThatANodeLeftWhileThisOneWasDown() {
+    void shouldMergeAGracefulLeaveThatWasMissedDuringDowntime() {
         observe(roster, 0, SELF, UP);
-        NodeRoster wasDown = restarted();
+        NodeRoster offlineRoster = rosterAfterRestart();
         observe(roster, 1, SELF, LEAVING);
         observe(roster, 2, SELF);
-        observe(wasDown, MINUTE, SELF);
-        observe(wasDown, 3 * MINUTE, SELF);
+        observe(offlineRoster, MINUTE, SELF);
+        observe(offlineRoster, 3 * MINUTE, SELF);
 
-        roster.merge(wasDown.all());
-        wasDown.merge(roster.all());
+        roster.merge(offlineRoster.all());
+        offlineRoster.merge(roster.all());
         assertThat(missing(roster)).isEmpty();
-        assertThat(missing(wasDown)).isEmpty();
+        assertThat(missing(offlineRoster)).isEmpty();
     }
 
     @Test
@@ -102,11 +102,11 @@ class NodeRosterTest {
         observe(roster, 0, SELF, UP);
         observe(roster, 1, member("control", "down", true), UNREACHABLE);
         observe(roster, 2);
-        assertThat(missing(restarted())).containsExactly("gpu EXPECTED");
+        assertThat(missing(rosterAfterRestart())).containsExactly("gpu EXPECTED");
     }
 
     @Test
-    void shouldDropNodesThatLeftBeforeLostOnesWhenItIsFull() {
+    void shouldEvictDepartedNodesBeforeLostOnesWhenFull() {
         observe(roster, 0, SELF, UP);
         observe(roster, 1, SELF, UNREACHABLE);
         observe(roster, 2, SELF);

@@ -40,7 +40,7 @@ class StatusBoardActorTest {
     @TempDir
     Path dir;
 
-    private static final long START = 1_700_000_000_000L;
+    private static final long START_MS = 1_700_000_000_000L;
     private static final Duration DEADLINE = Duration.ofSeconds(20);
 
     private ActorTestKit kit;
@@ -50,7 +50,8 @@ class StatusBoardActorTest {
     @BeforeEach
     void start() {
         kit = ActorTestKit.create();
-        board = kit.spawn(StatusBoard.create(Clock.fixed(Instant.ofEpochMilli(START), ZoneOffset.UTC), "node-1", dir));
+        board = kit.spawn(
+                StatusBoard.create(Clock.fixed(Instant.ofEpochMilli(START_MS), ZoneOffset.UTC), "node-1", dir));
         source = StatusBoard.source(board, kit.system());
     }
 
@@ -91,7 +92,7 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldKeepTheLastUpdateOfEachNameAndCountChangesOnly() throws Exception {
+    void shouldKeepTheLatestUpdatePerWorkerAndIgnoreDuplicates() throws Exception {
         board.tell(new StatusBoard.WorkerChanged(worker("node-1/w1", WorkerView.State.STARTING)));
         board.tell(new StatusBoard.WorkerChanged(worker("node-1/w0", WorkerView.State.IDLE)));
         board.tell(new StatusBoard.WorkerChanged(worker("node-1/w1", WorkerView.State.IDLE)));
@@ -101,13 +102,13 @@ class StatusBoardActorTest {
 
         assertThat(snapshot.workers()).extracting(WorkerView::id).containsExactly("node-1/w0", "node-1/w1");
         assertThat(snapshot.workers()).extracting(WorkerView::state).containsOnly(WorkerView.State.IDLE);
-        assertThat(snapshot.changeId()).isEqualTo(START + 3);
+        assertThat(snapshot.changeId()).isEqualTo(START_MS + 3);
         board.tell(new StatusBoard.WorkerRemoved("node-1/w0"));
         assertThat(snapshot().workers()).hasSize(1);
     }
 
     @Test
-    void shouldForgetWorkersAndActorsOfANodeThatIsGone() throws Exception {
+    void shouldRemoveWorkersAndActorsOfARemovedNode() throws Exception {
         ClusterView.Member control = new ClusterView.Member("pekko://a", "node-1", List.of("control"), "up", true);
         ClusterView.Member other = new ClusterView.Member("pekko://b", "node-2", List.of("data"), "up", true);
         board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(control, other))));
@@ -131,7 +132,7 @@ class StatusBoardActorTest {
         return new StatusBoard.MembersChanged(new ClusterView(all));
     }
 
-    private static List<String> lost(ClusterStateSource state) throws Exception {
+    private static List<String> lostNodeNames(ClusterStateSource state) throws Exception {
         return state.snapshot().toCompletableFuture().get(20, TimeUnit.SECONDS).alerts().stream()
                 .filter(alert -> alert.kind() == Alert.Kind.NODE_LOST)
                 .map(Alert::subject)
@@ -139,26 +140,25 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldListALostNodeAfterARestartAndOnOtherBoardsUntilOneOfThemDismissesIt(@TempDir Path otherDir)
-            throws Exception {
+    void shouldPersistAndReplicateALostNodeAlertUntilDismissed(@TempDir Path otherDir) throws Exception {
         board.tell(members(new ClusterView.Member("pekko://b", "gpu-2", List.of("gpu"), "up", true)));
         board.tell(members(new ClusterView.Member("pekko://b", "gpu-2", List.of("gpu"), "down", false)));
         board.tell(members());
-        assertThat(lost(source)).containsExactly("gpu-2");
+        assertThat(lostNodeNames(source)).containsExactly("gpu-2");
         await().atMost(DEADLINE)
                 .until(() -> RosterFile.read(dir).stream().anyMatch(node -> node.state() == KnownNode.State.LOST));
         kit.stop(board);
 
         source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
-        assertThat(lost(source)).containsExactly("gpu-2");
-        assertThat(snapshot().alerts().get(0).sinceMs()).isEqualTo(START);
+        assertThat(lostNodeNames(source)).containsExactly("gpu-2");
+        assertThat(snapshot().alerts().get(0).sinceMs()).isEqualTo(START_MS);
         ClusterStateSource other =
                 StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-3", otherDir)), kit.system());
-        await().atMost(DEADLINE).until(() -> lost(other).equals(List.of("gpu-2")));
+        await().atMost(DEADLINE).until(() -> lostNodeNames(other).equals(List.of("gpu-2")));
 
         assertThat(other.dismiss("gpu-2").toCompletableFuture().get(20, TimeUnit.SECONDS))
                 .isTrue();
-        await().atMost(DEADLINE).until(() -> lost(source).isEmpty());
+        await().atMost(DEADLINE).until(() -> lostNodeNames(source).isEmpty());
         await().atMost(DEADLINE).until(() -> RosterFile.read(dir).get(0).state() == KnownNode.State.RELEASED);
     }
 
@@ -172,8 +172,8 @@ class StatusBoardActorTest {
 
     @Test
     void shouldTakeMembershipAndGenerationOfWorkersFromTheirJob() throws Exception {
-        long[] reported = {2, 2, 2, 0};
-        for (int i = 0; i < reported.length; i++) {
+        long[] reportedGenerations = {2, 2, 2, 0};
+        for (int i = 0; i < reportedGenerations.length; i++) {
             board.tell(new StatusBoard.WorkerChanged(new WorkerView(
                     "gpu-" + i + "/w0",
                     "gpu-" + i,
@@ -182,7 +182,7 @@ class StatusBoardActorTest {
                     "j",
                     WorkerView.State.RUNNING,
                     30,
-                    reported[i],
+                    reportedGenerations[i],
                     0,
                     null,
                     5,
@@ -216,7 +216,7 @@ class StatusBoardActorTest {
     }
 
     @Test
-    void shouldBeFoundByTheJobScheduler() {
+    void shouldRegisterForJobUpdatesFromTheScheduler() {
         TestProbe<org.apache.pekko.actor.typed.receptionist.Receptionist.Listing> listings =
                 kit.createTestProbe(org.apache.pekko.actor.typed.receptionist.Receptionist.Listing.class);
         listings.awaitAssert(DEADLINE, () -> {
@@ -241,7 +241,7 @@ class StatusBoardActorTest {
 
     @Test
     void shouldAlertOnAMissingSchedulerUntilOneReports() throws Exception {
-        AtomicLong now = new AtomicLong(START);
+        AtomicLong now = new AtomicLong(START_MS);
         Clock clock = new Clock() {
             @Override
             public ZoneId getZone() {
@@ -260,7 +260,7 @@ class StatusBoardActorTest {
         };
         source = StatusBoard.source(kit.spawn(StatusBoard.create(clock, "node-1", dir)), kit.system());
         assertThat(snapshot().alerts()).isEmpty();
-        SinkQueueWithCancel<StatusChange> queue = source.changes(START).runWith(Sink.queue(), kit.system());
+        SinkQueueWithCancel<StatusChange> queue = source.changes(START_MS).runWith(Sink.queue(), kit.system());
 
         now.addAndGet(15_000);
 
@@ -271,7 +271,8 @@ class StatusBoardActorTest {
             kit.system().receptionist().tell(Receptionist.find(JobScheduler.NOTICES, listings.getRef()));
             var found = listings.receiveMessage(DEADLINE).getServiceInstances(JobScheduler.NOTICES);
             assertThat(found).hasSize(2);
-            found.forEach(board -> board.tell(new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START)));
+            found.forEach(
+                    board -> board.tell(new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START_MS)));
             return found;
         });
         assertThat(next(queue).value())
@@ -285,10 +286,10 @@ class StatusBoardActorTest {
         board.tell(new StatusBoard.JobChanged(job("a", JobState.QUEUED)));
         board.tell(new StatusBoard.JobChanged(job("a", JobState.STARTING)));
 
-        SinkQueueWithCancel<StatusChange> queue = source.changes(START + 1).runWith(Sink.queue(), kit.system());
+        SinkQueueWithCancel<StatusChange> queue = source.changes(START_MS + 1).runWith(Sink.queue(), kit.system());
         assertThat(next(queue).value()).isEqualTo(job("a", JobState.STARTING));
         board.tell(new StatusBoard.JobChanged(job("a", JobState.RUNNING)));
-        assertThat(next(queue).id()).isEqualTo(START + 3);
+        assertThat(next(queue).id()).isEqualTo(START_MS + 3);
     }
 
     private static StatusChange next(SinkQueueWithCancel<StatusChange> queue) throws Exception {
@@ -297,7 +298,8 @@ class StatusBoardActorTest {
 
     @Test
     void shouldResetSubscribersOfAnEarlierBoard() throws Exception {
-        SinkQueueWithCancel<StatusChange> queue = source.changes(START - 50_000).runWith(Sink.queue(), kit.system());
+        SinkQueueWithCancel<StatusChange> queue =
+                source.changes(START_MS - 50_000).runWith(Sink.queue(), kit.system());
 
         assertThat(next(queue).subject()).isEqualTo(Subject.RESET);
     }
@@ -305,8 +307,8 @@ class StatusBoardActorTest {
     @Test
     void shouldDropStalledSubscribersAndServeTheOthers() throws Exception {
         TestProbe<StatusChange> fast = kit.createTestProbe(StatusChange.class);
-        board.tell(new StatusBoard.Subscribe(START, fast.getRef()));
-        SinkQueueWithCancel<StatusChange> slow = source.changes(START).runWith(Sink.queue(1), kit.system());
+        board.tell(new StatusBoard.Subscribe(START_MS, fast.getRef()));
+        SinkQueueWithCancel<StatusChange> slow = source.changes(START_MS).runWith(Sink.queue(1), kit.system());
         snapshot();
 
         for (int i = 0; i < 3_000; i++) {

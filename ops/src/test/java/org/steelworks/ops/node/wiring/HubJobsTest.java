@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
-import static org.steelworks.ops.remote.hub.LocalHub.NAME;
-import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST_COMMIT;
+import static org.steelworks.ops.remote.hub.LocalHub.REPO_ID;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND_COMMIT;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,8 +51,8 @@ import org.steelworks.ops.run.files.RunRecipes;
 class HubJobsTest {
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
-    private static final String REST = "data: {train: [{path: rows.jsonl}]}, train: {global_batch: 8}}";
-    private static final String SFT = "{kind: sft, model: {init: acme/tiny}, " + REST;
+    private static final String RECIPE_SUFFIX = "data: {train: [{path: rows.jsonl}]}, train: {global_batch: 8}}";
+    private static final String SFT = "{kind: sft, model: {init: acme/tiny}, " + RECIPE_SUFFIX;
 
     @TempDir
     Path folder;
@@ -67,7 +67,7 @@ class HubJobsTest {
     void start() throws IOException {
         server = new LocalHub();
         files = LocalHub.tinyModel(folder.resolve("model"));
-        server.push("main", FIRST, files);
+        server.push("main", FIRST_COMMIT, files);
         settings = server.settings(folder.resolve("home"));
         reader = RunRecipes.reader().withHub(new Hub(settings, HubProgress.NONE));
         Files.writeString(folder.resolve("rows.jsonl"), "");
@@ -88,15 +88,15 @@ class HubJobsTest {
     }
 
     @Test
-    void aRecipeStoresTheCommitAndItsRunKeepsIt() {
+    void aResolvedRecipePinsTheCommitAcrossResumes() {
         Recipe recipe = read(reader, SFT);
-        assertThat(recipe.resolvedYaml()).contains("init: \"" + NAME + "@" + FIRST + "\"");
+        assertThat(recipe.resolvedYaml()).contains("init: \"" + REPO_ID + "@" + FIRST_COMMIT + "\"");
         assertThat(Path.of(recipe.training().model().init()).toFile().list())
                 .containsExactlyInAnyOrder("config.json", "tokenizer_config.json");
         assertThat(RecipeFiles.missing(recipe)).isEmpty();
 
-        server.push("main", SECOND, files);
-        assertThat(read(reader, SFT).resolvedYaml()).contains(SECOND);
+        server.push("main", SECOND_COMMIT, files);
+        assertThat(read(reader, SFT).resolvedYaml()).contains(SECOND_COMMIT);
         server.seen.clear();
         assertThat(read(reader, recipe.resolvedYaml()).training()).isEqualTo(recipe.training());
         assertThat(read(reader.forResume(recipe.resolvedYaml(), folder), SFT).training())
@@ -107,10 +107,11 @@ class HubJobsTest {
     @Test
     void aRunResumesWithALocalCopyButNotWithAnotherCommit() {
         FixedRecipeKeys run = fixedKeys(SFT);
-        server.push("main", SECOND, files);
-        assertThat(fixedKeys(SFT.replace(NAME, "model")).differences(run)).isEmpty();
+        server.push("main", SECOND_COMMIT, files);
+        assertThat(fixedKeys(SFT.replace(REPO_ID, "model")).differences(run)).isEmpty();
         assertThat(fixedKeys(SFT).differences(run))
-                .containsExactly("model.init is " + NAME + "@" + SECOND + ", the run has " + NAME + "@" + FIRST);
+                .containsExactly("model.init is " + REPO_ID + "@" + SECOND_COMMIT + ", the run has " + REPO_ID + "@"
+                        + FIRST_COMMIT);
     }
 
     private FixedRecipeKeys fixedKeys(String text) {
@@ -118,9 +119,9 @@ class HubJobsTest {
     }
 
     @Test
-    void theModelsOwnTemplateIsTheDefaultBeforeItsWeightsAreThere() {
+    void theModelChatTemplateIsTheDefaultBeforeWeightsAreDownloaded() {
         files.put("chat_template.jinja", "{% for m in messages %}[{{ m.content }}]{% endfor %}".getBytes(UTF_8));
-        server.push("main", FIRST, files);
+        server.push("main", FIRST_COMMIT, files);
         assertThat(read(reader, SFT).training().examples().template()).isEqualTo("model");
     }
 
@@ -129,7 +130,7 @@ class HubJobsTest {
         String pipeline = "kind: pipeline\nstages:\n"
                 + "- {kind: pretrain, model: {config: acme/tiny, init: acme/tiny, tokenizer: acme/tiny},"
                 + " data: {train: [{path: s}], sequence_length: 8}, train: {steps: 1, global_batch: 8}}\n"
-                + "- {kind: dpo, dpo: {reference: acme/tiny}, " + REST + "\n"
+                + "- {kind: dpo, dpo: {reference: acme/tiny}, " + RECIPE_SUFFIX + "\n"
                 + "- {kind: eval, eval: {tokenizer: acme/tiny@main, tasks: [gsm8k], data: d}}\n";
         Recipe recipe = read(reader, pipeline);
         assertThat(recipe.hubModels())
@@ -144,24 +145,27 @@ class HubJobsTest {
     }
 
     @Test
-    void aLocalFolderWinsAndAMistypedOneIsStillAPath() throws IOException {
-        LocalHub.tinyModel(folder.resolve(NAME));
+    void aLocalFolderTakesPrecedenceAndAnUnknownNameIsTreatedAsAPath() throws IOException {
+        LocalHub.tinyModel(folder.resolve(REPO_ID));
         assertThat(read(reader, SFT).training().model().init())
-                .isEqualTo(folder.resolve(NAME).toString());
+                .isEqualTo(folder.resolve(REPO_ID).toString());
         assertThat(server.seen).isEmpty();
 
-        assertThatThrownBy(() -> read(reader, SFT.replace(NAME, "runs/typo")))
+        assertThatThrownBy(() -> read(reader, SFT.replace(REPO_ID, "runs/typo")))
                 .isInstanceOf(RecipeException.class)
                 .hasMessageContainingAll("there is no folder " + folder.resolve("runs/typo"), "no public model");
-        Recipe early = read(reader, SFT.replace(NAME, NAME + ", tokenizer: made/later"));
-        assertThat(early.training().model().tokenizer())
+        Recipe recipeWithMissingTokenizer = read(reader, SFT.replace(REPO_ID, REPO_ID + ", tokenizer: made/later"));
+        assertThat(recipeWithMissingTokenizer.training().model().tokenizer())
                 .isEqualTo(folder.resolve("made/later").toString());
-        assertThat(RecipeFiles.missing(early)).singleElement().asString().contains("no public model");
+        assertThat(RecipeFiles.missing(recipeWithMissingTokenizer))
+                .singleElement()
+                .asString()
+                .contains("no public model");
     }
 
     @Test
-    void aBusyHubDoesNotMakeARecipeInvalid() {
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
+    void hubRateLimitingIsReportedAsUnavailable() {
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "Retry-After", "900");
         TestProbe<JobAnswer> answers = KIT.createTestProbe();
         scheduler(KIT.createTestProbe(), TIMEOUT).tell(submit(SFT, answers));
         assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).cause())
@@ -169,30 +173,30 @@ class HubJobsTest {
     }
 
     @Test
-    void theSchedulerAnswersOthersWhileTheHubIsSlow() {
+    void aSlowHubDoesNotBlockOtherSchedulerRequests() {
         server.fault = exchange -> {
             releaseHub.await();
             return false;
         };
-        TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
+        TestProbe<JobScheduler.Command> schedulerProbe = KIT.createTestProbe();
         TestProbe<JobAnswer> answers = KIT.createTestProbe();
         JobScheduler.Submit submit = submit(SFT, answers);
         JobScheduler.Get get = new JobScheduler.Get(new JobId("sft-0001"), answers.ref());
 
-        scheduler(scheduled, Duration.ofMillis(50)).tell(submit);
+        scheduler(schedulerProbe, Duration.ofMillis(50)).tell(submit);
         assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).cause())
                 .isEqualTo(JobAnswer.Cause.UNAVAILABLE);
 
-        ActorRef<JobScheduler.Command> scheduler = scheduler(scheduled, TIMEOUT);
+        ActorRef<JobScheduler.Command> scheduler = scheduler(schedulerProbe, TIMEOUT);
         scheduler.tell(submit);
         scheduler.tell(get);
-        scheduled.expectMessage(TIMEOUT, get);
+        schedulerProbe.expectMessage(TIMEOUT, get);
         releaseHub.countDown();
-        scheduled.expectMessage(TIMEOUT, submit);
+        schedulerProbe.expectMessage(TIMEOUT, submit);
         assertThat(read(reader.withHub(Hub.cacheOnly(settings)), SFT).resolvedYaml())
-                .contains(FIRST);
+                .contains(FIRST_COMMIT);
 
-        scheduler.tell(submit(SFT.replace(NAME, NAME + "@v9"), answers));
+        scheduler.tell(submit(SFT.replace(REPO_ID, REPO_ID + "@v9"), answers));
         assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).reason())
                 .contains("model.init", "no revision v9");
     }
@@ -216,48 +220,48 @@ class HubJobsTest {
         };
         TestProbe<RunUpdate> updates = KIT.createTestProbe();
         TestProbe<RunCommand> run = KIT.createTestProbe();
-        ActorRef<RunCommand> first = download(FIRST, updates, run);
+        ActorRef<RunCommand> first = download(FIRST_COMMIT, updates, run);
         assertThat(updates.expectMessageClass(RunUpdate.Waiting.class, TIMEOUT).reason())
-                .startsWith("downloading " + NAME);
+                .startsWith("downloading " + REPO_ID);
         first.tell(new RunCommand.Stop());
-        assertThat(result(updates)).isEqualTo(new RunUpdate.Stopped(3));
+        assertThat(awaitFinalUpdate(updates)).isEqualTo(new RunUpdate.Stopped(3));
         KIT.stop(first);
 
-        download(FIRST, updates, run).tell(new RunCommand.Scale(2));
+        download(FIRST_COMMIT, updates, run).tell(new RunCommand.Scale(2));
         releaseHub.countDown();
         run.expectMessage(TIMEOUT, new RunCommand.Scale(2));
         assertThat(new Hub(settings, HubProgress.NONE)
-                        .folder(new HubName(NAME, FIRST))
+                        .folder(new HubName(REPO_ID, FIRST_COMMIT))
                         .resolve(LocalHub.WEIGHTS))
                 .hasBinaryContent(files.get(LocalHub.WEIGHTS));
 
-        download(SECOND, updates, run);
-        assertThat(result(updates))
+        download(SECOND_COMMIT, updates, run);
+        assertThat(awaitFinalUpdate(updates))
                 .isInstanceOf(RunUpdate.Failed.class)
                 .asString()
-                .contains("no revision " + SECOND);
+                .contains("no revision " + SECOND_COMMIT);
     }
 
     @Test
     void aConfinedJobIsLookedUpAndDownloadedWithoutTheNodesToken() {
         settings = server.settings(folder.resolve("home"), "HF_TOKEN", "marker");
-        TestProbe<JobScheduler.Command> scheduled = KIT.createTestProbe();
+        TestProbe<JobScheduler.Command> schedulerProbe = KIT.createTestProbe();
         TestProbe<JobAnswer> answers = KIT.createTestProbe();
         JobOwner ada = new JobOwner("ada", 0, 0, "1", true);
-        scheduler(scheduled, TIMEOUT)
+        scheduler(schedulerProbe, TIMEOUT)
                 .tell(new JobScheduler.Submit(
                         null, SFT, "recipe", folder.toString(), null, null, 0, ada, answers.ref()));
-        scheduled.expectMessageClass(JobScheduler.Submit.class, TIMEOUT);
+        schedulerProbe.expectMessageClass(JobScheduler.Submit.class, TIMEOUT);
 
         TestProbe<RunCommand> run = KIT.createTestProbe();
-        download(FIRST, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
+        download(FIRST_COMMIT, KIT.createTestProbe(), run, true).tell(new RunCommand.Scale(2));
         run.expectMessage(TIMEOUT, new RunCommand.Scale(2));
         assertThat(server.downloads()).isNotEmpty();
         assertThat(server.seen)
                 .extracting(LocalHub.RecordedRequest::authorization)
                 .containsOnlyNulls();
 
-        download(SECOND, KIT.createTestProbe(), run, false);
+        download(SECOND_COMMIT, KIT.createTestProbe(), run, false);
         await().atMost(TIMEOUT)
                 .until(() -> server.seen.stream().anyMatch(seen -> "Bearer marker".equals(seen.authorization())));
     }
@@ -270,7 +274,7 @@ class HubJobsTest {
             String commit, TestProbe<RunUpdate> updates, TestProbe<RunCommand> run, boolean confined) {
         return KIT.spawn(DownloadingRun.launch(
                 new DownloadRequest(
-                        List.of(new HubReference("model.init", new HubName(NAME, commit), HubPart.MODEL)),
+                        List.of(new HubReference("model.init", new HubName(REPO_ID, commit), HubPart.MODEL)),
                         3,
                         updates.ref(),
                         () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore()),
@@ -278,8 +282,8 @@ class HubJobsTest {
                 settings));
     }
 
-    private static RunUpdate result(TestProbe<RunUpdate> updates) {
+    private static RunUpdate awaitFinalUpdate(TestProbe<RunUpdate> updates) {
         RunUpdate update = updates.receiveMessage(TIMEOUT);
-        return update instanceof RunUpdate.Waiting ? result(updates) : update;
+        return update instanceof RunUpdate.Waiting ? awaitFinalUpdate(updates) : update;
     }
 }

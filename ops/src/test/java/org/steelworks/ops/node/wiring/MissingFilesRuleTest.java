@@ -17,25 +17,25 @@ class MissingFilesRuleTest {
 
     @Test
     void shouldRefuseAllMissingFilesOnASingleNode() {
-        var found = new MissingFilesRule("node-1", false, false).decide(MISSING);
+        var decision = new MissingFilesRule("node-1", false, false).decide(MISSING);
 
-        assertThat(found.missing())
+        assertThat(decision.missing())
                 .containsExactly(
                         "r:4: model.init: there is no /m. Correct it", "r:6: data.train[0].path: there is no /数. Pack");
-        assertThat(found.unchecked()).isEmpty();
+        assertThat(decision.unchecked()).isEmpty();
     }
 
     @Test
-    void shouldLeaveDataToDataNodes() {
-        var found = new MissingFilesRule("node-1", true, false).decide(MISSING);
+    void shouldTolerateMissingDataIfADataNodeMayHaveIt() {
+        var decision = new MissingFilesRule("node-1", true, false).decide(MISSING);
 
-        assertThat(found.missing()).containsExactly("r:4: model.init: there is no /m. Correct it");
-        assertThat(found.unchecked())
+        assertThat(decision.missing()).containsExactly("r:4: model.init: there is no /m. Correct it");
+        assertThat(decision.unchecked())
                 .containsExactly("data.train[0].path: there is no /数 on node-1; another node must have it");
     }
 
     @Test
-    void shouldLeaveEverythingToOtherControlNodes() {
+    void shouldTolerateAllMissingFilesIfThereAreOtherControlNodes() {
         assertThat(new MissingFilesRule("node-1", true, true).decide(MISSING).missing())
                 .isEmpty();
     }

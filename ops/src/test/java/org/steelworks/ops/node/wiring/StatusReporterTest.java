@@ -109,18 +109,18 @@ class StatusReporterTest {
         StatusReporter reporter = new StatusReporter(update -> {}, progressedJobs::add, meters, clock);
         WorkerId worker = new WorkerId("node-1", 0);
 
-        for (long[] counted : new long[][] {{1, 3, 10}, {1, 5, 12}, {2, 1, 7}}) {
+        for (long[] incarnationAndCounters : new long[][] {{1, 3, 10}, {1, 5, 12}, {2, 1, 7}}) {
             reporter.onSlotStatus(new SlotStatus(
                     worker,
                     SlotStatus.State.IN_RUN,
                     1,
-                    counted[0],
+                    incarnationAndCounters[0],
                     0,
                     "r",
                     Reason.NONE,
                     Instant.EPOCH,
-                    counted[1],
-                    counted[2],
+                    incarnationAndCounters[1],
+                    incarnationAndCounters[2],
                     0,
                     0,
                     TrainSpec.Device.CPU));

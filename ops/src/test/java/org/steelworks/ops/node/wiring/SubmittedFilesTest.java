@@ -46,8 +46,8 @@ class SubmittedFilesTest {
     private static Path root;
 
     private static LocalNode node;
-    private static String admin;
-    private static String ada;
+    private static String adminToken;
+    private static String submitterToken;
     private static Path model;
     private static Path rows;
 
@@ -60,8 +60,8 @@ class SubmittedFilesTest {
                 1,
                 0,
                 Map.of("steel.access.read-roots", List.of(root.toString()), "steel.tasks.request.memory", "256MiB")));
-        admin = Files.readString(node.tokenFile()).strip();
-        ada = post(admin, "tokens", Map.of("name", "ada", "role", "submitter"), 201)
+        adminToken = Files.readString(node.tokenFile()).strip();
+        submitterToken = post(adminToken, "tokens", Map.of("name", "ada", "role", "submitter"), 201)
                 .path("token")
                 .asText();
         model = TinyModel.write(root.resolve("model"));
@@ -88,8 +88,8 @@ class SubmittedFilesTest {
 
     @Test
     void aWorkbookWithAHugeCommentIsReportedWithItsName() throws Exception {
-        Path book = root.resolve("book.xlsx");
-        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(book))) {
+        Path workbook = root.resolve("book.xlsx");
+        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(workbook))) {
             zip.setLevel(1);
             byte[] megabyte = "x".repeat(1 << 20).getBytes(StandardCharsets.UTF_8);
             for (String part : List.of("xl/workbook.xml", "xl/_rels/workbook.xml.rels")) {
@@ -101,12 +101,12 @@ class SubmittedFilesTest {
                 zip.write("--></a>".getBytes(StandardCharsets.UTF_8));
             }
         }
-        assertThat(submit(sft(model, book), 202).at("/examples/0/lines").toString())
+        assertThat(submit(sft(model, workbook), 202).at("/examples/0/lines").toString())
                 .contains("book.xlsx", "more than 16 MiB");
     }
 
     @Test
-    void aSubmitReadsNoWeightsOfACheckpoint() throws Exception {
+    void submittingDoesNotReadCheckpointWeights() throws Exception {
         Path run = TinyLora.writeRun(root.resolve("damaged"), model, 1);
         List<Path> weights = Disk.list(run.resolve("checkpoints/step-00000001"), file -> file.toString()
                 .endsWith(".safetensors"));
@@ -118,7 +118,7 @@ class SubmittedFilesTest {
     }
 
     @Test
-    void aJobFailsIfItsAdapterNamesAnotherBaseAtItsStart(@TempDir Path outside) throws Exception {
+    void aJobFailsIfItsAdaptersBaseModelChangedAfterSubmission(@TempDir Path outside) throws Exception {
         Path adapter = TinyLora.writeAdapter(root.resolve("adapter"), model, 1);
         JobId id = new JobId(
                 submit("kind: pipeline\nstages: [" + sft(adapter, rows).strip() + "]", 202)
@@ -153,7 +153,7 @@ class SubmittedFilesTest {
     }
 
     private static JsonNode submit(String recipe, int status) throws Exception {
-        return post(ada, "jobs", Map.of("recipe", recipe), status);
+        return post(submitterToken, "jobs", Map.of("recipe", recipe), status);
     }
 
     private static JsonNode post(String token, String route, Map<String, String> body, int status) throws Exception {

@@ -38,7 +38,7 @@ class ChildTasksTest {
             ConfigFactory.parseString("steel.tasks { isolated = true, request.memory = 256MiB, job.parallel = 1 }")
                     .withFallback(ConfigFactory.load())));
 
-    private record Echo(Object value) implements ChildTask<Object> {
+    private record EchoTask(Object value) implements ChildTask<Object> {
         @Override
         public ChildTask.Kind kind() {
             return ChildTask.Kind.REQUEST;
@@ -87,20 +87,20 @@ class ChildTasksTest {
     }
 
     @Test
-    void shouldRunTasksInAProcessThatWasStartedBeforehand() throws IOException {
-        ChildTasks ready = ChildTasks.of(Map.of(ChildTask.Kind.REQUEST, new TaskSettings("ready", 512, 1)));
-        ready.keepWarm(ChildTask.Kind.REQUEST);
-        assertThat(childPids()).contains((Long) ready.run(new Echo(Action.PID)));
+    void shouldRunTasksInAPrewarmedProcess() throws IOException {
+        ChildTasks prewarmed = ChildTasks.of(Map.of(ChildTask.Kind.REQUEST, new TaskSettings("ready", 512, 1)));
+        prewarmed.keepWarm(ChildTask.Kind.REQUEST);
+        assertThat(childPids()).contains((Long) prewarmed.run(new EchoTask(Action.PID)));
 
-        assertThatThrownBy(() -> ready.run(new Echo(Action.CRASH))).isInstanceOf(TaskAborted.class);
-        assertThat(childPids()).contains((Long) ready.run(new Echo(Action.PID)));
+        assertThatThrownBy(() -> prewarmed.run(new EchoTask(Action.CRASH))).isInstanceOf(TaskAborted.class);
+        assertThat(childPids()).contains((Long) prewarmed.run(new EchoTask(Action.PID)));
     }
 
     private static List<Long> childPids() {
         return ProcessHandle.current().children().map(ProcessHandle::pid).toList();
     }
 
-    private record Endless() implements ChildTask<Void> {
+    private record EndlessTask() implements ChildTask<Void> {
         @Override
         public ChildTask.Kind kind() {
             return ChildTask.Kind.JOB;
@@ -141,7 +141,7 @@ class ChildTasksTest {
 
     @Test
     void shouldCopyValuesAndExceptionsAndReuseTheProcess() throws IOException {
-        Object pid = tasks.run(new Echo(Action.PID));
+        Object pid = tasks.run(new EchoTask(Action.PID));
         Object value = List.of(
                 Path.of("/数据"),
                 Optional.of(Duration.ofSeconds(1)),
@@ -149,14 +149,14 @@ class ChildTasksTest {
                 Collections.unmodifiableMap(Map.of("k", Set.of(1L))),
                 new ObjectMapper().readTree("{\"a\":[1,null]}"));
 
-        assertThat(tasks.run(new Echo(value))).isEqualTo(value);
-        assertThatThrownBy(() -> tasks.run(new Echo(Action.MISSING_FILE)))
+        assertThat(tasks.run(new EchoTask(value))).isEqualTo(value);
+        assertThatThrownBy(() -> tasks.run(new EchoTask(Action.MISSING_FILE)))
                 .isInstanceOf(NoSuchFileException.class)
                 .hasMessage("rows.xlsx");
-        assertThatThrownBy(() -> tasks.run(new Echo(Action.BAD_RECIPE)))
+        assertThatThrownBy(() -> tasks.run(new EchoTask(Action.BAD_RECIPE)))
                 .isInstanceOfSatisfying(
                         RecipeException.class, e -> assertThat(e.problems()).isNotEmpty());
-        assertThat(tasks.run(new Echo(Action.PID)))
+        assertThat(tasks.run(new EchoTask(Action.PID)))
                 .isEqualTo(pid)
                 .isNotEqualTo(ProcessHandle.current().pid());
     }
@@ -170,23 +170,23 @@ class ChildTasksTest {
         "CRASH, last words"
     })
     void shouldFailOnlyTheTaskThatExceedsALimit(String action, String message) throws IOException {
-        assertThatThrownBy(() -> tasks.run(new Echo(Action.valueOf(action))))
+        assertThatThrownBy(() -> tasks.run(new EchoTask(Action.valueOf(action))))
                 .isInstanceOf(TaskAborted.class)
                 .hasMessageStartingWith("reading rows.xlsx ")
                 .hasMessageContaining(message);
-        assertThat(tasks.run(new Echo("next"))).isEqualTo("next");
+        assertThat(tasks.run(new EchoTask("next"))).isEqualTo("next");
     }
 
     @Test
-    void shouldQueueJobsButNotRequestsBehindALongJob() throws Exception {
+    void shouldQueueJobsButNotRequestsWhileALongJobRuns() throws Exception {
         RecordingListener first = new RecordingListener();
         RecordingListener second = new RecordingListener();
-        CompletableFuture<Void> running = tasks.start(new Endless(), first);
+        CompletableFuture<Void> running = tasks.start(new EndlessTask(), first);
         assertThat(first.progress.get(1, TimeUnit.MINUTES)).isEqualTo(ReasonCode.REPLAYING_PARENT.of(1, 2));
-        CompletableFuture<Void> waiting = tasks.start(new Endless(), second);
+        CompletableFuture<Void> waiting = tasks.start(new EndlessTask(), second);
 
         assertThat(second.queued.get(1, TimeUnit.MINUTES)).isEqualTo(1);
-        assertThat(tasks.run(new Echo("request"))).isEqualTo("request");
+        assertThat(tasks.run(new EchoTask("request"))).isEqualTo("request");
         assertThat(second.progress).isNotDone();
 
         first.cancelled = true;
@@ -203,7 +203,7 @@ class ChildTasksTest {
                 .withDeadline(Duration.ofMinutes(1))) {
             TaskCodec codec = new TaskCodec();
             codec.write(child.stdin(), Map.of());
-            codec.write(child.stdin(), new Endless());
+            codec.write(child.stdin(), new EndlessTask());
             assertThat(codec.read(child.stdout())).isInstanceOf(TaskMessage.Progress.class);
 
             // Simulate the parent's death, which closes the child's stdin.

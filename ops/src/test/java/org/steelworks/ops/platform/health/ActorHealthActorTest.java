@@ -27,7 +27,7 @@ class ActorHealthActorTest {
     @TempDir
     Path dir;
 
-    private final CountDownLatch hold = new CountDownLatch(1);
+    private final CountDownLatch unblockActor = new CountDownLatch(1);
     private ActorTestKit kit;
     private ClusterStateSource source;
     private ActorRef<String> actor;
@@ -37,17 +37,17 @@ class ActorHealthActorTest {
         kit = ActorTestKit.create();
         source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
         ActorHealth health = new ActorHealth("node-1", Clock.systemUTC());
-        Behavior<String> plain = Behaviors.receiveMessage(message -> {
+        Behavior<String> behavior = Behaviors.receiveMessage(message -> {
             if (message.equals("fail")) {
                 throw new IllegalStateException("no more steel");
             }
-            if (message.equals("hold") && !hold.await(30, TimeUnit.SECONDS)) {
+            if (message.equals("hold") && !unblockActor.await(30, TimeUnit.SECONDS)) {
                 throw new IllegalStateException("nobody let go");
             }
             return message.equals("end") ? Behaviors.stopped() : Behaviors.same();
         });
         actor = kit.spawn(
-                Behaviors.supervise(health.monitored(String.class, "smelter", plain))
+                Behaviors.supervise(health.monitored(String.class, "smelter", behavior))
                         .onFailure(SupervisorStrategy.restart()),
                 "smelter",
                 ActorHealth.props());
@@ -56,7 +56,7 @@ class ActorHealthActorTest {
 
     @AfterEach
     void stop() {
-        hold.countDown();
+        unblockActor.countDown();
         kit.shutdownTestKit();
     }
 
@@ -97,7 +97,7 @@ class ActorHealthActorTest {
         ActorView busy = awaitView(view -> view.state() == ActorView.State.BUSY);
         assertThat(busy.mailbox()).isEqualTo(25);
 
-        hold.countDown();
+        unblockActor.countDown();
         awaitView(view -> view.state() == ActorView.State.RUNNING && view.mailbox() == 0);
     }
 

@@ -10,15 +10,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CudaDevicesTest {
     @TempDir
-    private Path files;
+    private Path devDir;
 
     @Test
     void shouldAssignDevicesRoundRobin() throws IOException {
         for (String name : new String[] {"nvidia0", "nvidia1", "nvidiactl", "nvidia-uvm", "null"}) {
-            Files.createFile(files.resolve(name));
+            Files.createFile(devDir.resolve(name));
         }
 
-        CudaDevices devices = CudaDevices.of(null, files, files.resolve("gpus"));
+        CudaDevices devices = CudaDevices.of(null, devDir, devDir.resolve("gpus"));
 
         assertThat(devices.names()).containsExactly("0", "1");
         assertThat(devices.environment(0)).containsEntry("CUDA_VISIBLE_DEVICES", "0");
@@ -26,24 +26,24 @@ class CudaDevicesTest {
     }
 
     @Test
-    void shouldUseUuidsIfTheDriverReportsAll() throws IOException {
-        Path gpus = files.resolve("gpus");
+    void shouldUseUuidsOnlyIfEveryGpuHasOne() throws IOException {
+        Path gpus = devDir.resolve("gpus");
         for (int minor : new int[] {10, 2, 5}) {
             Files.writeString(
                     Files.createDirectories(gpus.resolve("0000:" + minor)).resolve("information"),
                     "Model: \t\t Some GPU\nGPU UUID: \t GPU-" + minor + "a-ff\nDevice Minor: \t " + minor + "\n");
         }
-        Files.createFile(files.resolve("nvidia10"));
-        Files.createFile(files.resolve("nvidia2"));
+        Files.createFile(devDir.resolve("nvidia10"));
+        Files.createFile(devDir.resolve("nvidia2"));
 
-        assertThat(CudaDevices.of(null, files, gpus).names()).containsExactly("GPU-2a-ff", "GPU-10a-ff");
-        Files.createFile(files.resolve("nvidia3"));
-        assertThat(CudaDevices.of(null, files, gpus).names()).containsExactly("0", "1", "2");
+        assertThat(CudaDevices.of(null, devDir, gpus).names()).containsExactly("GPU-2a-ff", "GPU-10a-ff");
+        Files.createFile(devDir.resolve("nvidia3"));
+        assertThat(CudaDevices.of(null, devDir, gpus).names()).containsExactly("0", "1", "2");
     }
 
     @Test
     void shouldRespectCudaVisibleDevices() {
-        CudaDevices devices = CudaDevices.of("3, GPU-5a", files, files.resolve("gpus"));
+        CudaDevices devices = CudaDevices.of("3, GPU-5a", devDir, devDir.resolve("gpus"));
 
         assertThat(devices.environment(1)).containsEntry("CUDA_VISIBLE_DEVICES", "GPU-5a");
         assertThat(devices.environment(2)).containsEntry("CUDA_VISIBLE_DEVICES", "3");
@@ -51,9 +51,9 @@ class CudaDevicesTest {
 
     @Test
     void shouldSetNoVariablesWithoutADevice() {
-        assertThat(CudaDevices.of(null, files, files.resolve("gpus")).environment(0))
+        assertThat(CudaDevices.of(null, devDir, devDir.resolve("gpus")).environment(0))
                 .isEmpty();
-        assertThat(CudaDevices.of("", files, files.resolve("gpus")).environment(0))
+        assertThat(CudaDevices.of("", devDir, devDir.resolve("gpus")).environment(0))
                 .isEmpty();
     }
 }

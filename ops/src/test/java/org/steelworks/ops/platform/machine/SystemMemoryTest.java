@@ -22,12 +22,12 @@ class SystemMemoryTest {
     }
 
     @BeforeEach
-    void writeHost() throws IOException {
+    void writeHostMeminfo() throws IOException {
         write("proc/meminfo", "MemTotal: 67108864 kB\nMemAvailable: 33554432 kB");
     }
 
     @Test
-    void shouldReportTheLimitOfACgroupAboveItsOwn() throws IOException {
+    void shouldReportTheLimitOfAParentCgroup() throws IOException {
         write("proc/self/cgroup", "0::/job/step");
         write("sys/fs/cgroup/job/step/memory.max", "max");
         assertThat(SystemMemory.read(root)).isEqualTo(new SystemMemory(64 * GIB, 32 * GIB));
@@ -39,7 +39,7 @@ class SystemMemoryTest {
     }
 
     @Test
-    void shouldReportAVersionOneLimitInAContainer() throws IOException {
+    void shouldReportACgroupV1LimitInAContainer() throws IOException {
         write("proc/self/cgroup", "4:memory:/docker/a1\n2:cpu,cpuacct:/docker/a1\n0::/");
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", 9223372036854771712L);
         assertThat(SystemMemory.read(root)).isEqualTo(new SystemMemory(64 * GIB, 32 * GIB));

@@ -33,15 +33,15 @@ class SystemStatsParserTest {
     }
 
     @Test
-    void shouldNameEachFileSystemOnce() {
-        Path here = Path.of("").toAbsolutePath();
+    void shouldListTheWorkingDiskAndSkipMissingFolders() {
+        Path workingDir = Path.of("").toAbsolutePath();
 
         List<NodeFigures.Disk> disks =
-                ResourceSampler.disks(here, List.of(here.getParent(), Path.of("/no/such/folder")));
+                ResourceSampler.disks(workingDir, List.of(workingDir.getParent(), Path.of("/no/such/folder")));
 
         assertThat(disks)
                 .extracting(NodeFigures.Disk::path)
-                .contains(here.toString())
+                .contains(workingDir.toString())
                 .doesNotContain("/no/such/folder");
         assertThat(disks.get(0).free())
                 .isPositive()

@@ -38,7 +38,7 @@ class CodeDigestTest {
     }
 
     @Test
-    void shouldBeTheSameForAJarAndTheFolderItWasMadeOf() throws IOException {
+    void shouldBeEqualForAJarAndItsClassFolder() throws IOException {
         Path folder = folder("classes", Map.of("a/A.class", "one", "b.txt", "two"));
         Path jar = jar("a.jar", "META-INF/MANIFEST.MF", "packed somewhere", "b.txt", "two", "a/A.class", "one");
 

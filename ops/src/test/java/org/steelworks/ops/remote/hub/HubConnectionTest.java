@@ -55,24 +55,25 @@ class HubConnectionTest {
     private final AtomicInteger tunnels = new AtomicInteger();
 
     @Test
-    void reachesAHubWithItsOwnAuthorityThroughAProxyWithAPassword() throws Exception {
-        String bundle = folder.resolve("authority.pem").toString();
-        try (LocalHub server = new LocalHub(selfSigned(Path.of(bundle)));
+    void connectsWithACustomCaThroughAnAuthenticatingProxy() throws Exception {
+        String caBundle = folder.resolve("authority.pem").toString();
+        try (LocalHub server = new LocalHub(selfSigned(Path.of(caBundle)));
                 ServerSocket proxy = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            server.push("main", LocalHub.FIRST, LocalHub.tinyModel(folder.resolve("model")));
+            server.push("main", LocalHub.FIRST_COMMIT, LocalHub.tinyModel(folder.resolve("model")));
             background(() -> accept(proxy));
             String address = "@127.0.0.1:" + proxy.getLocalPort();
 
             assertThatThrownBy(() -> fetch(server)).hasMessageContainingAll("is not trusted", "REQUESTS_CA_BUNDLE");
-            assertThatThrownBy(() -> fetch(server, "SSL_CERT_FILE", bundle + ".gone"))
+            assertThatThrownBy(() -> fetch(server, "SSL_CERT_FILE", caBundle + ".gone"))
                     .hasMessageContaining("SSL_CERT_FILE names");
             assertThatThrownBy(
-                            () -> fetch(server, "SSL_CERT_FILE", bundle, "HTTPS_PROXY", "http://ann:wrong" + address))
+                            () -> fetch(server, "SSL_CERT_FILE", caBundle, "HTTPS_PROXY", "http://ann:wrong" + address))
                     .hasMessageContaining("HTTP 407")
                     .hasMessageNotContaining("wrong");
             assertThat(server.seen).isEmpty();
 
-            Path snapshot = fetch(server, "REQUESTS_CA_BUNDLE", bundle, "https_proxy", "http://ann:p%40ss+" + address);
+            Path snapshot =
+                    fetch(server, "REQUESTS_CA_BUNDLE", caBundle, "https_proxy", "http://ann:p%40ss+" + address);
             assertThat(snapshot.resolve(LocalHub.WEIGHTS))
                     .hasSameBinaryContentAs(folder.resolve("model/model.safetensors"));
             assertThat(tunnels).hasPositiveValue();
@@ -92,16 +93,15 @@ class HubConnectionTest {
         "10.0.0.0/8, https://11.1.2.3, true",
         "'', http://hub.example, false"
     })
-    void choosesTheProxyBySchemeAndExceptions(String exceptions, String target, boolean proxied) throws HubException {
-        HubSettings settings =
-                new HubSettings(Map.of("https_proxy", "proxy:3128", "no_proxy", exceptions), Duration.ZERO);
+    void selectsTheProxyBySchemeAndNoProxy(String noProxy, String target, boolean proxied) throws HubException {
+        HubSettings settings = new HubSettings(Map.of("https_proxy", "proxy:3128", "no_proxy", noProxy), Duration.ZERO);
         assertThat(ProxyChoice.of(settings, URI.create(target)).proxy().type())
                 .isEqualTo(proxied ? Proxy.Type.HTTP : Proxy.Type.DIRECT);
     }
 
-    private Path fetch(LocalHub server, String... variables) throws HubException {
-        return new Hub(server.settings(folder.resolve("home"), variables), HubProgress.NONE)
-                .fetch(new HubName(LocalHub.NAME, ""), HubPart.MODEL);
+    private Path fetch(LocalHub server, String... envVars) throws HubException {
+        return new Hub(server.settings(folder.resolve("home"), envVars), HubProgress.NONE)
+                .fetch(new HubName(LocalHub.REPO_ID, ""), HubPart.MODEL);
     }
 
     /** Runs a task on a daemon thread. The task ends with an ignored exception when its socket is closed. */
@@ -120,11 +120,11 @@ class HubConnectionTest {
 
     private long tunnel(Socket client) throws IOException {
         try (client) {
-            List<String> head = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8))
+            List<String> headerLines = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8))
                     .lines()
                     .takeWhile(line -> !line.isEmpty())
                     .toList();
-            if (head.stream()
+            if (headerLines.stream()
                     .noneMatch(line -> line.endsWith(
                             ": Basic " + Base64.getEncoder().encodeToString("ann:p@ss+".getBytes(UTF_8))))) {
                 client.getOutputStream()
@@ -133,7 +133,7 @@ class HubConnectionTest {
                                         .getBytes(UTF_8));
                 return 0;
             }
-            int port = Integer.parseInt(head.get(0).replaceAll(".*:(\\d+) .*", "$1"));
+            int port = Integer.parseInt(headerLines.get(0).replaceAll(".*:(\\d+) .*", "$1"));
             try (Socket target = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 tunnels.incrementAndGet();
                 client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));

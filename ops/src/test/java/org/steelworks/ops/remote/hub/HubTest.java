@@ -3,9 +3,9 @@ package org.steelworks.ops.remote.hub;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.steelworks.ops.remote.hub.LocalHub.FIRST;
-import static org.steelworks.ops.remote.hub.LocalHub.NAME;
-import static org.steelworks.ops.remote.hub.LocalHub.SECOND;
+import static org.steelworks.ops.remote.hub.LocalHub.FIRST_COMMIT;
+import static org.steelworks.ops.remote.hub.LocalHub.REPO_ID;
+import static org.steelworks.ops.remote.hub.LocalHub.SECOND_COMMIT;
 import static org.steelworks.ops.remote.hub.LocalHub.WEIGHTS;
 
 import java.io.File;
@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.ops.remote.hub.LocalHub.ChecksumSource;
 import org.steelworks.ops.remote.hub.LocalHub.RecordedRequest;
-import org.steelworks.ops.remote.hub.LocalHub.Style;
 
 @Timeout(60)
 class HubTest {
@@ -56,7 +56,7 @@ class HubTest {
         server = new LocalHub();
         files = LocalHub.tinyModel(folder.resolve("model"));
         weights = files.get(WEIGHTS);
-        server.push("main", FIRST, files);
+        server.push("main", FIRST_COMMIT, files);
         repository = folder.resolve("home/hub/models--acme--tiny");
         partial = repository.resolve("blobs/" + LocalHub.checksum(WEIGHTS, weights) + ".incomplete");
     }
@@ -66,8 +66,8 @@ class HubTest {
         server.close();
     }
 
-    private Hub hub(String... variables) {
-        return new Hub(server.settings(folder.resolve("home"), variables), new HubProgress() {
+    private Hub hub(String... envVars) {
+        return new Hub(server.settings(folder.resolve("home"), envVars), new HubProgress() {
             @Override
             public void note(String sentence) {
                 notes.add(sentence);
@@ -75,12 +75,12 @@ class HubTest {
         });
     }
 
-    private Path fetch(String name, String... variables) throws HubException {
-        return hub(variables).fetch(HubName.parse(name).orElseThrow(), HubPart.MODEL);
+    private Path fetch(String name, String... envVars) throws HubException {
+        return hub(envVars).fetch(HubName.parse(name).orElseThrow(), HubPart.MODEL);
     }
 
-    private AbstractThrowableAssert<?, ?> assertFetchFails(String name, String... variables) {
-        return assertThatThrownBy(() -> fetch(name, variables)).isInstanceOf(HubException.class);
+    private AbstractThrowableAssert<?, ?> assertFetchFails(String name, String... envVars) {
+        return assertThatThrownBy(() -> fetch(name, envVars)).isInstanceOf(HubException.class);
     }
 
     private void assertComplete(Path snapshot) {
@@ -92,11 +92,11 @@ class HubTest {
         return partial.getParent().toFile().listFiles((parent, name) -> name.endsWith(".incomplete"));
     }
 
-    private Path lockOfWeights() {
+    private Path weightsLockFile() {
         return folder.resolve("home/hub/.locks/models--acme--tiny/" + LocalHub.checksum(WEIGHTS, weights) + ".lock");
     }
 
-    private List<String> rangesOfWeights() {
+    private List<String> weightRangeHeaders() {
         return server.downloads().stream()
                 .filter(RecordedRequest::cdn)
                 .map(RecordedRequest::range)
@@ -105,7 +105,7 @@ class HubTest {
 
     @ParameterizedTest
     @EnumSource(names = {"LISTING", "HEADERS", "TREE"})
-    void fillsTheCacheOfHuggingFaceHubWithModelFilesOnly(Style style) throws IOException {
+    void downloadsOnlyModelFilesIntoTheHuggingFaceCache(ChecksumSource style) throws IOException {
         server.style = style;
         files.put("special_tokens_map.json", "{}\n".getBytes(UTF_8));
         for (String licence : List.of("README.md", "LICENSE.txt", "USE_POLICY.md")) {
@@ -121,27 +121,27 @@ class HubTest {
                 "../out.json")) {
             all.put(other, other.getBytes(UTF_8));
         }
-        server.push("main", FIRST, all);
+        server.push("main", FIRST_COMMIT, all);
 
-        Path snapshot = fetch(NAME);
+        Path snapshot = fetch(REPO_ID);
 
-        assertThat(snapshot).isEqualTo(repository.resolve("snapshots/" + FIRST));
+        assertThat(snapshot).isEqualTo(repository.resolve("snapshots/" + FIRST_COMMIT));
         assertComplete(snapshot);
         // the id is that of: echo '{}' | git hash-object --stdin
         assertThat(Files.readSymbolicLink(snapshot.resolve("special_tokens_map.json")))
                 .hasToString("../../blobs/0967ef424bce6791893e9a57bb952f80fd536e93");
-        assertThat(repository.resolve("refs/main")).hasBinaryContent(FIRST.getBytes(UTF_8));
-        fetch(NAME);
+        assertThat(repository.resolve("refs/main")).hasBinaryContent(FIRST_COMMIT.getBytes(UTF_8));
+        fetch(REPO_ID);
         assertThat(server.downloads()).hasSameSizeAs(files.keySet());
     }
 
     @Test
-    void aTokenizerOrConfigurationComesWithoutWeights() throws IOException {
-        HubName name = HubName.parse(NAME).orElseThrow();
+    void fetchesATokenizerOrConfigWithoutWeights() throws IOException {
+        HubName name = HubName.parse(REPO_ID).orElseThrow();
         assertThat(hub().fetch(name, HubPart.CONFIG).toFile().list()).containsExactly("config.json");
         assertThat(hub().fetch(name, HubPart.TOKENIZER).toFile().list())
                 .containsExactlyInAnyOrder("config.json", "vocab.json", "merges.txt", "tokenizer_config.json");
-        assertFetchFails(NAME, "HF_HUB_OFFLINE", "1")
+        assertFetchFails(REPO_ID, "HF_HUB_OFFLINE", "1")
                 .hasMessageContainingAll("no complete copy", "unset HF_HUB_OFFLINE");
     }
 
@@ -153,9 +153,9 @@ class HubTest {
         files.put(
                 RepositoryFiles.INDEX,
                 "{\"weight_map\": {\"x\": \"a.safetensors\", \"y\": \"b.safetensors\"}}".getBytes(UTF_8));
-        server.push("refs/pr/7", SECOND, files);
-        assertComplete(fetch(NAME + "@refs/pr/7"));
-        assertThat(repository.resolve("refs/refs/pr/7")).hasContent(SECOND);
+        server.push("refs/pr/7", SECOND_COMMIT, files);
+        assertComplete(fetch(REPO_ID + "@refs/pr/7"));
+        assertThat(repository.resolve("refs/refs/pr/7")).hasContent(SECOND_COMMIT);
     }
 
     @ParameterizedTest
@@ -163,39 +163,39 @@ class HubTest {
     void anIndexMayNameOnlyTopLevelWeightFiles(String name) {
         files.put(name, weights);
         files.put(RepositoryFiles.INDEX, ("{\"weight_map\": {\"x\": \"" + name + "\"}}").getBytes(UTF_8));
-        server.push("main", FIRST, files);
-        assertFetchFails(NAME).hasMessageContaining("must name only safetensors files");
+        server.push("main", FIRST_COMMIT, files);
+        assertFetchFails(REPO_ID).hasMessageContaining("must name only safetensors files");
         assertThat(server.seen).noneMatch(request -> request.path().endsWith(name));
     }
 
     @Test
-    void aCachedCommitNeedsNoRequestAndABranchFallsBackToIt() throws IOException {
-        Path first = fetch(NAME);
+    void usesTheCacheForPinnedCommitsAndWhenOffline() throws IOException {
+        Path first = fetch(REPO_ID);
         server.seen.clear();
-        assertThat(fetch(NAME + "@" + FIRST)).isEqualTo(first);
-        assertThat(fetch(NAME, "HF_HUB_OFFLINE", "true")).isEqualTo(first);
+        assertThat(fetch(REPO_ID + "@" + FIRST_COMMIT)).isEqualTo(first);
+        assertThat(fetch(REPO_ID, "HF_HUB_OFFLINE", "true")).isEqualTo(first);
         assertThat(server.seen).isEmpty();
 
         files.put("generation_config.json", "{}".getBytes(UTF_8));
-        server.push("main", SECOND, files);
-        Path second = fetch(NAME);
+        server.push("main", SECOND_COMMIT, files);
+        Path second = fetch(REPO_ID);
         assertComplete(second);
         assertThat(server.downloads()).hasSize(1);
 
         server.close();
-        assertThat(fetch(NAME)).isEqualTo(second);
-        assertThat(notes).singleElement().asString().contains("Using the cached " + NAME + "@" + SECOND);
+        assertThat(fetch(REPO_ID)).isEqualTo(second);
+        assertThat(notes).singleElement().asString().contains("Using the cached " + REPO_ID + "@" + SECOND_COMMIT);
         assertFetchFails("acme/other").hasMessageContainingAll("cannot be reached at 127.0.0.1", "HF_ENDPOINT");
     }
 
     @Test
     void sendsTheTokenOnlyToTheHub() throws IOException {
         Files.writeString(Files.createDirectories(folder.resolve("home")).resolve("token"), "stored\n");
-        fetch(NAME);
+        fetch(REPO_ID);
         assertThat(server.seen).anyMatch(RecordedRequest::cdn).allSatisfy(request -> assertThat(request.authorization())
                 .isEqualTo(request.cdn() ? null : "Bearer stored"));
         server.seen.clear();
-        fetch(NAME, "HF_TOKEN", "given");
+        fetch(REPO_ID, "HF_TOKEN", "given");
         assertThat(server.seen).extracting(RecordedRequest::authorization).containsExactly("Bearer given");
         assertFetchFails("acme/other", "HF_TOKEN", "se\ncret").hasMessageNotContaining("cret");
     }
@@ -203,26 +203,26 @@ class HubTest {
     @Test
     void reportsWhyARepositoryCannotBeRead() {
         assertFetchFails("acme/tinny").hasMessageContainingAll("no public model", "check the spelling", "set HF_TOKEN");
-        assertFetchFails(NAME + "@v9").hasMessageContaining("has no revision v9");
-        assertFetchFails(NAME, "HF_ENDPOINT", "mirror.example").hasMessageContaining("HF_ENDPOINT is not an http");
-        server.style = Style.NOWHERE;
-        assertFetchFails(NAME).hasMessageContaining("cannot be verified");
-        server.style = Style.LISTING;
+        assertFetchFails(REPO_ID + "@v9").hasMessageContaining("has no revision v9");
+        assertFetchFails(REPO_ID, "HF_ENDPOINT", "mirror.example").hasMessageContaining("HF_ENDPOINT is not an http");
+        server.style = ChecksumSource.NOWHERE;
+        assertFetchFails(REPO_ID).hasMessageContaining("cannot be verified");
+        server.style = ChecksumSource.LISTING;
         server.fault = exchange -> exchange.getRequestURI().getPath().contains("/resolve/")
-                && LocalHub.refuse(exchange, 401, "X-Error-Code", "GatedRepo");
-        assertFetchFails(NAME).hasMessageContainingAll("is gated", "request access", "HF_TOKEN");
+                && LocalHub.sendEmptyResponse(exchange, 401, "X-Error-Code", "GatedRepo");
+        assertFetchFails(REPO_ID).hasMessageContainingAll("is gated", "request access", "HF_TOKEN");
         server.fault = exchange -> LocalHub.send(exchange, "<html>Log in</html>".getBytes(UTF_8), 99);
-        assertFetchFails(NAME).hasMessageContaining("does not answer like a Hugging Face hub");
-        server.fault = exchange -> LocalHub.refuse(exchange, 302, "Location", "/again");
-        assertFetchFails(NAME).hasMessageContaining("redirects in a circle");
+        assertFetchFails(REPO_ID).hasMessageContaining("does not answer like a Hugging Face hub");
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 302, "Location", "/again");
+        assertFetchFails(REPO_ID).hasMessageContaining("redirects in a circle");
     }
 
     @ParameterizedTest
     @CsvSource({"pytorch_model.bin, only as PyTorch .bin", "tiny.Q4.gguf, GGUF", "adapter_config.json, an adapter"})
-    void refusesOtherWeightsBeforeAnyDownload(String name, String reason) {
+    void rejectsUnsupportedWeightFormatsBeforeDownloading(String name, String reason) {
         files.put(name, files.remove(WEIGHTS));
-        server.push("main", FIRST, files);
-        assertFetchFails(NAME).hasMessageContaining(reason);
+        server.push("main", FIRST_COMMIT, files);
+        assertFetchFails(REPO_ID).hasMessageContaining(reason);
         assertThat(server.downloads()).isEmpty();
     }
 
@@ -230,46 +230,48 @@ class HubTest {
     void fetchesAnAdapterOnlyIfTheCallerAcceptsOne() throws HubException {
         files.put("adapter_model.safetensors", files.remove(WEIGHTS));
         files.put("adapter_config.json", "{}".getBytes(UTF_8));
-        server.push("main", FIRST, files);
+        server.push("main", FIRST_COMMIT, files);
 
-        assertComplete(hub().fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
+        assertComplete(hub().fetchModelOrAdapter(HubName.parse(REPO_ID).orElseThrow()));
         assertComplete(hub("HF_HUB_OFFLINE", "1")
-                .fetchModelOrAdapter(HubName.parse(NAME).orElseThrow()));
-        assertFetchFails(NAME).hasMessageContaining("an adapter");
+                .fetchModelOrAdapter(HubName.parse(REPO_ID).orElseThrow()));
+        assertFetchFails(REPO_ID).hasMessageContaining("an adapter");
     }
 
     @Test
-    void refusesAnUnsupportedModelBeforeItsWeights() {
+    void rejectsAnUnsupportedArchitectureBeforeDownloadingWeights() {
         files.put("config.json", "{\"model_type\": \"bert\"}".getBytes(UTF_8));
-        server.push("main", FIRST, files);
-        assertFetchFails(NAME).hasMessageContaining("config.json");
-        assertThat(rangesOfWeights()).isEmpty();
+        server.push("main", FIRST_COMMIT, files);
+        assertFetchFails(REPO_ID).hasMessageContaining("config.json");
+        assertThat(weightRangeHeaders()).isEmpty();
     }
 
     @Test
-    void waitsOutARateLimitOrSaysHowLongItLasts() throws IOException {
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "0");
-        assertFetchFails(NAME).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "Retry-After", "900");
-        assertFetchFails(NAME).hasMessageContaining("try again in 900 s");
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=600, \"day\";r=5;t=9000");
-        assertFetchFails(NAME).hasMessageContaining("try again in 601 s");
+    void retriesShortRateLimitsAndReportsLongOnes() throws IOException {
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "Retry-After", "0");
+        assertFetchFails(REPO_ID).hasMessageContainingAll("HTTP 429", "try again later", "HF_TOKEN");
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "Retry-After", "900");
+        assertFetchFails(REPO_ID).hasMessageContaining("try again in 900 s");
+        server.fault = exchange ->
+                LocalHub.sendEmptyResponse(exchange, 429, "RateLimit", "\"api\";r=0;t=600, \"day\";r=5;t=9000");
+        assertFetchFails(REPO_ID).hasMessageContaining("try again in 601 s");
         AtomicInteger requests = new AtomicInteger();
+        server.fault = exchange ->
+                requests.getAndIncrement() % 3 == 0 && LocalHub.sendEmptyResponse(exchange, 429, "Retry-After", "0");
+        assertComplete(fetch(REPO_ID));
+    }
+
+    @Test
+    void keepsResumingWhileTheDownloadMakesProgress() throws IOException {
+        int bytesPerResponse = weights.length / 12 + 1;
         server.fault =
-                exchange -> requests.getAndIncrement() % 3 == 0 && LocalHub.refuse(exchange, 429, "Retry-After", "0");
-        assertComplete(fetch(NAME));
+                exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, weights, bytesPerResponse);
+        assertComplete(fetch(REPO_ID));
+        assertThat(weightRangeHeaders()).hasSize(12).startsWith(null, "bytes=" + bytesPerResponse + "-");
     }
 
     @Test
-    void resumesAsOftenAsThereIsProgress() throws IOException {
-        int piece = weights.length / 12 + 1;
-        server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, weights, piece);
-        assertComplete(fetch(NAME));
-        assertThat(rangesOfWeights()).hasSize(12).startsWith(null, "bytes=" + piece + "-");
-    }
-
-    @Test
-    void findsAStalledConnection() throws IOException {
+    void resumesAfterAStalledConnectionTimesOut() throws IOException {
         server.fault = exchange -> {
             if (!server.asksForWeights(exchange) || exchange.getRequestHeaders().containsKey("Range")) {
                 return false;
@@ -278,25 +280,25 @@ class HubTest {
             new CountDownLatch(1).await();
             return true;
         };
-        assertComplete(fetch(NAME, "HF_HUB_DOWNLOAD_TIMEOUT", "1"));
-        assertThat(rangesOfWeights()).contains("bytes=1000-");
+        assertComplete(fetch(REPO_ID, "HF_HUB_DOWNLOAD_TIMEOUT", "1"));
+        assertThat(weightRangeHeaders()).contains("bytes=1000-");
     }
 
     @Test
-    void aPartialFileIsKeptButNeverUsed() throws IOException {
+    void partialFileIsKeptForResumeButNotTreatedAsComplete() throws IOException {
         server.fault = exchange -> server.asksForWeights(exchange)
                 && LocalHub.send(exchange, weights, exchange.getRequestHeaders().containsKey("Range") ? 0 : 1000);
-        assertFetchFails(NAME)
+        assertFetchFails(REPO_ID)
                 .hasMessageContainingAll("broke during the download of " + WEIGHTS, "run the command again");
         assertThat(partialFiles()).extracting(File::length).containsExactly(1000L);
-        assertFetchFails(NAME);
+        assertFetchFails(REPO_ID);
         assertThat(partialFiles()).hasSize(1);
-        assertFetchFails(NAME + "@" + FIRST, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
+        assertFetchFails(REPO_ID + "@" + FIRST_COMMIT, "HF_HUB_OFFLINE", "1").hasMessageContaining("no complete copy");
 
         server.fault = exchange -> false;
         server.seen.clear();
-        assertComplete(fetch(NAME));
-        assertThat(rangesOfWeights()).containsExactly("bytes=1000-");
+        assertComplete(fetch(REPO_ID));
+        assertThat(weightRangeHeaders()).containsExactly("bytes=1000-");
     }
 
     @ParameterizedTest
@@ -312,49 +314,51 @@ class HubTest {
             }
             return false;
         };
-        assertComplete(fetch(NAME));
+        assertComplete(fetch(REPO_ID));
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 5})
-    void discardsBytesWithAnotherChecksumOrSize(int extra) {
-        byte[] wrong = Arrays.copyOf(weights, weights.length + extra);
-        wrong[wrong.length - 1]++;
-        server.fault = exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, wrong, wrong.length);
-        assertFetchFails(NAME).hasMessageContaining("another size or checksum");
+    void discardsADownloadWithTheWrongChecksumOrSize(int extra) {
+        byte[] corrupted = Arrays.copyOf(weights, weights.length + extra);
+        corrupted[corrupted.length - 1]++;
+        server.fault =
+                exchange -> server.asksForWeights(exchange) && LocalHub.send(exchange, corrupted, corrupted.length);
+        assertFetchFails(REPO_ID).hasMessageContaining("another size or checksum");
         assertThat(partialFiles()).isEmpty();
-        assertThat(repository.resolve("snapshots/" + FIRST + "/" + WEIGHTS)).doesNotExist();
+        assertThat(repository.resolve("snapshots/" + FIRST_COMMIT + "/" + WEIGHTS))
+                .doesNotExist();
     }
 
     @Test
     void reportsAnUnwritableOrFullCache() throws IOException {
         Files.createDirectories(partial.resolveSibling(LocalHub.checksum(WEIGHTS, weights)));
-        assertFetchFails(NAME).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
+        assertFetchFails(REPO_ID).hasMessageContainingAll("cannot be written", "Is a directory", "HF_HOME");
 
-        server.style = Style.HEADERS;
+        server.style = ChecksumSource.HEADERS;
         server.fault = exchange -> {
             exchange.getResponseHeaders().add("X-Linked-Etag", "a".repeat(64));
             return exchange.getRequestMethod().equals("HEAD")
-                    && LocalHub.refuse(exchange, 302, "X-Linked-Size", "9000000000000000");
+                    && LocalHub.sendEmptyResponse(exchange, 302, "X-Linked-Size", "9000000000000000");
         };
-        assertFetchFails(NAME).hasMessageContainingAll("needs 9000000.00 GB", "free some space");
+        assertFetchFails(REPO_ID).hasMessageContainingAll("needs 9000000.00 GB", "free some space");
     }
 
     @Test
     void twoDownloadsOfOneModelFetchEachFileOnce() throws Exception {
-        CountDownLatch go = new CountDownLatch(1);
+        CountDownLatch releaseDownload = new CountDownLatch(1);
         server.fault = exchange -> {
             if (server.asksForWeights(exchange)) {
-                go.await();
+                releaseDownload.await();
             }
             return false;
         };
-        FutureTask<Path> first = new FutureTask<>(() -> fetch(NAME));
-        FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
+        FutureTask<Path> first = new FutureTask<>(() -> fetch(REPO_ID));
+        FutureTask<Path> other = new FutureTask<>(() -> fetch(REPO_ID));
         new Thread(first).start();
         new Thread(other).start();
         Awaitility.await().until(() -> notes.contains("Waiting for another process that downloads " + WEIGHTS));
-        go.countDown();
+        releaseDownload.countDown();
         assertComplete(first.get());
         assertComplete(other.get());
         assertThat(server.downloads()).hasSameSizeAs(files.keySet());
@@ -362,7 +366,7 @@ class HubTest {
 
     @Test
     void respectsTheLockOfAnotherProgram() throws Exception {
-        Path lock = lockOfWeights();
+        Path lock = weightsLockFile();
         Files.createDirectories(lock.getParent());
         Process holder = new ProcessBuilder("flock", lock.toString(), "sh", "-c", "echo; cat").start();
         try {
@@ -372,7 +376,7 @@ class HubTest {
             holder.getOutputStream().close();
             holder.waitFor();
         }
-        assertComplete(fetch(NAME));
+        assertComplete(fetch(REPO_ID));
     }
 
     @ParameterizedTest
@@ -385,22 +389,22 @@ class HubTest {
         "HF_HUB_CACHE, /c, /c"
     })
     void findsTheCacheWhereHuggingFaceHubDoes(String variable, String value, String cache) {
-        Map<String, String> variables = new TreeMap<>(Map.of("HOME", "/home/u"));
-        variables.put(variable, value);
-        assertThat(new HubSettings(variables, null).cache()).hasToString(cache);
+        Map<String, String> envVars = new TreeMap<>(Map.of("HOME", "/home/u"));
+        envVars.put(variable, value);
+        assertThat(new HubSettings(envVars, null).cache()).hasToString(cache);
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {"model", "./a/b", "../b", "/a/b", "a/b/c", "a/c.json", "a--b/c", "a/b@../x", "a/b@", "a/b c"})
-    void otherTextsArePaths(String text) {
+    void doesNotParsePathsOrInvalidNamesAsRepoIds(String text) {
         assertThat(HubName.parse(text)).isEmpty();
     }
 
     @Test
     void waitsForAWholeWindowOfTheRateLimit() throws InterruptedException {
-        server.fault = exchange -> LocalHub.refuse(exchange, 429, "RateLimit", "\"api\";r=0;t=300");
-        FutureTask<Path> download = new FutureTask<>(() -> fetch(NAME));
+        server.fault = exchange -> LocalHub.sendEmptyResponse(exchange, 429, "RateLimit", "\"api\";r=0;t=300");
+        FutureTask<Path> download = new FutureTask<>(() -> fetch(REPO_ID));
         Thread thread = new Thread(download);
         thread.start();
         Awaitility.await().until(() -> !notes.isEmpty() || download.isDone());
@@ -412,10 +416,10 @@ class HubTest {
 
     @Test
     void sendsNoTokenAfterTheUserOptedOut() throws IOException {
-        String[] variables = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
-        fetch(NAME, variables);
+        String[] envVars = {"HF_TOKEN", "given", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"};
+        fetch(REPO_ID, envVars);
         assertThat(server.seen).extracting(RecordedRequest::authorization).containsOnlyNulls();
-        assertFetchFails("acme/private", variables).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
+        assertFetchFails("acme/private", envVars).hasMessageContaining("unset HF_HUB_DISABLE_IMPLICIT_TOKEN");
     }
 
     @Test
@@ -423,35 +427,35 @@ class HubTest {
         Files.createDirectories(partial.getParent());
         try (RandomAccessFile other = new RandomAccessFile(partial.toFile(), "rw")) {
             other.write(weights, 0, 1000);
-            Path snapshot = fetch(NAME);
+            Path snapshot = fetch(REPO_ID);
             other.setLength(0);
             assertComplete(snapshot);
         }
-        assertThat(rangesOfWeights()).containsExactly("bytes=1000-");
+        assertThat(weightRangeHeaders()).containsExactly("bytes=1000-");
         assertThat(partialFiles()).isEmpty();
     }
 
     @Test
     void twoDownloadsSucceedWithoutAWorkingLock() throws Exception {
-        FutureTask<Path> other = new FutureTask<>(() -> fetch(NAME));
+        FutureTask<Path> other = new FutureTask<>(() -> fetch(REPO_ID));
         AtomicInteger requests = new AtomicInteger();
         server.fault = exchange -> {
             if (!server.asksForWeights(exchange) || requests.getAndIncrement() > 0) {
                 return false;
             }
-            Files.delete(lockOfWeights());
+            Files.delete(weightsLockFile());
             other.run();
             return LocalHub.send(exchange, new byte[weights.length], weights.length);
         };
-        assertComplete(fetch(NAME));
+        assertComplete(fetch(REPO_ID));
         assertComplete(other.get());
         assertThat(partialFiles()).isEmpty();
     }
 
     @Test
-    void theGroupCanOpenALock() throws IOException {
-        fetch(NAME);
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(lockOfWeights())))
+    void lockFilesAreGroupWritable() throws IOException {
+        fetch(REPO_ID);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(weightsLockFile())))
                 .isEqualTo("rw-rw-r--");
     }
 }

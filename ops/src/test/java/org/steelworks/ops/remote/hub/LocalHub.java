@@ -31,20 +31,20 @@ import javax.net.ssl.SSLContext;
 import org.steelworks.ops.cli.TinyModel;
 
 /**
- * A mock Hugging Face Hub on loopback that serves the single repository {@link #NAME}. It redirects weight downloads to
+ * A mock Hugging Face Hub on loopback that serves the single repository {@link #REPO_ID}. It redirects weight downloads to
  * a mock CDN on a second port.
  */
 public final class LocalHub implements AutoCloseable {
-    public static final String NAME = "acme/tiny";
-    public static final String FIRST = "1".repeat(40);
-    public static final String SECOND = "2".repeat(40);
+    public static final String REPO_ID = "acme/tiny";
+    public static final String FIRST_COMMIT = "1".repeat(40);
+    public static final String SECOND_COMMIT = "2".repeat(40);
     public static final String WEIGHTS = "model.safetensors";
 
     private static final Pattern API = Pattern.compile("/api/models/acme/tiny/(revision|tree)/([^/]+)");
     private static final Pattern FILE = Pattern.compile("/acme/tiny/resolve/([^/]+)/(.+)");
 
     /** Which responses carry file sizes and checksums. */
-    public enum Style {
+    public enum ChecksumSource {
         LISTING,
         HEADERS,
         TREE,
@@ -53,14 +53,14 @@ public final class LocalHub implements AutoCloseable {
 
     /** May intercept a request. Returns whether it sent a response. */
     public interface Fault {
-        boolean answer(HttpExchange exchange) throws IOException, InterruptedException;
+        boolean intercept(HttpExchange exchange) throws IOException, InterruptedException;
     }
 
     /** A request that arrived; a missing header is null. */
     public record RecordedRequest(boolean cdn, String method, String path, String range, String authorization) {}
 
     public final List<RecordedRequest> seen = new CopyOnWriteArrayList<>();
-    public volatile Style style = Style.LISTING;
+    public volatile ChecksumSource style = ChecksumSource.LISTING;
     public volatile Fault fault = exchange -> false;
 
     private final Map<String, Map<String, byte[]>> commits = new ConcurrentHashMap<>();
@@ -80,8 +80,8 @@ public final class LocalHub implements AutoCloseable {
     }
 
     private HttpServer serve(SSLContext tls, boolean isCdn) throws IOException {
-        InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        HttpServer server = tls == null ? HttpServer.create(any, 0) : HttpsServer.create(any, 0);
+        InetSocketAddress bindAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        HttpServer server = tls == null ? HttpServer.create(bindAddress, 0) : HttpsServer.create(bindAddress, 0);
         if (server instanceof HttpsServer secure) {
             secure.setHttpsConfigurator(new HttpsConfigurator(tls));
         }
@@ -151,34 +151,35 @@ public final class LocalHub implements AutoCloseable {
                 headers.getFirst("Range"),
                 headers.getFirst("Authorization")));
         try (exchange) {
-            if (fault.answer(exchange)) {
+            if (fault.intercept(exchange)) {
                 return;
             }
             Matcher api = API.matcher(path);
             Matcher file = FILE.matcher(path);
             if (api.matches()) {
-                list(exchange, api.group(1).equals("tree"), api.group(2).replace("%2F", "/"));
+                sendFileListing(
+                        exchange, api.group(1).equals("tree"), api.group(2).replace("%2F", "/"));
             } else if (file.matches()) {
                 file(exchange, file.group(2), commits.get(file.group(1)).get(file.group(2)), isCdn);
             } else {
-                refuse(exchange, 401, "X-Error-Code", "RepoNotFound");
+                sendEmptyResponse(exchange, 401, "X-Error-Code", "RepoNotFound");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void list(HttpExchange exchange, boolean tree, String revision) throws IOException {
+    private void sendFileListing(HttpExchange exchange, boolean tree, String revision) throws IOException {
         String commit = refs.getOrDefault(revision, revision);
         if (!commits.containsKey(commit)) {
-            refuse(exchange, 404, "X-Error-Code", "RevisionNotFound");
+            sendEmptyResponse(exchange, 404, "X-Error-Code", "RevisionNotFound");
             return;
         }
         ObjectNode info = JsonNodeFactory.instance.objectNode().put("sha", commit);
         ArrayNode entries = info.putArray("siblings");
         commits.get(commit).forEach((name, bytes) -> {
             ObjectNode entry = entries.addObject().put(tree ? "path" : "rfilename", name);
-            if (style == (tree ? Style.TREE : Style.LISTING)) {
+            if (style == (tree ? ChecksumSource.TREE : ChecksumSource.LISTING)) {
                 entry.put("size", bytes.length).put(tree ? "oid" : "blobId", checksum("small", bytes));
                 if (name.endsWith(".safetensors")) {
                     entry.putObject("lfs").put(tree ? "oid" : "sha256", checksum(name, bytes));
@@ -190,13 +191,13 @@ public final class LocalHub implements AutoCloseable {
 
     private void file(HttpExchange exchange, String name, byte[] bytes, boolean isCdn) throws IOException {
         var headers = exchange.getResponseHeaders();
-        boolean sendsChecksums = style == Style.LISTING || style == Style.HEADERS;
+        boolean sendsChecksums = style == ChecksumSource.LISTING || style == ChecksumSource.HEADERS;
         if (name.endsWith(".safetensors") && !isCdn) {
             if (sendsChecksums) {
                 headers.add("X-Linked-Etag", '"' + checksum(name, bytes) + '"');
                 headers.add("X-Linked-Size", String.valueOf(bytes.length));
             }
-            refuse(
+            sendEmptyResponse(
                     exchange,
                     302,
                     "Location",
@@ -205,7 +206,7 @@ public final class LocalHub implements AutoCloseable {
             if (sendsChecksums) {
                 headers.add("ETag", "W/\"" + checksum(name, bytes) + '"');
             }
-            refuse(exchange, 200, "Content-Length", String.valueOf(bytes.length));
+            sendEmptyResponse(exchange, 200, "Content-Length", String.valueOf(bytes.length));
         } else {
             send(exchange, bytes, Integer.MAX_VALUE);
         }
@@ -226,7 +227,8 @@ public final class LocalHub implements AutoCloseable {
     }
 
     /** Answers with a status, one header and no body. */
-    public static boolean refuse(HttpExchange exchange, int status, String header, String value) throws IOException {
+    public static boolean sendEmptyResponse(HttpExchange exchange, int status, String header, String value)
+            throws IOException {
         exchange.getResponseHeaders().add(header, value);
         exchange.sendResponseHeaders(status, -1);
         return true;
@@ -235,9 +237,9 @@ public final class LocalHub implements AutoCloseable {
     /** SHA-256 for weights, and Git's object id for other files. */
     static String checksum(String name, byte[] bytes) {
         try {
-            boolean large = name.endsWith(".safetensors");
-            MessageDigest digest = MessageDigest.getInstance(large ? "SHA-256" : "SHA-1");
-            if (!large) {
+            boolean isLfsFile = name.endsWith(".safetensors");
+            MessageDigest digest = MessageDigest.getInstance(isLfsFile ? "SHA-256" : "SHA-1");
+            if (!isLfsFile) {
                 digest.update(("blob " + bytes.length + "\0").getBytes(StandardCharsets.UTF_8));
             }
             return HexFormat.of().formatHex(digest.digest(bytes));

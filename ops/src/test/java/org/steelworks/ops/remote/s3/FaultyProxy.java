@@ -50,7 +50,7 @@ public final class FaultyProxy implements AutoCloseable {
         }
     }
 
-    private record Rule(Predicate<Request> matches, AtomicInteger left, Fault fault, Runnable action) {}
+    private record Rule(Predicate<Request> matches, AtomicInteger remainingCount, Fault fault, Runnable action) {}
 
     private final int serverPort;
     private final ServerSocket listener = new ServerSocket(0, 64, InetAddress.getLoopbackAddress());
@@ -87,12 +87,12 @@ public final class FaultyProxy implements AutoCloseable {
     }
 
     /** Applies a fault to the next matching requests. */
-    public void fail(Predicate<Request> matches, int times, Fault fault) {
+    public void injectFault(Predicate<Request> matches, int times, Fault fault) {
         rules.add(new Rule(matches, new AtomicInteger(times), fault, () -> {}));
     }
 
     /** Runs an action once, before the next matching request is forwarded. */
-    public void before(Predicate<Request> matches, Runnable action) {
+    public void runBefore(Predicate<Request> matches, Runnable action) {
         rules.add(new Rule(matches, new AtomicInteger(1), null, action));
     }
 
@@ -111,14 +111,14 @@ public final class FaultyProxy implements AutoCloseable {
         try (client) {
             InputStream in = new BufferedInputStream(client.getInputStream());
             OutputStream out = client.getOutputStream();
-            List<String> head = head(in);
-            Request request = parse(head);
+            List<String> headerLines = headerLines(in);
+            Request request = parse(headerLines);
             requests.add(request);
             if (unreachable) {
                 return;
             }
             Fault fault = fault(request);
-            if (head.removeIf(line -> line.startsWith("Expect:"))) {
+            if (headerLines.removeIf(line -> line.startsWith("Expect:"))) {
                 write(out, "HTTP/1.1 100 Continue\r\n\r\n");
             }
             if (fault == Fault.STALL) {
@@ -129,7 +129,7 @@ public final class FaultyProxy implements AutoCloseable {
             if (fault == Fault.SLOW_DOWN) {
                 write(out, "HTTP/1.1 503 Slow Down\r\nConnection: close\r\n\r\n<Error><Code>SlowDown</Code></Error>");
             } else {
-                forward(head, body, fault, out);
+                forward(headerLines, body, fault, out);
             }
         } catch (IOException e) {
             LoggerFactory.getLogger(FaultyProxy.class).debug("A peer closed its connection", e);
@@ -138,7 +138,7 @@ public final class FaultyProxy implements AutoCloseable {
 
     private Fault fault(Request request) {
         for (Rule rule : rules) {
-            if (rule.matches().test(request) && rule.left().getAndDecrement() > 0) {
+            if (rule.matches().test(request) && rule.remainingCount().getAndDecrement() > 0) {
                 rule.action().run();
                 if (rule.fault() != null) {
                     return rule.fault();
@@ -148,23 +148,23 @@ public final class FaultyProxy implements AutoCloseable {
         return null;
     }
 
-    private void forward(List<String> head, byte[] body, Fault fault, OutputStream client) throws IOException {
+    private void forward(List<String> headerLines, byte[] body, Fault fault, OutputStream client) throws IOException {
         try (Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort)) {
-            head.removeIf(line -> line.startsWith("Connection:"));
-            write(server.getOutputStream(), String.join("\r\n", head) + "\r\nConnection: close\r\n\r\n");
+            headerLines.removeIf(line -> line.startsWith("Connection:"));
+            write(server.getOutputStream(), String.join("\r\n", headerLines) + "\r\nConnection: close\r\n\r\n");
             if (fault == Fault.BREAK && body.length > 0) {
                 server.getOutputStream().write(body, 0, body.length / 2);
                 return;
             }
             server.getOutputStream().write(body);
-            byte[] answer = server.getInputStream().readAllBytes();
+            byte[] response = server.getInputStream().readAllBytes();
             if (fault != Fault.LOSE_ANSWER) {
-                client.write(answer, 0, fault == Fault.BREAK ? answer.length / 2 : answer.length);
+                client.write(response, 0, fault == Fault.BREAK ? response.length / 2 : response.length);
             }
         }
     }
 
-    private static List<String> head(InputStream in) throws IOException {
+    private static List<String> headerLines(InputStream in) throws IOException {
         StringBuilder text = new StringBuilder();
         while (text.indexOf("\r\n\r\n", text.length() - 4) < 0) {
             int next = in.read();
@@ -176,14 +176,14 @@ public final class FaultyProxy implements AutoCloseable {
         return new ArrayList<>(text.toString().strip().lines().toList());
     }
 
-    private static Request parse(List<String> head) {
+    private static Request parse(List<String> headerLines) {
         Map<String, String> headers = new HashMap<>();
-        for (String line : head.subList(1, head.size())) {
+        for (String line : headerLines.subList(1, headerLines.size())) {
             String[] header = line.split(": ?", 2);
             headers.put(header[0].toLowerCase(Locale.ROOT), header[1]);
         }
-        String[] first = head.get(0).split(" ");
-        return new Request(first[0], first[1], headers);
+        String[] requestLine = headerLines.get(0).split(" ");
+        return new Request(requestLine[0], requestLine[1], headers);
     }
 
     private static void write(OutputStream out, String text) throws IOException {

@@ -53,7 +53,7 @@ class S3CopiesSystemTest {
     }
 
     @Test
-    void shouldDownloadOnlyWhatDiffers() throws IOException {
+    void shouldDownloadOnlyChangedFiles() throws IOException {
         put("old", "same", "changed", "sub/deleted", "edited");
         Parallel.run(3, 3, i -> fetch(Part.ALL));
         assertThat(downloads()).containsExactlyInAnyOrder("same", "changed", "deleted", "edited");
@@ -62,19 +62,19 @@ class S3CopiesSystemTest {
 
         put("new", "changed");
         storage.delete(List.of(folder.resolve("sub/deleted")));
-        Files.writeString(copy("edited"), "local");
+        Files.writeString(cachedFile("edited"), "local");
         assertThat(new CacheMetadata(cache).isComplete(new S3Input(folder, Part.ALL)))
                 .isFalse();
         fetch(Part.ALL);
 
         assertThat(downloads()).containsExactlyInAnyOrder("changed", "edited");
-        assertThat(copy("changed")).hasContent("new");
-        assertThat(copy("edited")).hasContent("old");
-        assertThat(copy("sub/deleted")).doesNotExist();
+        assertThat(cachedFile("changed")).hasContent("new");
+        assertThat(cachedFile("edited")).hasContent("old");
+        assertThat(cachedFile("sub/deleted")).doesNotExist();
     }
 
     @Test
-    void shouldTakeOnlyTheNeededFilesOfAWholeModel() throws IOException {
+    void shouldDownloadOnlyTheRequiredModelFiles() throws IOException {
         put("{}", "config.json", "LICENSE", "model.safetensors", "pytorch_model.bin", "onnx/config.json");
         fetch(Part.DESCRIPTION);
         assertThat(downloads()).containsExactlyInAnyOrder("config.json", "LICENSE");
@@ -86,7 +86,7 @@ class S3CopiesSystemTest {
     }
 
     @Test
-    void shouldRefuseAMissingFolderAndOneThatDoesNotFit() {
+    void shouldReportAMissingFolderAndInsufficientDiskSpace() {
         try (S3Copies copies = new S3Copies(proxy::settings, cache, S3Progress.NONE)) {
             assertThatThrownBy(() -> copies.fetch(List.of(new S3Input(folder, Part.ALL))))
                     .hasMessageContaining(folder + ": there is no such");
@@ -133,9 +133,9 @@ class S3CopiesSystemTest {
             Files.writeString(Files.createDirectory(output.path()).resolve("a"), "1");
             Files.writeString(output.path().resolve("b"), "2");
             Predicate<Request> second = request -> request.path().endsWith("/b");
-            proxy.before(second, () -> Awaitility.await().forever().until(() -> storage.head(folder.resolve("a"))
+            proxy.runBefore(second, () -> Awaitility.await().forever().until(() -> storage.head(folder.resolve("a"))
                     .isPresent()));
-            proxy.fail(second, 100, Fault.SLOW_DOWN);
+            proxy.injectFault(second, 100, Fault.SLOW_DOWN);
             assertThatThrownBy(() -> output.publishFolder("first", S3Progress.NONE))
                     .hasMessageContaining("503");
         }
@@ -146,8 +146,8 @@ class S3CopiesSystemTest {
         return new S3Output(folder, proxy.settings(), cache);
     }
 
-    private void put(String text, String... names) throws IOException {
-        for (String name : names) {
+    private void put(String text, String... drainRequestedNames) throws IOException {
+        for (String name : drainRequestedNames) {
             storage.put(folder.resolve(name), text.getBytes(StandardCharsets.UTF_8));
         }
     }
@@ -158,7 +158,7 @@ class S3CopiesSystemTest {
         }
     }
 
-    private Path copy(String name) {
+    private Path cachedFile(String name) {
         return cache.path(folder.resolve(name));
     }
 

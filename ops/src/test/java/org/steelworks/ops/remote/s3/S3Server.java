@@ -45,7 +45,7 @@ public final class S3Server {
 
     private S3Server() throws IOException {
         List<String> command = new ArrayList<>(List.of(
-                program(),
+                serverExecutable(),
                 "-logtostderr",
                 "server",
                 "-dir=.",
@@ -60,11 +60,11 @@ public final class S3Server {
                 "-s3.localSocket=s3.sock",
                 "-filer.localSocket=filer.sock"));
         List<ServerSocket> reserved = new ArrayList<>();
-        for (String part : List.of("s3", "master", "volume", "filer")) {
+        for (String component : List.of("s3", "master", "volume", "filer")) {
             for (String option : List.of("port", "port.grpc")) {
                 ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 reserved.add(socket);
-                command.add("-" + part + "." + option + "=" + socket.getLocalPort());
+                command.add("-" + component + "." + option + "=" + socket.getLocalPort());
             }
         }
         port = reserved.get(0).getLocalPort();
@@ -90,7 +90,7 @@ public final class S3Server {
         }
     }
 
-    private static String program() throws IOException {
+    private static String serverExecutable() throws IOException {
         try (ChildProcess tools =
                 ChildProcess.start(new ProcessBuilder(System.getProperty("steel.home") + "/.ci/s3-tools"))) {
             String folder = new String(tools.stdout().readAllBytes(), StandardCharsets.UTF_8).strip();

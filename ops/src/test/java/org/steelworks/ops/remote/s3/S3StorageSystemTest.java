@@ -35,7 +35,7 @@ import org.steelworks.ops.remote.s3.S3Failure.Kind;
 @Tag("long")
 @Timeout(300)
 class S3StorageSystemTest {
-    private static final int PART = S3Server.PART_BYTES;
+    private static final int PART_BYTES = S3Server.PART_BYTES;
 
     @TempDir
     Path dir;
@@ -61,7 +61,7 @@ class S3StorageSystemTest {
 
     @Test
     void shouldTransferFilesAroundThePartSize() throws IOException {
-        for (int size : new int[] {0, 1, PART, PART + 1}) {
+        for (int size : new int[] {0, 1, PART_BYTES, PART_BYTES + 1}) {
             Path file = file(size);
             String etag = storage.upload(file, url);
             S3Object object = storage.head(url).orElseThrow();
@@ -80,16 +80,16 @@ class S3StorageSystemTest {
     }
 
     @Test
-    void shouldSurviveOverloadBrokenPartsAndLostAnswers() throws IOException {
-        Path file = file(2 * PART + 7);
-        proxy.fail(request -> true, 2, Fault.SLOW_DOWN);
-        proxy.fail(request -> request.path().contains("partNumber=2"), 2, Fault.BREAK);
-        proxy.fail(
+    void shouldRetryOnThrottlingDroppedConnectionsAndLostResponses() throws IOException {
+        Path file = file(2 * PART_BYTES + 7);
+        proxy.injectFault(request -> true, 2, Fault.SLOW_DOWN);
+        proxy.injectFault(request -> request.path().contains("partNumber=2"), 2, Fault.BREAK);
+        proxy.injectFault(
                 request -> request.method().equals("POST") && request.path().contains("uploadId"),
                 1,
                 Fault.LOSE_ANSWER);
         // The connection drops more often than the retry limit allows, but attempts that make progress do not count.
-        proxy.fail(request -> range(request).endsWith("-" + (PART - 1)), 4, Fault.BREAK);
+        proxy.injectFault(request -> range(request).endsWith("-" + (PART_BYTES - 1)), 4, Fault.BREAK);
 
         storage.upload(file, url);
         storage.download(storage.head(url).orElseThrow(), dir.resolve("copy"));
@@ -104,19 +104,21 @@ class S3StorageSystemTest {
 
     @Test
     void shouldResumeAStoppedDownloadWithTheMissingPart() throws IOException {
-        Path file = file(2 * PART + 7);
+        Path file = file(2 * PART_BYTES + 7);
         storage.upload(file, url);
         S3Object object = storage.head(url).orElseThrow();
         Path copy = dir.resolve("copy");
-        proxy.fail(request -> range(request).startsWith("bytes=0-"), 1, Fault.STALL);
+        proxy.injectFault(request -> range(request).startsWith("bytes=0-"), 1, Fault.STALL);
         ExecutorService thread = Executors.newSingleThreadExecutor();
         CompletableFuture<Path> first = Futures.supply(thread, () -> {
             storage.download(object, copy);
             return copy;
         });
         await().forever()
-                .until(() ->
-                        new PartialFile(object, copy, PART).completedParts().cardinality() == 2);
+                .until(() -> new PartialFile(object, copy, PART_BYTES)
+                                .completedParts()
+                                .cardinality()
+                        == 2);
         thread.shutdownNow();
         assertThatThrownBy(first::join).hasCauseInstanceOf(InterruptedIOException.class);
         assertThat(copy).doesNotExist();
@@ -125,19 +127,19 @@ class S3StorageSystemTest {
         storage.download(object, copy);
 
         assertThat(Files.mismatch(file, copy)).isEqualTo(-1);
-        assertThat(proxy.requests()).map(S3StorageSystemTest::range).containsExactly("bytes=0-" + (PART - 1));
+        assertThat(proxy.requests()).map(S3StorageSystemTest::range).containsExactly("bytes=0-" + (PART_BYTES - 1));
     }
 
     @Test
     void shouldNeverMixTwoVersionsOfAnObject() throws IOException {
-        storage.upload(file(PART + 1), url);
+        storage.upload(file(PART_BYTES + 1), url);
         S3Object old = storage.head(url).orElseThrow();
-        Path newer = file(PART + 2);
+        Path newer = file(PART_BYTES + 2);
         Path copy = dir.resolve("copy");
-        proxy.before(request -> range(request).startsWith("bytes=" + PART), () -> {
-            await().forever()
-                    .until(() ->
-                            new PartialFile(old, copy, PART).completedParts().get(0));
+        proxy.runBefore(request -> range(request).startsWith("bytes=" + PART_BYTES), () -> {
+            await().forever().until(() -> new PartialFile(old, copy, PART_BYTES)
+                    .completedParts()
+                    .get(0));
             Futures.supply(Runnable::run, () -> storage.upload(newer, url)).join();
         });
 
@@ -162,40 +164,41 @@ class S3StorageSystemTest {
     }
 
     @Test
-    void shouldWriteConditionallyEvenIfAnAnswerIsLost() throws IOException {
-        proxy.fail(request -> true, 1, Fault.LOSE_ANSWER);
+    void shouldWriteConditionallyEvenIfAResponseIsLost() throws IOException {
+        proxy.injectFault(request -> true, 1, Fault.LOSE_ANSWER);
         String first = storage.putIfAbsent(url, new byte[] {1});
         assertFails(() -> storage.putIfAbsent(url, new byte[] {1}), Kind.CHANGED, url.toString());
         storage.putIfMatch(url, new byte[] {2}, first);
-        proxy.fail(request -> true, 1, Fault.LOSE_ANSWER);
+        proxy.injectFault(request -> true, 1, Fault.LOSE_ANSWER);
         assertFails(() -> storage.putIfMatch(url, new byte[] {3}, first), Kind.CHANGED, url.toString());
         assertThat(storage.get(url, 1).orElseThrow().bytes()).containsExactly(2);
     }
 
     @Test
-    void shouldNameTheCauseOfARefusal() throws IOException {
+    void shouldReportTheCauseOfAFailedRequest() throws IOException {
         for (String variable : List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")) {
-            Map<String, String> wrong = new HashMap<>(proxy.environment());
-            wrong.put(variable, "mistyped");
-            try (S3Storage denied = S3Storage.open(S3Server.settings(wrong))) {
+            Map<String, String> badCredentials = new HashMap<>(proxy.environment());
+            badCredentials.put(variable, "mistyped");
+            try (S3Storage denied = S3Storage.open(S3Server.settings(badCredentials))) {
                 assertFails(() -> denied.list(bucket), Kind.DENIED, variable);
             }
         }
         assertFails(() -> storage.list(S3Url.parse("s3://absent/a")), Kind.NO_BUCKET, "no bucket absent");
         assertThat(proxy.requests()).hasSize(3);
 
-        proxy.fail(request -> request.method().equals("PUT"), 100, Fault.SLOW_DOWN);
-        assertFails(() -> storage.upload(file(PART + 1), url), Kind.UNREACHABLE, "503 SlowDown");
+        proxy.injectFault(request -> request.method().equals("PUT"), 100, Fault.SLOW_DOWN);
+        assertFails(() -> storage.upload(file(PART_BYTES + 1), url), Kind.UNREACHABLE, "503 SlowDown");
         assertThat(proxy.requests()).map(Request::method).contains("DELETE");
         assertThat(storage.list(bucket)).isEmpty();
     }
 
     @Test
-    void shouldGiveUpOnAServerThatStopsReading() {
-        proxy.fail(request -> true, 1, Fault.STALL);
-        try (S3Storage impatient = S3Storage.open(
-                new S3Settings(proxy.environment(), 1, Duration.ZERO, Duration.ofSeconds(1), 4L * PART))) {
-            assertFails(() -> impatient.upload(file(4 * PART), url), Kind.UNREACHABLE, "AWS_ENDPOINT_URL");
+    void shouldTimeOutIfTheServerStopsReading() {
+        proxy.injectFault(request -> true, 1, Fault.STALL);
+        try (S3Storage shortTimeoutStorage = S3Storage.open(
+                new S3Settings(proxy.environment(), 1, Duration.ZERO, Duration.ofSeconds(1), 4L * PART_BYTES))) {
+            assertFails(
+                    () -> shortTimeoutStorage.upload(file(4 * PART_BYTES), url), Kind.UNREACHABLE, "AWS_ENDPOINT_URL");
         }
     }
 

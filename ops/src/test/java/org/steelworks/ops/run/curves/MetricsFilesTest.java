@@ -44,7 +44,7 @@ class MetricsFilesTest {
     }
 
     @Test
-    void shouldContinueCurvesFromTheirBookmark() throws IOException {
+    void shouldResumeReadingMetricsFromTheSavedOffset() throws IOException {
         for (int i = 1; i <= 4000; i++) {
             append(i);
         }
@@ -64,8 +64,8 @@ class MetricsFilesTest {
 
     @Test
     void shouldFindTheResumeStepFromTheEndsOfTheFiles() throws IOException {
-        Path board = folder.resolve("tensorboard");
-        try (TensorBoardFile events = TensorBoardFile.create(board, "host", Clock.systemUTC())) {
+        Path tensorBoardDir = folder.resolve("tensorboard");
+        try (TensorBoardFile events = TensorBoardFile.create(tensorBoardDir, "host", Clock.systemUTC())) {
             for (int i = 1; i <= 1000; i++) {
                 append(i);
                 if (i <= 901) {
@@ -74,10 +74,10 @@ class MetricsFilesTest {
             }
         }
         // a power cut leaves a torn record and zeros
-        Path eventFile = Disk.list(board).get(0);
+        Path eventFile = Disk.list(tensorBoardDir).get(0);
         byte[] bytes = Files.readAllBytes(eventFile);
         Files.write(eventFile, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
-        assertThat(TensorBoardSteps.lastStep(board)).isEqualTo(900);
+        assertThat(TensorBoardSteps.lastStep(tensorBoardDir)).isEqualTo(900);
 
         List<StepMetrics> read = new ArrayList<>();
         MetricsTail tail = new MetricsTail(file);

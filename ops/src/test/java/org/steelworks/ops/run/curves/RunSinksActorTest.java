@@ -55,7 +55,7 @@ class RunSinksActorTest {
         return kit.spawn(RunSinks.create("pretrain-0001", folder, meters, Clock.systemUTC(), "node-1"));
     }
 
-    private long lastEvent() throws IOException {
+    private long lastTensorBoardStep() throws IOException {
         return TensorBoardSteps.lastStep(folder.resolve("tensorboard"));
     }
 
@@ -66,11 +66,11 @@ class RunSinksActorTest {
         ActorRef<RunSinks.Command> first = spawn();
         // Plots are written last, so the other exports are complete once they exist.
         await().atMost(Duration.ofSeconds(20)).until(() -> Files.exists(folder.resolve("plots/loss.svg")));
-        assertThat(lastEvent()).isEqualTo(2);
+        assertThat(lastTensorBoardStep()).isEqualTo(2);
         assertThat(meters.scrape(EMPTY)).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 20.0");
         append(3);
         kit.stop(first, Duration.ofSeconds(20));
-        assertThat(lastEvent()).isEqualTo(3);
+        assertThat(lastTensorBoardStep()).isEqualTo(3);
         assertThat(meters.scrape(EMPTY)).doesNotContain("pretrain-0001");
 
         spawn();
@@ -78,7 +78,7 @@ class RunSinksActorTest {
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> meters.scrape(EMPTY).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 10.0"));
 
-        assertThat(lastEvent()).isEqualTo(4);
+        assertThat(lastTensorBoardStep()).isEqualTo(4);
         try (Stream<Path> files = Files.list(folder.resolve("tensorboard"))) {
             assertThat(files).hasSize(2);
         }

@@ -15,12 +15,12 @@ import org.steelworks.ops.remote.hub.LocalHub;
 
 class FolderDigestTest {
     @Test
-    void aHubModelHasTheDigestOfItsLocalCopyWhateverElseIsCached(@TempDir Path folder) throws IOException {
+    void hubSnapshotDigestMatchesALocalCopyAndIgnoresExtraFiles(@TempDir Path folder) throws IOException {
         Path local = folder.resolve("model");
         try (LocalHub server = new LocalHub()) {
-            server.push("main", LocalHub.FIRST, LocalHub.tinyModel(local));
+            server.push("main", LocalHub.FIRST_COMMIT, LocalHub.tinyModel(local));
             Path snapshot = new Hub(server.settings(folder), HubProgress.NONE)
-                    .fetch(new HubName(LocalHub.NAME, ""), HubPart.MODEL);
+                    .fetch(new HubName(LocalHub.REPO_ID, ""), HubPart.MODEL);
             assertThat(FolderDigest.of(snapshot)).isEqualTo(FolderDigest.of(local));
             Files.createSymbolicLink(snapshot.resolve("consolidated.safetensors"), local.resolve("vocab.json"));
             assertThat(FolderDigest.of(snapshot)).isEqualTo(FolderDigest.of(local));

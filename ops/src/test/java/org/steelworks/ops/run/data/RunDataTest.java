@@ -39,10 +39,10 @@ import org.steelworks.ops.run.files.RunDataFile;
  * run.
  */
 class RunDataTest {
-    private static final int VOCABULARY = 512;
-    private static final int BLOCK = 5;
+    private static final int VOCAB_SIZE = 512;
+    private static final int BLOCK_SIZE = 5;
     private static final ModelSpec MODEL = ModelSpec.builder()
-            .vocabSize(VOCABULARY)
+            .vocabSize(VOCAB_SIZE)
             .hiddenSize(64)
             .layers(2)
             .maxPositions(128)
@@ -56,15 +56,15 @@ class RunDataTest {
     @BeforeEach
     void writeModelAndShards() throws IOException {
         Files.writeString(dir.resolve("tiny.json"), "{}");
-        shards("a", 6, 0);
-        shards("b", 3, 100);
+        writeShard("a", 6, 0);
+        writeShard("b", 3, 100);
     }
 
     @Test
     void shouldTakeSamplesInProportionToTheWeights() throws IOException {
         for (String order : List.of("permuted", "sequential")) {
             try (RunData data = open("{path: a, weight: 1}, {path: b, weight: 2}", order)) {
-                int[] ids = new int[BLOCK];
+                int[] ids = new int[BLOCK_SIZE];
                 int fromB = 0;
                 for (int sample = 0; sample < 18; sample++) {
                     data.blocks().read(sample, ids, 0);
@@ -93,7 +93,7 @@ class RunDataTest {
 
     @Test
     void shouldRefuseTheSameShardInTwoSets() throws IOException {
-        shards("copy", 6, 0);
+        writeShard("copy", 6, 0);
         assertRefused(
                 "{path: a}, {path: copy}",
                 dir.resolve("copy/s_0000000000.bin") + " has the same content as " + dir.resolve("a/s_0000000000.bin"));
@@ -101,21 +101,21 @@ class RunDataTest {
 
     @Test
     void shouldRefuseSetsThatWerePackedDifferently() throws IOException {
-        index("a", "tokenizer-1", VOCABULARY, BLOCK);
-        index("b", "tokenizer-2", VOCABULARY, BLOCK);
+        index("a", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE);
+        index("b", "tokenizer-2", VOCAB_SIZE, BLOCK_SIZE);
         assertRefused(
                 "{path: a}, {path: b}", mismatchMessageParts("b", "(digest tokenizer-2)", "a", "(digest tokenizer-1)"));
-        index("b", "tokenizer-1", VOCABULARY - 1, BLOCK);
+        index("b", "tokenizer-1", VOCAB_SIZE - 1, BLOCK_SIZE);
         assertRefused(
                 "{path: a}, {path: b}",
                 mismatchMessageParts("b", "511 ids (digest tokenizer-1)", "a", "512 ids (digest tokenizer-1)"));
-        index("b", "tokenizer-1", VOCABULARY, BLOCK + 1);
+        index("b", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE + 1);
         assertRefused(
                 "{path: a}, {path: b}",
                 dir.resolve("b") + "/index.json: these shards are packed in blocks of 6 tokens");
-        index("b", "tokenizer-1", VOCABULARY + 1, BLOCK);
+        index("b", "tokenizer-1", VOCAB_SIZE + 1, BLOCK_SIZE);
         assertRefused("{path: a}, {path: b}", dir.resolve("b") + " were packed with a tokenizer of 513 ids");
-        index("b", "tokenizer-1", VOCABULARY, BLOCK);
+        index("b", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE);
         try (RunData data = open("{path: a}, {path: b}", "permuted")) {
             assertThat(data.ledger().sets()).hasSize(2);
         }
@@ -127,8 +127,8 @@ class RunDataTest {
      */
     @Test
     void shouldAcceptSetsPackedWithAResavedTokenizer() throws IOException {
-        index("a", "cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44", VOCABULARY, BLOCK);
-        index("b", "923a74591cba01f05bebc7b1f93146d25122fa201b41b48ca100e8e78447aa6e", VOCABULARY, BLOCK);
+        index("a", "cff462d812a5c73d882a989228ba4e8bf38fafadc0bc79a78d6f25c6b7b51d44", VOCAB_SIZE, BLOCK_SIZE);
+        index("b", "923a74591cba01f05bebc7b1f93146d25122fa201b41b48ca100e8e78447aa6e", VOCAB_SIZE, BLOCK_SIZE);
         assertRefused("{path: a}, {path: b}", "name model.tokenizer");
         Files.createDirectories(dir.resolve("b/tokenizer"));
         for (String file : List.of("tokenizer.json", "tokenizer_config.json")) {
@@ -139,56 +139,60 @@ class RunDataTest {
         try (RunData data = open("{path: a}, {path: b}", "permuted")) {
             assertThat(data.ledger().sets()).hasSize(2);
         }
-        index("a", "cff462", VOCABULARY, BLOCK);
+        index("a", "cff462", VOCAB_SIZE, BLOCK_SIZE);
         assertRefused("{path: a}, {path: b}", mismatchMessageParts("b", "(digest 923a", "a", "(digest cff462)"));
     }
 
     @Test
-    void shouldTrainAddedShardsOnceTheyHaveAPosition() throws IOException {
-        shards("c", 4, 200);
+    void shouldUseAddedShardsOnlyOnceScheduled() throws IOException {
+        writeShard("c", 4, 200);
         RunSpec.Training spec = recipe("{path: a}", "sequential");
         String digest;
         try (RunData data = open("{path: a}", "sequential")) {
             digest = data.recipeDigest();
         }
-        assertThat(add(spec, null, "c").blocks()).isEqualTo(4);
+        assertThat(addShards(spec, null, "c").blocks()).isEqualTo(4);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(data.recipeDigest()).as("the digest covers only the initial shards").isEqualTo(digest);
-            assertThat(data.ledger().blocks()).as("a pending change has no effect").isEqualTo(6);
+            assertThat(data.recipeDigest())
+                    .as("the digest covers only the initial shards")
+                    .isEqualTo(digest);
+            assertThat(data.ledger().blocks())
+                    .as("a pending change has no effect")
+                    .isEqualTo(6);
         }
-        assignPosition(0);
+        schedulePendingChanges(0);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(data.recipeDigest()).isEqualTo(digest);
             assertThat(data.ledger().blocks()).isEqualTo(10);
-            int[] ids = new int[BLOCK];
+            int[] ids = new int[BLOCK_SIZE];
             data.blocks().read(7, ids, 0);
             assertThat(ids[0]).as("the second of the added blocks").isEqualTo(205);
         }
     }
 
     @Test
-    void shouldAddToTheSetThatIsNamed() throws IOException {
-        shards("c", 4, 200);
-        shards("d", 5, 300);
+    void shouldSelectTheTargetSetByIndexOrPath() throws IOException {
+        writeShard("c", 4, 200);
+        writeShard("d", 5, 300);
         RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "permuted");
-        assertThat(add(spec, "1", "c").set()).isEqualTo(1);
-        assertThat(add(spec, dir.resolve("a").toString(), "d").set()).isZero();
-        assignPosition(0);
+        assertThat(addShards(spec, "1", "c").set()).isEqualTo(1);
+        assertThat(addShards(spec, dir.resolve("a").toString(), "d").set()).isZero();
+        schedulePendingChanges(0);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             assertThat(data.ledger().sets())
                     .extracting(org.steelworks.core.ledger.SetLedger::blocks)
                     .containsExactly(11L, 7L);
         }
-        shards("e", 5, 400);
-        assertThatThrownBy(() -> add(spec, null, "e"))
+        writeShard("e", 5, 400);
+        assertThatThrownBy(() -> addShards(spec, null, "e"))
                 .hasMessageContainingAll("several shard sets", "0: " + dir.resolve("a"), "1: " + dir.resolve("b"));
-        assertThatThrownBy(() -> add(spec, "2", "e")).hasMessageContaining("no shard set '2'");
+        assertThatThrownBy(() -> addShards(spec, "2", "e")).hasMessageContaining("no shard set '2'");
         RunSpec.Training original = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "original");
-        assertThatThrownBy(() -> add(original, "1", "e")).hasMessageContaining("data.order is original");
+        assertThatThrownBy(() -> addShards(original, "1", "e")).hasMessageContaining("data.order is original");
     }
 
     @Test
-    void shouldUseANewMixtureOnceItHasAPosition() throws IOException {
+    void shouldUseNewMixtureWeightsOnlyOnceScheduled() throws IOException {
         RunSpec.Training spec = recipe("{path: a, weight: 1}, {path: b, weight: 2}", "sequential");
         String digest;
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
@@ -199,13 +203,17 @@ class RunDataTest {
                             RequestedWeights.of(spec, Map.of(dir.resolve("a").toString(), 0.0, "1", 7.0)));
         }
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(sets(data, 0, 12)).as("a pending change has no effect").containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
+            assertThat(sets(data, 0, 12))
+                    .as("a pending change has no effect")
+                    .containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 1);
         }
-        assignPosition(1);
+        schedulePendingChanges(1);
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
-            assertThat(data.recipeDigest()).as("the digest covers only the recipe's weights").isEqualTo(digest);
+            assertThat(data.recipeDigest())
+                    .as("the digest covers only the recipe's weights")
+                    .isEqualTo(digest);
             assertThat(sets(data, 0, 12)).containsExactly(0, 1, 1, 0, 1, 1, 0, 1, 1, 1, 1, 1);
-            int[] ids = new int[BLOCK];
+            int[] ids = new int[BLOCK_SIZE];
             data.blocks().read(8, ids, 0);
             assertThat(ids[0])
                     .as("set b keeps its position after five reads of its three blocks")
@@ -247,24 +255,25 @@ class RunDataTest {
     @Test
     void shouldRejectAndNameIncompatibleShards() throws IOException {
         RunSpec.Training spec = recipe("{path: a}", "permuted");
-        index("a", "tokenizer-1", VOCABULARY, BLOCK);
-        shards("copy", 6, 0);
-        assertThatThrownBy(() -> add(spec, null, "copy"))
+        index("a", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE);
+        writeShard("copy", 6, 0);
+        assertThatThrownBy(() -> addShards(spec, null, "copy"))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("copy/s_0000000000.bin has the same content");
-        shards("c", 4, 200);
-        index("c", "tokenizer-2", VOCABULARY, BLOCK);
-        assertThatThrownBy(() -> add(spec, null, "c"))
+        writeShard("c", 4, 200);
+        index("c", "tokenizer-2", VOCAB_SIZE, BLOCK_SIZE);
+        assertThatThrownBy(() -> addShards(spec, null, "c"))
                 .hasMessageContainingAll(mismatchMessageParts("c", "tokenizer-2", "a", "tokenizer-1"));
-        assertThatThrownBy(() -> add(spec, null, "c/s_0000000000.bin"))
+        assertThatThrownBy(() -> addShards(spec, null, "c/s_0000000000.bin"))
                 .as("a single shard is checked against its folder's index")
                 .hasMessageContaining("tokenizer-2");
-        index("c", "tokenizer-1", VOCABULARY, BLOCK + 1);
-        assertThatThrownBy(() -> add(spec, null, "c")).hasMessageContaining("blocks of 6 tokens");
-        assertThatThrownBy(() -> add(spec, null, "nowhere")).hasMessageContaining("nowhere");
-        index("c", "tokenizer-1", VOCABULARY, BLOCK);
-        add(spec, null, "c");
-        assertThatThrownBy(() -> add(spec, null, "c")).hasMessageContaining("c/s_0000000000.bin has the same content");
+        index("c", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE + 1);
+        assertThatThrownBy(() -> addShards(spec, null, "c")).hasMessageContaining("blocks of 6 tokens");
+        assertThatThrownBy(() -> addShards(spec, null, "nowhere")).hasMessageContaining("nowhere");
+        index("c", "tokenizer-1", VOCAB_SIZE, BLOCK_SIZE);
+        addShards(spec, null, "c");
+        assertThatThrownBy(() -> addShards(spec, null, "c"))
+                .hasMessageContaining("c/s_0000000000.bin has the same content");
     }
 
     @Test
@@ -272,21 +281,21 @@ class RunDataTest {
         RunSpec.Training spec = recipe("{path: a}", "permuted");
         try (RunData data = RunData.open(spec, dir.resolve("run"))) {
             Files.createDirectories(dir.resolve("run"));
-            data.dataFile().addToStopped(shardsAdded(spec, "b"));
+            data.dataFile().addToStopped(createAddition(spec, "b"));
         }
-        shards("a/late", 4, 200);
-        assertThatThrownBy(() -> add(spec, null, "a/late"))
+        writeShard("a/late", 4, 200);
+        assertThatThrownBy(() -> addShards(spec, null, "a/late"))
                 .hasMessageContaining("a/late/s_0000000000.bin lies in " + dir.resolve("a"));
         // shards that appear in the folder without being added are ignored
         open("{path: a}", "permuted").close();
     }
 
     @Test
-    void shouldNameAShardThatWasChangedOrIsGone() throws IOException {
-        shards("c", 4, 200);
+    void shouldReportAModifiedOrMissingShard() throws IOException {
+        writeShard("c", 4, 200);
         RunSpec.Training spec = recipe("{path: a}", "permuted");
-        add(spec, null, "c");
-        shards("a", 6, 7);
+        addShards(spec, null, "c");
+        writeShard("a", 6, 7);
         assertThatThrownBy(() -> open("{path: a}", "permuted"))
                 .isInstanceOf(InvalidShard.class)
                 .hasMessageContaining("a/s_0000000000.bin was changed");
@@ -294,9 +303,9 @@ class RunDataTest {
         assertThatThrownBy(() -> open("{path: a}", "permuted"))
                 .hasMessageContaining("a/s_0000000000.bin is missing")
                 .hasMessageContaining("data.json");
-        shards("a", 6, 0);
+        writeShard("a", 6, 0);
         Files.delete(dir.resolve("a/other.bin"));
-        shards("c", 4, 201);
+        writeShard("c", 4, 201);
         assertThatThrownBy(() -> open("{path: a}", "permuted")).hasMessageContaining("c/s_0000000000.bin was changed");
         Files.delete(dir.resolve("c/s_0000000000.bin"));
         Files.delete(dir.resolve("c"));
@@ -304,7 +313,7 @@ class RunDataTest {
                 .hasMessageContaining(dir.resolve("c").toString());
     }
 
-    private Addition add(RunSpec.Training spec, String set, String path) throws IOException {
+    private Addition addShards(RunSpec.Training spec, String set, String path) throws IOException {
         Files.createDirectories(dir.resolve("run"));
         try (RunData data = RunData.open(spec, dir.resolve("run"));
                 AddedShards added = AddedShards.open(spec, data.dataFile(), List.of(dir.resolve(path)), set)) {
@@ -313,7 +322,7 @@ class RunDataTest {
         }
     }
 
-    private Addition shardsAdded(RunSpec.Training spec, String path) throws IOException {
+    private Addition createAddition(RunSpec.Training spec, String path) throws IOException {
         try (RunData data = RunData.open(spec, dir.resolve("run"));
                 AddedShards added = AddedShards.open(spec, data.dataFile(), List.of(dir.resolve(path)), null)) {
             return added.addition();
@@ -323,7 +332,7 @@ class RunDataTest {
     /**
      * Schedules pending data changes to take effect after {@code step}, as a run does when its next generation forms.
      */
-    private void assignPosition(long step) throws IOException {
+    private void schedulePendingChanges(long step) throws IOException {
         Path file = dir.resolve("run").resolve(RunDataFile.FILE);
         String text = Files.readString(file);
         Files.writeString(
@@ -360,26 +369,26 @@ class RunDataTest {
                 data: {train: [%s], sequence_length: %d, order: %s}
                 train: {steps: 20, global_batch: 8, micro_batch: 4, seed: 11}
                 """
-                        .formatted(sets, BLOCK - 1, order);
+                        .formatted(sets, BLOCK_SIZE - 1, order);
         return new RecipeReader(path -> MODEL)
                 .read(text, "recipe.yaml", dir, Overrides.none())
                 .training();
     }
 
-    /** Writes one shard of consecutive token ids starting at {@code first}, without an index.json. */
-    private void shards(String set, int blocks, int first) throws IOException {
-        int tokens = blocks * BLOCK;
+    /** Writes one shard of consecutive token ids starting at {@code firstTokenId}, without an index.json. */
+    private void writeShard(String set, int blocks, int firstTokenId) throws IOException {
+        int tokens = blocks * BLOCK_SIZE;
         ByteBuffer bytes =
                 ByteBuffer.allocate(ShardHeader.BYTES + tokens * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put(new ShardHeader(TokenType.INT32, tokens).encode());
         for (int i = 0; i < tokens; i++) {
-            bytes.putInt(first + i);
+            bytes.putInt(firstTokenId + i);
         }
         Files.createDirectories(dir.resolve(set));
         Files.write(dir.resolve(set).resolve("s_0000000000.bin"), bytes.array());
     }
 
-    private void index(String set, String tokenizer, int vocabulary, int block) throws IOException {
+    private void index(String set, String tokenizerDigest, int vocabulary, int block) throws IOException {
         Path file = dir.resolve(set).resolve("s_0000000000.bin");
         long tokens = (Files.size(file) - ShardHeader.BYTES) / Integer.BYTES;
         ShardIndex.Shard shard = new ShardIndex.Shard(
@@ -388,7 +397,7 @@ class RunDataTest {
                 new ShardHeader(TokenType.INT32, tokens),
                 tokens / block,
                 tokens);
-        ShardIndex index = new ShardIndex(block, tokenizer, vocabulary, 0, 1, 1, List.of(shard));
+        ShardIndex index = new ShardIndex(block, tokenizerDigest, vocabulary, 0, 1, 1, List.of(shard));
         Files.writeString(dir.resolve(set).resolve(ShardIndex.FILE), index.toJson());
     }
 

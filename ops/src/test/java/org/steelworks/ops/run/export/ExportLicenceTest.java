@@ -47,7 +47,7 @@ class ExportLicenceTest {
     }
 
     @Test
-    void aFolderKeepsItsLicenceInBothFormats() throws IOException {
+    void shouldKeepTheLicenceInSafetensorsAndGgufExports() throws IOException {
         assertLicensed(export(base));
 
         Path gguf = export(base, "--format=gguf");
@@ -74,7 +74,7 @@ class ExportLicenceTest {
     }
 
     @Test
-    void aRunOfARunKeepsTheLicenceAfterItsStartIsDeleted() throws IOException {
+    void shouldInheritTheLicenceThroughRunsAfterTheBaseIsDeleted() throws IOException {
         Path first = run("first", "base");
         assertLicensed(export(first));
         Path second = run("second", "first");
@@ -89,7 +89,7 @@ class ExportLicenceTest {
     }
 
     @Test
-    void aRunWithoutACopyFollowsItsRecipeUnlessItIsConfined() throws IOException {
+    void shouldFindAnUncopiedLicenceViaTheRecipeUnlessAccessIsRestricted() throws IOException {
         Path first = run("first", "base");
         Path second = run("second", "first");
         Disk.delete(first.resolve(RunLicence.FOLDER));
@@ -104,7 +104,7 @@ class ExportLicenceTest {
     }
 
     @Test
-    void anAdapterAddsItsTermsToThoseOfItsBase() throws IOException {
+    void shouldExportBothAdapterAndBaseLicences() throws IOException {
         Path adapter = TinyLora.writeAdapter(folder.resolve("adapter"), base, 1);
         Files.writeString(adapter.resolve("README.md"), "---\nlicense: apache-2.0\n---\n");
         Files.writeString(adapter.resolve("LICENSE.txt"), "Name the author.");
@@ -136,10 +136,11 @@ class ExportLicenceTest {
         Recipe recipe = RunRecipes.reader().read(file, Overrides.none());
         Path dir = Files.createDirectories(folder.resolve(name));
         RunOrigin.prepare(recipe, dir, true, null);
-        Path start = Path.of(TuningRun.prepare(recipe.training(), dir).model().init());
+        Path initialModel =
+                Path.of(TuningRun.prepare(recipe.training(), dir).model().init());
         Files.writeString(dir.resolve(RunFolder.RECIPE), recipe.resolvedYaml());
         Disk.delete(dir.resolve(RunTokenizer.FOLDER));
-        return TinyLora.writeRun(dir, start, 1);
+        return TinyLora.writeRun(dir, initialModel, 1);
     }
 
     private Path export(Path model, String... options) throws IOException {

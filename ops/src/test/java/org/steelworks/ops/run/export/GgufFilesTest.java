@@ -28,13 +28,13 @@ import org.steelworks.text.bpe.WordSplit;
 
 class GgufFilesTest {
 
-    private static final String BYTES = "{'type': 'ByteLevel', 'add_prefix_space': false}";
+    private static final String BYTE_LEVEL = "{'type': 'ByteLevel', 'add_prefix_space': false}";
 
     @TempDir
     private Path folder;
 
     @Test
-    void theCommandWritesTheFileAndAModelfileAndReplacesNeither() throws IOException {
+    void shouldWriteGgufAndModelfileWithoutOverwriting() throws IOException {
         Path model = TinyModel.write(folder.resolve("model"));
         Files.writeString(model.resolve("generation_config.json"), "{\"temperature\": 0.6, \"top_k\": 20}");
         Path file = folder.resolve("out/a b.gguf");
@@ -69,7 +69,7 @@ class GgufFilesTest {
         "raw_raw, --format=gguf, give one with --tokenizer",
         "softmoe_v1_raw, --format=gguf, FFN_type softmoe_v1"
     })
-    void theCommandRefusesBeforeItWrites(String model, String options, String reason) {
+    void shouldRejectInvalidExportsBeforeWriting(String model, String options, String reason) {
         Stream<Object> start = Stream.of("export", TinyModel.golden(model), "--out", folder.resolve("new/m.gguf"));
 
         CliRun run =
@@ -90,10 +90,10 @@ class GgufFilesTest {
                 .text();
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.putArray("eos_token_id").add(7).add(9999);
-        InferenceDefaults usage =
+        InferenceDefaults inferenceDefaults =
                 new InferenceDefaults(new InferenceDefaults.Chat(template, "<|im_end|>", 261), generation);
 
-        GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, usage);
+        GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, inferenceDefaults);
 
         GgufVocabulary vocabulary = tokenizer.vocabulary();
         assertThat(vocabulary.chatTemplate()).isEqualTo(template);
@@ -108,7 +108,7 @@ class GgufFilesTest {
     }
 
     @Test
-    void aTemplateGetsNoBosTokenThatTheTokenizerDoesNotName() throws IOException {
+    void shouldBlankBosInTheTemplateIfTheTokenizerHasNone() throws IOException {
         Path model = TinyModel.write(folder);
         String template = "{{ bos_token }}{{ messages[0].content }}";
         Files.writeString(model.resolve("chat_template.jinja"), template);
@@ -119,17 +119,18 @@ class GgufFilesTest {
     }
 
     @Test
-    void thePreTokenizerIsNamedByWhatItDoes() throws IOException {
+    void shouldMapPreTokenizersToLlamaCppNames() throws IOException {
         String digits = "{'type': 'Digits', 'individual_digits': true}";
-        assertThat(name(definition(BYTES))).isEqualTo("gpt-2");
-        assertThat(name(definition(digits + ", " + BYTES))).isEqualTo("smollm");
-        assertThat(name(split(WordSplit.GPT2.pattern(), false))).isEqualTo("gpt-2");
-        assertThat(name(split(WordSplit.QWEN2.pattern(), false))).isEqualTo("qwen2");
-        assertThat(name(split(WordSplit.LLAMA3.pattern(), true))).isEqualTo("llama-bpe");
-        assertThat(name(split(WordSplit.LLAMA3.pattern(), false))).isEqualTo("smaug-bpe");
-        assertThatThrownBy(() -> name(split(WordSplit.QWEN2.pattern(), true)))
+        assertThat(name(tokenizerJson(BYTE_LEVEL))).isEqualTo("gpt-2");
+        assertThat(name(tokenizerJson(digits + ", " + BYTE_LEVEL))).isEqualTo("smollm");
+        assertThat(name(regexSplitTokenizer(WordSplit.GPT2.pattern(), false))).isEqualTo("gpt-2");
+        assertThat(name(regexSplitTokenizer(WordSplit.QWEN2.pattern(), false))).isEqualTo("qwen2");
+        assertThat(name(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), true))).isEqualTo("llama-bpe");
+        assertThat(name(regexSplitTokenizer(WordSplit.LLAMA3.pattern(), false))).isEqualTo("smaug-bpe");
+        assertThatThrownBy(() -> name(regexSplitTokenizer(WordSplit.QWEN2.pattern(), true)))
                 .hasMessageContaining("ignore_merges true");
-        assertThatThrownBy(() -> name(split("\\w+", false))).hasMessageContaining("splits text by [\\w+]");
+        assertThatThrownBy(() -> name(regexSplitTokenizer("\\w+", false)))
+                .hasMessageContaining("splits text by [\\w+]");
     }
 
     @ParameterizedTest
@@ -143,25 +144,25 @@ class GgufFilesTest {
                 "{'normalizer': {'type': 'Lowercase'}} | normalizer Lowercase",
                 "{'added_tokens': [{'content': '<a>', 'rstrip': true}]} | rstrip"
             })
-    void aTokenizerThatLlamaCppCannotReproduceIsRefused(String change, String reason) throws IOException {
-        ObjectNode definition = definition(BYTES).setAll(json(change));
+    void aTokenizerThatLlamaCppCannotReproduceIsRefused(String jsonOverride, String reason) throws IOException {
+        ObjectNode tokenizerJson = tokenizerJson(BYTE_LEVEL).setAll(json(jsonOverride));
 
-        assertThatThrownBy(() -> name(definition)).hasMessageContaining(reason);
+        assertThatThrownBy(() -> name(tokenizerJson)).hasMessageContaining(reason);
     }
 
-    private String name(ObjectNode definition) {
-        return PreTokenizerRule.name(definition, folder);
+    private String name(ObjectNode tokenizerJson) {
+        return PreTokenizerRule.name(tokenizerJson, folder);
     }
 
-    private static ObjectNode split(String pattern, boolean ignoreMerges) throws IOException {
-        ObjectNode definition =
-                definition("{'type': 'Split', 'behavior': 'Isolated'}, {'type': 'ByteLevel', 'use_regex': false}");
-        definition.withObject("/pre_tokenizer/pretokenizers/0/pattern").put("Regex", pattern);
-        definition.withObject("/model").put("ignore_merges", ignoreMerges);
-        return definition;
+    private static ObjectNode regexSplitTokenizer(String pattern, boolean ignoreMerges) throws IOException {
+        ObjectNode tokenizerJson =
+                tokenizerJson("{'type': 'Split', 'behavior': 'Isolated'}, {'type': 'ByteLevel', 'use_regex': false}");
+        tokenizerJson.withObject("/pre_tokenizer/pretokenizers/0/pattern").put("Regex", pattern);
+        tokenizerJson.withObject("/model").put("ignore_merges", ignoreMerges);
+        return tokenizerJson;
     }
 
-    private static ObjectNode definition(String steps) throws IOException {
+    private static ObjectNode tokenizerJson(String steps) throws IOException {
         return json(
                 "{'model': {'type': 'BPE'}, 'pre_tokenizer': {'type': 'Sequence', 'pretokenizers': [" + steps + "]}}");
     }

@@ -12,7 +12,7 @@ import org.steelworks.text.chat.ModelTemplate;
 
 class OllamaTemplateTest {
     private static final String LOOP = "{{ range $i, $m := .Messages }}{{ $last := eq (len (slice $.Messages $i)) 1 }}";
-    private static final String TOOLS =
+    private static final String TOOLS_TEMPLATE =
             """
             {% if tools %}<tools>{{ tools | tojson }}<end>{% endif %}\
             {% for m in messages %}<{{ m.role }}>\
@@ -24,7 +24,7 @@ class OllamaTemplateTest {
     private final List<String> notes = new ArrayList<>();
 
     @Test
-    void eachRoleWritesItsOwnOpeningAndTheBosTokenIsLeftToOllama() {
+    void shouldTranslateRolePrefixesAndOmitBos() {
         String jinja = "{{ bos_token }}{% for m in messages %}{% if m.role == 'system' %}{{ raise_exception('no') }}"
                 + "{% elif m.role == 'user' %}[Q]{{ m.content }}[/Q]{% else %}[A]{{ m.content }}</s>{% endif %}{% endfor %}"
                 + "{% if add_generation_prompt %}[A]{% endif %}";
@@ -40,7 +40,7 @@ class OllamaTemplateTest {
 
     @Test
     void toolsCallsAndResultsAreTranslated() {
-        assertThat(translate(TOOLS).orElseThrow())
+        assertThat(translate(TOOLS_TEMPLATE).orElseThrow())
                 .containsSubsequence(
                         "{{ if .Tools }}",
                         "<tools>[{{ range $j, $_ := $.Tools }}{{ if $j }}, {{ end }}{{ json . }}{{ end }}]<end>",
@@ -54,7 +54,7 @@ class OllamaTemplateTest {
 
     @Test
     void callsWithoutJsonArgumentsAreLeftOutAndReported() {
-        String jinja = TOOLS.replace(
+        String jinja = TOOLS_TEMPLATE.replace(
                 "{{ c.function.arguments | tojson }}",
                 "{% for k, v in c.function.arguments.items() %}{{ k }}={{ v }}{% endfor %}");
 
@@ -69,15 +69,15 @@ class OllamaTemplateTest {
         String jinja = "{% for m in messages if m.role != 'system' %}<{{ m.role }}>"
                 + "{% if loop.first and m.role == 'user' and messages[0].role == 'system' %}{{ messages[0].content }}|{% endif %}"
                 + "{{ m.content }}<end>{% endfor %}";
-        String opening = "<user>{{ $.System }}|{{ else }}<user>{{ end }}";
+        String userPrefix = "<user>{{ $.System }}|{{ else }}<user>{{ end }}";
 
-        assertThat(translate(jinja).orElseThrow()).contains("{{ if eq $i $firstUser }}" + opening);
+        assertThat(translate(jinja).orElseThrow()).contains("{{ if eq $i $firstUser }}" + userPrefix);
         assertThat(translate(jinja.replace("loop.first", "loop.last")).orElseThrow())
-                .contains("{{ if eq $i $lastUser }}" + opening);
+                .contains("{{ if eq $i $lastUser }}" + userPrefix);
     }
 
     @Test
-    void aGreetingHasNoSeparatorBeforeIt() {
+    void shouldOmitTheSeparatorBeforeAnInitialAssistantMessage() {
         String jinja =
                 "{% for m in messages %}{% if not loop.first %}|{% endif %}{{ m.role }}: {{ m.content }}{% endfor %}";
 
@@ -92,7 +92,7 @@ class OllamaTemplateTest {
     }
 
     @Test
-    void fixedTextCannotStartAnActionOrEndTheModelfilesString() {
+    void shouldEscapeBracesAndTripleQuotesInLiteralText() {
         assertThat(GoTemplate.text("{{{ a {\"\"\"\"\n{\r{").source().replaceAll("\\{\\{ \"\\\\U\\w{8}\" }}", "E"))
                 .isEqualTo("EE{ a EEEE\"\nEEE");
     }

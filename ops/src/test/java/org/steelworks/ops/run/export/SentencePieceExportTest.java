@@ -22,7 +22,7 @@ import org.steelworks.ops.cli.TinyModel;
 
 class SentencePieceExportTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String DEFINITION =
+    private static final String TOKENIZER_JSON =
             """
             {'version': '1.0',
              'normalizer': {'type': 'Sequence', 'normalizers': [{'type': 'Prepend', 'prepend': '▁'},
@@ -38,7 +38,7 @@ class SentencePieceExportTest {
 
     /** The key names and type codes are those of llama.cpp's gguf package. */
     @Test
-    void theFileHasScoresInTheOrderOfTheMerges() throws IOException {
+    void shouldDeriveGgufTokenScoresFromMergeRanks() throws IOException {
         Path file = folder.resolve("model.gguf");
         CliRun run = CliRun.of("export", model("{}"), "--format=gguf", "--out", file);
 
@@ -48,11 +48,11 @@ class SentencePieceExportTest {
                 .containsPattern("tokenizer.ggml.model.{12}llama")
                 .doesNotContain("ggml.merges");
         float[] scores = new float[5];
-        array(file, "scores", 6).asFloatBuffer().get(scores);
+        metadataArray(file, "scores", 6).asFloatBuffer().get(scores);
         assertThat(scores[3]).isStrictlyBetween(scores[2], scores[4]);
-        int[] kinds = new int[9];
-        array(file, "token_type", 5).asIntBuffer().get(kinds);
-        assertThat(kinds).containsExactly(2, 3, 1, 1, 1, 1, 1, 1, 6);
+        int[] tokenTypes = new int[9];
+        metadataArray(file, "token_type", 5).asIntBuffer().get(tokenTypes);
+        assertThat(tokenTypes).containsExactly(2, 3, 1, 1, 1, 1, 1, 1, 6);
         assertThat(value(file, "unknown_token_id", 4).getInt()).isZero();
         assertThat(value(file, "bos_token_id", 4).getInt()).isOne();
         assertThat(value(file, "add_bos_token", 7).get()).isOne();
@@ -70,7 +70,7 @@ class SentencePieceExportTest {
     }
 
     @Test
-    void aTokenThatNoMergeFormsIsReported() throws IOException {
+    void shouldWarnAboutTokensUnreachableByMerges() throws IOException {
         assertThat(read("{'model': {'vocab': {'ba': 264}}}").notes())
                 .singleElement()
                 .asString()
@@ -89,28 +89,28 @@ class SentencePieceExportTest {
                 "{'pre_tokenizer': {'type': 'Digits'}} | Digits",
                 "{'pre_tokenizer': {'type': 'Metaspace', 'replacement': '▁'}} | splits text at spaces"
             })
-    void whatLlamaCppCannotReproduceIsRefused(String change, String reason) {
-        assertThatThrownBy(() -> read(change)).hasMessageContaining(reason);
+    void shouldRejectTokenizersThatLlamaCppCannotReproduce(String jsonOverride, String reason) {
+        assertThatThrownBy(() -> read(jsonOverride)).hasMessageContaining(reason);
     }
 
-    private GgufTokenizer read(String change) throws IOException {
-        Path model = model(change);
+    private GgufTokenizer read(String jsonOverride) throws IOException {
+        Path model = model(jsonOverride);
         return GgufTokenizer.read(model, ModelImport.readSpec(model), InferenceDefaults.PRETRAINED);
     }
 
-    private Path model(String change) throws IOException {
-        ObjectNode definition = (ObjectNode) JSON.readTree(DEFINITION.replace('\'', '"'));
+    private Path model(String jsonOverride) throws IOException {
+        ObjectNode definition = (ObjectNode) JSON.readTree(TOKENIZER_JSON.replace('\'', '"'));
         for (int value = 0; value < 256; value++) {
             definition.withObject("/model/vocab").put("<0x%02X>".formatted(value), 8 + value);
         }
-        JSON.readerForUpdating(definition).readValue(change.replace('\'', '"'));
+        JSON.readerForUpdating(definition).readValue(jsonOverride.replace('\'', '"'));
         Path model = TinyModel.write(folder.resolve("model"));
         Files.writeString(model.resolve("tokenizer.json"), definition.toString());
         Files.writeString(model.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
         return model;
     }
 
-    private static ByteBuffer array(Path file, String key, int type) throws IOException {
+    private static ByteBuffer metadataArray(Path file, String key, int type) throws IOException {
         ByteBuffer bytes = value(file, key, 9);
         assertThat(bytes.getInt()).isEqualTo(type);
         assertThat(bytes.getLong()).isEqualTo(512);
@@ -119,11 +119,11 @@ class SentencePieceExportTest {
 
     private static ByteBuffer value(Path file, String key, int type) throws IOException {
         String name = "tokenizer.ggml." + key;
-        int at = Files.readString(file, StandardCharsets.ISO_8859_1).indexOf(name);
-        assertThat(at).as(name).isPositive();
+        int keyOffset = Files.readString(file, StandardCharsets.ISO_8859_1).indexOf(name);
+        assertThat(keyOffset).as(name).isPositive();
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file))
                 .order(ByteOrder.LITTLE_ENDIAN)
-                .position(at + name.length());
+                .position(keyOffset + name.length());
         assertThat(bytes.getInt()).isEqualTo(type);
         return bytes;
     }

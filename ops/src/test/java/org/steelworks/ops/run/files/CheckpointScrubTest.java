@@ -18,7 +18,7 @@ class CheckpointScrubTest {
     @Test
     void checksEveryCheckpointInTurnAndReportsDamage() throws IOException {
         TinyModel.writeRun(run, 10, 20, 30);
-        flip(run.resolve("checkpoints/step-00000020"));
+        flipBit(run.resolve("checkpoints/step-00000020"));
         CheckpointScrub scrub = new CheckpointScrub(run.resolve("checkpoints"));
 
         assertThat(scrub.checkNext()).as("step 30").isEmpty();
@@ -31,7 +31,7 @@ class CheckpointScrubTest {
         assertThat(scrub.checkNext()).isPresent();
     }
 
-    private static void flip(Path checkpoint) throws IOException {
+    private static void flipBit(Path checkpoint) throws IOException {
         try (Stream<Path> files = Files.list(checkpoint)) {
             Path file = files.filter(entry -> entry.toString().endsWith(".safetensors"))
                     .findFirst()

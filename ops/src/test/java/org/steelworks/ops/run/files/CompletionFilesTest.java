@@ -27,7 +27,7 @@ class CompletionFilesTest {
     }
 
     @Test
-    void shouldWriteAStepInOrderOnceAllItsPromptsAreThere() throws IOException {
+    void shouldWriteAStepInSampleOrderOnceAllPromptsArrive() throws IOException {
         CompletionFiles files = new CompletionFiles(dir, 2);
         files.add(prompt(1, 1));
         files.add(prompt(1, 1));
@@ -67,19 +67,21 @@ class CompletionFilesTest {
     }
 
     @Test
-    void shouldThinOutOldStepsBelowTheLimit() {
-        TreeMap<Long, Long> bytes = new TreeMap<>();
+    void shouldSubsampleOldStepsToFitTheSizeLimit() {
+        TreeMap<Long, Long> bytesByStep = new TreeMap<>();
         for (long step = 1; step <= 100; step++) {
-            bytes.put(step, 10L);
+            bytesByStep.put(step, 10L);
         }
 
-        assertThat(CompletionRetention.stepsToDelete(bytes, 1000)).isEmpty();
+        assertThat(CompletionRetention.stepsToDelete(bytesByStep, 1000)).isEmpty();
         // keeps 33 steps: the ten newest, and every fourth older one (1, 5, 9, …, 89)
-        assertThat(CompletionRetention.stepsToDelete(bytes, 400))
+        assertThat(CompletionRetention.stepsToDelete(bytesByStep, 400))
                 .hasSize(67)
                 .contains(2L, 3L, 4L, 90L)
                 .doesNotContain(1L, 5L, 89L);
         // only the first of the old steps is kept
-        assertThat(CompletionRetention.stepsToDelete(bytes, 100)).hasSize(89).doesNotContain(1L, 91L);
+        assertThat(CompletionRetention.stepsToDelete(bytesByStep, 100))
+                .hasSize(89)
+                .doesNotContain(1L, 91L);
     }
 }

@@ -20,7 +20,7 @@ class FolderLockTest {
     }
 
     @Test
-    void shouldKeepTheSystemsLockWhileItIsCheckedAndOthersAreRefused() throws IOException {
+    void shouldKeepTheOsLockAfterAFencingCheckAndFailedAcquisitions() throws IOException {
         FolderLock lock = FolderLock.acquire(dir, 3, 0);
         lock.checkNotFenced();
         assertThatThrownBy(() -> FolderLock.acquireUnfenced(dir)).hasMessageContaining("has a run that is active");

@@ -76,7 +76,7 @@ class FolderRecipeTest {
     }
 
     @Test
-    void shouldRefuseStepsOfAnotherRecipeNamingTheKeysAndWriteNothing() throws IOException {
+    void shouldRejectAChangedRecipeListItsKeysAndWriteNothing() throws IOException {
         writeExistingRun(RECIPE, "12341234123412341234", 3);
         List<Path> before = files();
 
@@ -91,7 +91,7 @@ class FolderRecipeTest {
     }
 
     @Test
-    void shouldNameTheCommandThatChangesTheMixture() throws IOException {
+    void shouldSuggestDataMixIfOnlyMixtureWeightsChanged() throws IOException {
         String twoSets = RECIPE.replace("{path: shards}", "{path: a, weight: 1}, {path: b, weight: 2}");
         writeExistingRun(twoSets, "1234", 3);
 

@@ -17,7 +17,7 @@ import org.steelworks.core.run.machine.RunNotice;
 
 class JobEventWriterTest {
     private static final Instant NOW = Instant.parse("2026-03-01T10:00:00Z");
-    private static final String LOST =
+    private static final String NODE_LOST_LINE =
             "{\"time\":\"2026-03-01T10:00:00Z\",\"type\":\"node_lost\",\"generation\":null,\"worker\":\"10.0.0.2:7702\","
                     + "\"step\":null,\"reason\":\"it left\"}";
 
@@ -36,31 +36,31 @@ class JobEventWriterTest {
     void shouldStoreAllEventsExceptProgress() throws IOException {
         try (JobEventWriter events = JobEventWriter.open(dir, 1)) {
             events.accept(event("node_lost", "10.0.0.2:7702", "it left"));
-            assertThat(lines()).containsExactly(LOST);
+            assertThat(lines()).containsExactly(NODE_LOST_LINE);
             events.accept(event(RunObservation.JobNotice.PROGRESS, "", "1 of 2 MB"));
         }
         // simulate a partial last line left by a crash
-        Files.writeString(dir.resolve("events.jsonl"), LOST + "\n{\"time\":");
+        Files.writeString(dir.resolve("events.jsonl"), NODE_LOST_LINE + "\n{\"time\":");
         try (JobEventWriter events = JobEventWriter.open(dir, 1)) {
             events.accept(event("ended", "", "all done"));
         }
 
-        assertThat(lines()).hasSize(2).startsWith(LOST);
+        assertThat(lines()).hasSize(2).startsWith(NODE_LOST_LINE);
         assertThat(lines().get(1)).contains("\"worker\":null", "\"reason\":\"all done\"");
     }
 
     @Test
-    void shouldHaveTheKeysOfARunsEvents() throws IOException {
+    void shouldUseTheSameJsonKeysAsTrainingEvents() throws IOException {
         ObjectMapper json = new ObjectMapper();
         RunNotice notice = RunNotice.of(RunNotice.Type.LOST, 2, "node-1/w0", 5, "it left");
 
-        assertThat(json.readTree(LOST).fieldNames())
+        assertThat(json.readTree(NODE_LOST_LINE).fieldNames())
                 .toIterable()
                 .containsExactlyElementsOf(() -> StepLines.event(NOW, notice).fieldNames());
     }
 
     @Test
-    void shouldWriteNothingOnceANewerSchedulerHasTheFolder() throws IOException {
+    void shouldStopWritingWhenFencedByANewerScheduler() throws IOException {
         try (JobEventWriter events = JobEventWriter.open(dir, 3)) {
             events.accept(event("started", "", "cuts the inputs"));
             Files.writeString(dir.resolve(FolderLock.FILE), "%020d%n".formatted(4));

@@ -29,27 +29,29 @@ class RunDataFileTest {
         RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
-        assertThat(data.ledger().blocks()).as("pending shards are not used for training").isEqualTo(20);
+        assertThat(data.ledger().blocks())
+                .as("pending shards are not used for training")
+                .isEqualTo(20);
 
         RunDataFile reopened = DataFiles.open(dir, RunDataFile.read(dir));
         reopened.begin();
         assertThat(reopened.record().hasPending()).isTrue();
-        DataChangeSummary effect = reopened.schedulePending(new DataPlace(2, 7), 0);
+        DataChangeSummary summary = reopened.schedulePending(new DataPlace(2, 7), 0);
 
-        assertThat(effect)
+        assertThat(summary)
                 .isEqualTo(new DataChangeSummary(
                         "from step 3 on: segment 1 begins at sample 16: 4 new blocks permuted together with 4"
                                 + " blocks not trained yet",
                         ""));
-        RunDataFile third = DataFiles.open(dir, RunDataFile.read(dir));
-        assertThat(third.ledger()).isEqualTo(reopened.ledger());
-        assertThat(third.record().place()).isEqualTo(new DataPlace(2, 7));
-        assertThat(third.record().hasPending()).isFalse();
-        assertThat(third.initialLedger().blocks()).isEqualTo(20);
+        RunDataFile reopenedAgain = DataFiles.open(dir, RunDataFile.read(dir));
+        assertThat(reopenedAgain.ledger()).isEqualTo(reopened.ledger());
+        assertThat(reopenedAgain.record().place()).isEqualTo(new DataPlace(2, 7));
+        assertThat(reopenedAgain.record().hasPending()).isFalse();
+        assertThat(reopenedAgain.initialLedger().blocks()).isEqualTo(20);
     }
 
     @Test
-    void shouldPositionChangesAfterTheLastRecordedStep() throws IOException {
+    void shouldScheduleChangesAfterTheLastRecordedStep() throws IOException {
         RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         data.add(addition('b', 4));
@@ -63,7 +65,9 @@ class RunDataFileTest {
                 .containsExactly(0L, 40L, 40L);
         data.add(addition('d', 1));
         data.schedulePending(new DataPlace(2, 4), 2);
-        assertThat(data.record().place()).as("a change is never scheduled before earlier changes").isEqualTo(new DataPlace(5, 4));
+        assertThat(data.record().place())
+                .as("a change is never scheduled before earlier changes")
+                .isEqualTo(new DataPlace(5, 4));
         assertThat(data.schedulePending(new DataPlace(9, 5), 9)).isEqualTo(new DataChangeSummary("", ""));
     }
 
@@ -101,20 +105,22 @@ class RunDataFileTest {
                 .as("set 1 keeps its pending weight")
                 .containsExactly(0.0, 2.0);
         reopened.add(new Addition(1, List.of("/shards/c"), List.of(DataFiles.shard('c', 4)), null));
-        DataChangeSummary effect = reopened.schedulePending(new DataPlace(3, 7), 2);
+        DataChangeSummary summary = reopened.schedulePending(new DataPlace(3, 7), 2);
 
-        assertThat(effect)
+        assertThat(summary)
                 .isEqualTo(new DataChangeSummary(
                         "from step 4 on: segment 2 begins at sample 8 of set 1: 4 new blocks permuted together with 4"
                                 + " blocks not trained yet",
                         "from step 4 on: sets are drawn as 1 : 2 from sample 24 of the run on; sets are drawn as 0 : 1"
                                 + " from sample 24 of the run on"));
         assertThat(reopened.ledger().changes()).containsExactly(new WeightChange(24, List.of(0L, 1L)));
-        RunDataFile third = DataFiles.open(dir, RunDataFile.read(dir));
-        assertThat(third.record()).isEqualTo(reopened.record());
-        assertThat(third.ledger()).isEqualTo(reopened.ledger());
-        assertThat(third.ledger().usedBefore(24).toCanonicalJson()).isEqualTo(initialLedger);
-        assertThat(third.record().changes()).extracting(DataChange::place).containsOnly(new DataPlace(3, 7));
+        RunDataFile reopenedAgain = DataFiles.open(dir, RunDataFile.read(dir));
+        assertThat(reopenedAgain.record()).isEqualTo(reopened.record());
+        assertThat(reopenedAgain.ledger()).isEqualTo(reopened.ledger());
+        assertThat(reopenedAgain.ledger().usedBefore(24).toCanonicalJson()).isEqualTo(initialLedger);
+        assertThat(reopenedAgain.record().changes())
+                .extracting(DataChange::place)
+                .containsOnly(new DataPlace(3, 7));
     }
 
     @Test
@@ -183,7 +189,7 @@ class RunDataFileTest {
     }
 
     @Test
-    void shouldSayWhatIsWrongWithADamagedFile() throws IOException {
+    void shouldExplainWhyACorruptFileIsInvalid() throws IOException {
         RunDataFile data = DataFiles.singleSet(dir);
         data.begin();
         Path file = dir.resolve(RunDataFile.FILE);

@@ -12,35 +12,36 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RunEndTest {
-    private static final String SUSPENDED = "its node ends; it goes on from here when it is started again";
+    private static final String LEGACY_SUSPENDED_REASON =
+            "its node ends; it goes on from here when it is started again";
 
     @TempDir
     private Path run;
 
     @Test
-    void theLastEventSaysWhetherTheRunHasEnded() throws IOException {
+    void shouldDetectTheEndOfARunFromItsLastEvent() throws IOException {
         Instant now = Instant.now();
         assertThat(RunEnd.reason(run, now)).as("an empty folder").isPresent();
-        event("generation", "a worker joined");
+        appendEvent("generation", "a worker joined");
         assertThat(RunEnd.reason(run, now)).isEmpty();
-        event("ended", "the last step is done");
+        appendEvent("ended", "the last step is done");
         assertThat(RunEnd.reason(run, now)).contains("the last step is done");
-        event("waiting", "it is given more steps");
+        appendEvent("waiting", "it is given more steps");
         assertThat(RunEnd.reason(run, now)).isEmpty();
-        event("failed", "the disk is full");
+        appendEvent("failed", "the disk is full");
         Files.writeString(run.resolve("events.jsonl"), "{\"type\":\"wai", StandardOpenOption.APPEND);
         assertThat(RunEnd.reason(run, now)).contains("the disk is full");
     }
 
     @Test
     void anInterruptedRunCountsAsEndedAfterATimeout() throws IOException {
-        event("checkpoint", "checkpoint published");
+        appendEvent("checkpoint", "checkpoint published");
         Instant written = Files.getLastModifiedTime(run.resolve("events.jsonl")).toInstant();
         assertThat(RunEnd.reason(run, written.plus(Duration.ofMinutes(9)))).isEmpty();
         assertThat(RunEnd.reason(run, written.plus(Duration.ofMinutes(11))).orElseThrow())
                 .startsWith("it was interrupted");
 
-        event("ended", SUSPENDED);
+        appendEvent("ended", LEGACY_SUSPENDED_REASON);
         assertThat(RunEnd.reason(run, Instant.now())).isEmpty();
         assertThat(RunEnd.reason(run, Instant.now().plus(Duration.ofMinutes(11)))
                         .orElseThrow())
@@ -54,8 +55,8 @@ class RunEndTest {
     }
 
     @Test
-    void aRunWithALiveCoordinatorMayTakeAnyTimeForAStep() throws IOException {
-        event("generation", "a worker joined");
+    void shouldNotTimeOutWhileACoordinatorHoldsTheLock() throws IOException {
+        appendEvent("generation", "a worker joined");
         Instant nextDay = Instant.now().plus(Duration.ofDays(1));
         FolderLock coordinator = FolderLock.acquire(run, 1, 0);
         assertThat(RunEnd.reason(run, nextDay)).isEmpty();
@@ -64,7 +65,7 @@ class RunEndTest {
         FolderLock.acquireUnfenced(run).close();
     }
 
-    private void event(String type, String reason) throws IOException {
+    private void appendEvent(String type, String reason) throws IOException {
         Files.writeString(
                 run.resolve("events.jsonl"),
                 "{\"time\":\"2026-01-02T03:04:05Z\",\"type\":\"" + type + "\",\"reason\":\"" + reason + "\"}\n",

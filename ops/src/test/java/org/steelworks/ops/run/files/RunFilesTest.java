@@ -71,8 +71,8 @@ class RunFilesTest {
     private static final ModelSpec MODEL = TestModels.small().build();
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("threads", "1"));
     private static final BucketPlan BUCKETS = BucketPlan.of(ParameterTable.of(MODEL));
-    private static final Member A = new Member(new WorkerId("node-1", 0), 11);
-    private static final Member B = new Member(new WorkerId("node-1", 1), 12);
+    private static final Member MEMBER_A = new Member(new WorkerId("node-1", 0), 11);
+    private static final Member MEMBER_B = new Member(new WorkerId("node-1", 1), 12);
     private static final long SECOND = 1_000_000_000L;
 
     private static ActorTestKit kit;
@@ -82,8 +82,8 @@ class RunFilesTest {
 
     private final AtomicLong nowNs = new AtomicLong();
     private Clock clock = Clock.fixed(Instant.parse("2026-01-02T03:04:05Z"), ZoneOffset.UTC);
-    private final ConcurrentLinkedQueue<RunObservation> news = new ConcurrentLinkedQueue<>();
-    private final ConcurrentLinkedQueue<String> checkpoints = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<RunObservation> observations = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<String> checkpointEvents = new ConcurrentLinkedQueue<>();
     private final List<RunFiles> opened = new ArrayList<>();
 
     @BeforeAll
@@ -105,10 +105,10 @@ class RunFilesTest {
         return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
     }
 
-    private Replication copies = Replication.NONE;
-    private List<ShardDamage> repaired = List.of();
+    private Replication replication = Replication.NONE;
+    private List<ShardDamage> repairedShards = List.of();
 
-    private RunFiles files(long fence, FlushSchedule schedule) {
+    private RunFiles files(long fencingToken, FlushSchedule schedule) {
         RunFolder run = new RunFolder(
                 new RunId("run-1"),
                 folder.resolve("D"),
@@ -121,7 +121,7 @@ class RunFilesTest {
                 new FeedPlan(8, 4, 1),
                 64,
                 new RunFolder.Retention(2, 0, 0),
-                fence,
+                fencingToken,
                 null,
                 null);
         RunFiles files = new RunFiles(
@@ -132,12 +132,12 @@ class RunFilesTest {
                         14,
                         List.of(DataFiles.shard('f', 4).entry()),
                         "node-1",
-                        repaired),
+                        repairedShards),
                 clock,
                 nowNs::get,
-                news::add,
+                observations::add,
                 RunFiles.LOCK_WAIT,
-                copies,
+                replication,
                 schedule);
         opened.add(files);
         return files;
@@ -155,14 +155,14 @@ class RunFilesTest {
         }
     }
 
-    private RunFiles open(long fence) throws Exception {
-        RunFiles files = files(fence, new FlushSchedule(1, SECOND));
+    private RunFiles open(long fencingToken) throws Exception {
+        RunFiles files = files(fencingToken, new FlushSchedule(1, SECOND));
         get(files.open());
-        begin(files, plan(1, Base.initial()));
+        startGeneration(files, plan(1, Base.initial()));
         return files;
     }
 
-    private void begin(RunFiles files, GenerationPlan plan) {
+    private void startGeneration(RunFiles files, GenerationPlan plan) {
         files.start(new RunStorage.Host() {
             @Override
             public <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
@@ -179,17 +179,17 @@ class RunFilesTest {
 
             @Override
             public void published(long step) {
-                checkpoints.add("published " + step);
+                checkpointEvents.add("published " + step);
             }
 
             @Override
             public void onStorageBlocked(Reason reason) {
-                checkpoints.add("waits: " + reason);
+                checkpointEvents.add("waits: " + reason);
             }
 
             @Override
             public void publishFailed(long step, Reason reason) {
-                checkpoints.add("failed " + step + ": " + reason);
+                checkpointEvents.add("failed " + step + ": " + reason);
             }
         });
         files.onNewGeneration(plan, FINGERPRINT, 1e9);
@@ -200,8 +200,8 @@ class RunFilesTest {
         for (int bucket = 0; bucket < BUCKETS.size(); bucket++) {
             holders.add(bucket % 2 == 0 ? new int[] {0, 1} : new int[] {1, 0});
         }
-        Generation generation =
-                new Generation(number, List.of(A, B), List.of(new LeafRange(0, 1), new LeafRange(1, 2)), holders);
+        Generation generation = new Generation(
+                number, List.of(MEMBER_A, MEMBER_B), List.of(new LeafRange(0, 1), new LeafRange(1, 2)), holders);
         return new GenerationPlan(
                 generation,
                 base,
@@ -252,7 +252,7 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldWriteLedgerAndMetricsOncePerStepWithTheTimeItTook() throws Exception {
+    void shouldWriteOneLedgerLineAndOneMetricsLinePerStep() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(withDuration(2, decision(1)))));
         RunStorage.Durable durable = (RunStorage.Durable) get(files.record(List.of(step(2), step(3))));
@@ -309,7 +309,7 @@ class RunFilesTest {
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
                 .isEqualTo(new RunStorage.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
-        begin(reopened, plan(2, Base.initial()));
+        startGeneration(reopened, plan(2, Base.initial()));
         assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunStorage.Durable.class);
         get(reopened.close());
 
@@ -337,7 +337,7 @@ class RunFilesTest {
     void shouldDelayAGroupCommitUntilFlushed() throws Exception {
         RunFiles files = files(1, new FlushSchedule(100, 3600 * SECOND));
         get(files.open());
-        begin(files, plan(1, Base.initial()));
+        startGeneration(files, plan(1, Base.initial()));
         var stage = files.record(List.of(step(1))).toCompletableFuture();
         get(files.findBase(Chapter.first(FINGERPRINT)));
         assertThat(stage).isNotDone();
@@ -349,8 +349,8 @@ class RunFilesTest {
 
     @Test
     void shouldAcknowledgeAStepOnlyAfterReplication() throws Exception {
-        AtomicBoolean copied = new AtomicBoolean();
-        copies = new Replication() {
+        AtomicBoolean replicated = new AtomicBoolean();
+        replication = new Replication() {
             @Override
             public long markChanged() {
                 return 1;
@@ -358,7 +358,7 @@ class RunFilesTest {
 
             @Override
             public boolean isReplicated(long change, boolean all) {
-                return copied.get();
+                return replicated.get();
             }
         };
         RunFiles files = open(1);
@@ -368,7 +368,7 @@ class RunFilesTest {
         assertThat(lines("ledger.jsonl")).isNotEmpty();
         assertThat(stage).isNotDone();
 
-        copied.set(true);
+        replicated.set(true);
 
         assertThat(get(stage)).isInstanceOf(RunStorage.Durable.class);
     }
@@ -417,20 +417,20 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldRefuseAnOlderCoordinatorAndStopOneThatWasReplaced() throws Exception {
+    void shouldFenceStaleCoordinators() throws Exception {
         RunFiles files = open(5);
         get(files.close());
 
-        assertThat(failure(files(4, FlushSchedule.DEFAULT).open()))
+        assertThat(failureMessage(files(4, FlushSchedule.DEFAULT).open()))
                 .contains("fencing number")
                 .contains("5");
 
         RunFiles current = open(6);
         Files.writeString(folder.resolve("D/run.lock"), String.format("%020d%n", 7));
-        assertThat(failure(current.record(List.of(step(1))))).contains("a newer one owns the run");
+        assertThat(failureMessage(current.record(List.of(step(1))))).contains("a newer one owns the run");
     }
 
-    private static String failure(CompletionStage<?> stage) throws Exception {
+    private static String failureMessage(CompletionStage<?> stage) throws Exception {
         try {
             stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
             throw new AssertionError("a failure was expected");
@@ -439,7 +439,7 @@ class RunFilesTest {
         }
     }
 
-    private BucketGroup write(int parity, long step, Member member) throws IOException {
+    private BucketGroup writeBucketGroup(int parity, long step, Member member) throws IOException {
         List<Bucket> buckets = BUCKETS.buckets().stream()
                 .filter(b -> b.ordinal() % 2 == parity)
                 .toList();
@@ -450,7 +450,7 @@ class RunFilesTest {
                 });
     }
 
-    private static WorkerProtocol.Saved saved(Member member, long generation, BucketGroup group) {
+    private static WorkerProtocol.Saved savedMessage(Member member, long generation, BucketGroup group) {
         return new WorkerProtocol.Saved(
                 new RunId("run-1"),
                 member,
@@ -468,14 +468,14 @@ class RunFilesTest {
     void shouldPublishACheckpointOnceItsStepIsOnDiskAndFindItAgain() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1))));
-        files.part(saved(A, 1, write(0, 2, A)), false);
-        files.part(saved(B, 1, write(1, 2, B)), false);
+        files.part(savedMessage(MEMBER_A, 1, writeBucketGroup(0, 2, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, 1, writeBucketGroup(1, 2, MEMBER_B)), false);
         get(files.findBase(Chapter.first(FINGERPRINT)));
-        assertThat(checkpoints).isEmpty();
+        assertThat(checkpointEvents).isEmpty();
 
         get(files.record(List.of(step(2))));
 
-        await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 2"));
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 2"));
         RunStorage.FoundBase found = get(files.findBase(Chapter.first(FINGERPRINT)));
         assertThat(found.base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
         RunStorage.FoundBase mismatched = get(files.findBase(Chapter.first(new Fingerprint(Map.of("threads", "2")))));
@@ -489,28 +489,28 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldBeginAChapterAtTheNewestCheckpointAndCompareWithItsOwnStepsAlone() throws Exception {
+    void shouldStartAChapterAtTheNewestCheckpointAndIgnoreSupersededSteps() throws Exception {
         Fingerprint other = new Fingerprint(Map.of("threads", "2"));
-        Chapter second = new Chapter(2, 2, other, "threads was 1, now 2");
+        Chapter secondChapter = new Chapter(2, 2, other, "threads was 1, now 2");
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         publish(files, 2);
         get(files.record(List.of(step(3), step(4))));
 
-        assertThat(get(files.beginChapter(Chapter.first(FINGERPRINT), other))).isEqualTo(second);
-        String opening = "step-00000002";
-        assertThat(get(files.findBase(second)).base())
+        assertThat(get(files.beginChapter(Chapter.first(FINGERPRINT), other))).isEqualTo(secondChapter);
+        String baseCheckpoint = "step-00000002";
+        assertThat(get(files.findBase(secondChapter)).base())
                 .as("the chapter's base checkpoint is accepted despite its old fingerprint")
-                .isEqualTo(Base.checkpoint(2, 2, opening));
-        files.onNewGeneration(plan(2, Base.checkpoint(2, 2, opening)), other, 1e9);
+                .isEqualTo(Base.checkpoint(2, 2, baseCheckpoint));
+        files.onNewGeneration(plan(2, Base.checkpoint(2, 2, baseCheckpoint)), other, 1e9);
         assertThat(get(files.record(List.of(withDuration(1, divergentDecision(3))))))
                 .isInstanceOf(RunStorage.Durable.class);
         get(files.close());
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, second, false, null));
-        begin(reopened, plan(3, Base.checkpoint(2, 2, opening)));
+                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, secondChapter, false, null));
+        startGeneration(reopened, plan(3, Base.checkpoint(2, 2, baseCheckpoint)));
         assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4)))))
                 .isInstanceOf(RunStorage.Durable.class);
         assertThat(get(reopened.record(List.of(step(3))))).isInstanceOf(RunStorage.ReplayMismatch.class);
@@ -538,14 +538,14 @@ class RunFilesTest {
     }
 
     /** Records the steps after {@code from} up to {@code to}, and publishes a checkpoint every second step. */
-    private void train(RunFiles files, long from, long to) throws Exception {
+    private void recordStepsAndCheckpoints(RunFiles files, long from, long to) throws Exception {
         for (long step = from + 2; step <= to; step += 2) {
             get(files.record(List.of(step(step - 1), step(step))));
             publish(files, step);
         }
     }
 
-    private static void pass(RunFiles files, int count) throws Exception {
+    private static void markShardsVerified(RunFiles files, int count) throws Exception {
         for (int i = 0; i < count; i++) {
             get(files.withShards(shards -> shards.markVerified(shards.nextCheck())));
         }
@@ -555,7 +555,7 @@ class RunFilesTest {
         return new ShardDamage("/" + digit + ".bin", digit.repeat(64), 1);
     }
 
-    private List<String> kept() throws IOException {
+    private List<String> retainedCheckpoints() throws IOException {
         return Disk.list(folder.resolve("D/checkpoints")).stream()
                 .map(path -> path.getFileName().toString().replaceFirst("step-0*", ""))
                 .toList();
@@ -570,68 +570,68 @@ class RunFilesTest {
     @Test
     void shouldContinueTheShardCheckAfterARestart() throws Exception {
         RunFiles files = openWithTwoShards();
-        pass(files, 2);
+        markShardsVerified(files, 2);
         assertThat(get(reopenAnHourLater(files).withShards(ShardIntegrityTracker::nextCheck))
                         .sha256())
                 .isEqualTo("b".repeat(64));
     }
 
     @Test
-    void shouldKeepACheckpointFromBeforeEveryUncheckedRead() throws Exception {
+    void shouldRetainACheckpointPrecedingUnverifiedShardReads() throws Exception {
         RunFiles files = reopenAnHourLater(openWithTwoShards());
-        train(files, 0, 2);
-        pass(files, 3);
+        recordStepsAndCheckpoints(files, 0, 2);
+        markShardsVerified(files, 3);
         files = reopenAnHourLater(files);
-        train(files, 2, 8);
-        pass(files, 2);
-        train(files, 8, 10);
-        assertThat(kept()).containsExactly("2", "4", "8", "10");
-        pass(files, 1);
-        train(files, 10, 12);
-        assertThat(kept()).containsExactly("4", "10", "12");
-        train(files, 12, 14);
-        assertThat(kept()).as("the run is complete").containsExactly("12", "14");
+        recordStepsAndCheckpoints(files, 2, 8);
+        markShardsVerified(files, 2);
+        recordStepsAndCheckpoints(files, 8, 10);
+        assertThat(retainedCheckpoints()).containsExactly("2", "4", "8", "10");
+        markShardsVerified(files, 1);
+        recordStepsAndCheckpoints(files, 10, 12);
+        assertThat(retainedCheckpoints()).containsExactly("4", "10", "12");
+        recordStepsAndCheckpoints(files, 12, 14);
+        assertThat(retainedCheckpoints()).as("the run is complete").containsExactly("12", "14");
     }
 
     @Test
-    void shouldResumeBeforeTheFirstReadSinceTheLastGoodCheck() throws Exception {
+    void shouldRollBackToBeforeTheFirstUnverifiedReadOfACorruptShard() throws Exception {
         RunFiles files = openWithTwoShards();
-        train(files, 0, 2);
-        pass(files, 3);
-        train(files, 2, 8);
+        recordStepsAndCheckpoints(files, 0, 2);
+        markShardsVerified(files, 3);
+        recordStepsAndCheckpoints(files, 2, 8);
         Reason reason = get(files.withShards(shards -> shards.recordDamage("node-1", damage("b"))));
         assertThat(reason.english()).contains("/b.bin on node-1", "before step 7");
-        train(files, 8, 10);
+        recordStepsAndCheckpoints(files, 8, 10);
         files.event(RunNotice.of(RunNotice.Type.FAILED, 1, "", 10, reason));
         get(files.close());
-        assertThat(kept()).containsExactly("6", "8.doubtful", "10.doubtful");
+        assertThat(retainedCheckpoints()).containsExactly("6", "8.doubtful", "10.doubtful");
 
-        repaired = List.of(damage("b"));
+        repairedShards = List.of(damage("b"));
         RunFiles reopened = files(1, FlushSchedule.DEFAULT);
         RunStorage.History history = get(reopened.open());
         assertThat(get(reopened.rollBack(
                                 history.chapter(), history.requiredRollback().lastGoodStep(), "damage"))
                         .step())
                 .isEqualTo(6);
-        begin(reopened, plan(2, Base.checkpoint(6, 6, "step-00000006")));
+        startGeneration(reopened, plan(2, Base.checkpoint(6, 6, "step-00000006")));
         get(reopened.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()).requiredRollback())
                 .isNull();
     }
 
     @Test
-    void shouldDoubtStepsForDamageThatAnotherRunFoundButNotForValidationShards() throws Exception {
+    void shouldRollBackForCorruptionFoundByAnotherRunButNotForValidationShards() throws Exception {
         RunFiles files = openWithTwoShards();
-        train(files, 0, 2);
-        pass(files, 3);
-        train(files, 2, 4);
+        recordStepsAndCheckpoints(files, 0, 2);
+        markShardsVerified(files, 3);
+        recordStepsAndCheckpoints(files, 2, 4);
         assertThat(get(files.withShards(shards -> shards.recordDamage("node-1", damage("f"))))
                         .english())
                 .contains("/f.bin")
                 .doesNotContain("before step");
         get(files.close());
 
-        repaired = List.of(damage("a"));
+        repairedShards = List.of(damage("a"));
         assertThat(get(files(1, FlushSchedule.DEFAULT).open())
                         .requiredRollback()
                         .lastGoodStep())
@@ -639,22 +639,22 @@ class RunFilesTest {
     }
 
     @Test
-    void shouldSetCheckpointsAsideWhoseStateIsInDoubt() throws Exception {
+    void shouldQuarantineCheckpointsAfterTheLastTrustedStep() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         publish(files, 2);
         get(files.record(List.of(step(3), step(4))));
         publish(files, 4);
 
-        Chapter second = get(files.rollBack(Chapter.first(FINGERPRINT), 3, "copies differ"));
+        Chapter secondChapter = get(files.rollBack(Chapter.first(FINGERPRINT), 3, "copies differ"));
 
-        assertThat(second)
+        assertThat(secondChapter)
                 .isEqualTo(new Chapter(2, 2, FINGERPRINT, "copies differ; set aside: step-00000004.doubtful"));
-        assertThat(get(files.findBase(second)).base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
+        assertThat(get(files.findBase(secondChapter)).base()).isEqualTo(Base.checkpoint(2, 2, "step-00000002"));
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, second, false, null));
+                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, secondChapter, false, null));
     }
 
     /** Corrupts the checkpoint after opening the run, so the result shows which lookup verifies it again. */
@@ -681,10 +681,11 @@ class RunFilesTest {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
         publish(files, 2);
-        Chapter second = get(files.beginChapter(Chapter.first(FINGERPRINT), new Fingerprint(Map.of("threads", "2"))));
+        Chapter secondChapter =
+                get(files.beginChapter(Chapter.first(FINGERPRINT), new Fingerprint(Map.of("threads", "2"))));
         Files.delete(folder.resolve("D/checkpoints/step-00000002/manifest.json"));
 
-        RunStorage.FoundBase found = get(files.findBase(second));
+        RunStorage.FoundBase found = get(files.findBase(secondChapter));
 
         assertThat(found.base()).isNull();
         assertThat(found.reason().english())
@@ -725,9 +726,9 @@ class RunFilesTest {
     }
 
     private void publish(RunFiles files, long step) throws IOException {
-        files.part(saved(A, step == 3 ? 2 : 1, write(0, step, A)), false);
-        files.part(saved(B, step == 3 ? 2 : 1, write(1, step, B)), false);
-        await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published " + step));
+        files.part(savedMessage(MEMBER_A, step == 3 ? 2 : 1, writeBucketGroup(0, step, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, step == 3 ? 2 : 1, writeBucketGroup(1, step, MEMBER_B)), false);
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published " + step));
     }
 
     @Test
@@ -742,9 +743,9 @@ class RunFilesTest {
     void shouldNotCountADamagedCheckpointAsPublished() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
-        files.part(saved(A, 1, write(0, 2, A)), false);
-        files.part(saved(B, 1, write(1, 2, B)), false);
-        await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 2"));
+        files.part(savedMessage(MEMBER_A, 1, writeBucketGroup(0, 2, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, 1, writeBucketGroup(1, 2, MEMBER_B)), false);
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 2"));
         get(files.close());
         Path bucket = folder.resolve("D/checkpoints/step-00000002/buckets-node-1-w0.safetensors");
         byte[] bytes = Files.readAllBytes(bucket);
@@ -759,25 +760,25 @@ class RunFilesTest {
     void shouldAbandonASaveWhenItsGenerationEnds() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1))));
-        files.part(saved(A, 1, write(0, 1, A)), false);
+        files.part(savedMessage(MEMBER_A, 1, writeBucketGroup(0, 1, MEMBER_A)), false);
 
         files.onNewGeneration(plan(2, new Base(1, 1, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
 
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> Files.notExists(folder.resolve("D/checkpoints/step-00000001.tmp")));
-        files.part(saved(A, 2, write(0, 1, A)), false);
-        files.part(saved(B, 2, write(1, 1, B)), false);
-        await().atMost(Duration.ofSeconds(20)).until(() -> checkpoints.contains("published 1"));
+        files.part(savedMessage(MEMBER_A, 2, writeBucketGroup(0, 1, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, 2, writeBucketGroup(1, 1, MEMBER_B)), false);
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 1"));
     }
 
     @Test
-    void shouldReportWhyAMembersPartFailed() throws Exception {
+    void shouldReportWhyAWorkersCheckpointWriteFailed() throws Exception {
         RunFiles files = open(1);
 
-        files.part(new WorkerProtocol.SaveFailed(new RunId("run-1"), A, 1, 3, "no space left"), false);
+        files.part(new WorkerProtocol.SaveFailed(new RunId("run-1"), MEMBER_A, 1, 3, "no space left"), false);
 
-        await().atMost(Duration.ofSeconds(20)).until(() -> !checkpoints.isEmpty());
-        assertThat(checkpoints.peek())
+        await().atMost(Duration.ofSeconds(20)).until(() -> !checkpointEvents.isEmpty());
+        assertThat(checkpointEvents.peek())
                 .startsWith("failed 3: ")
                 .contains("node-1/w0#11")
                 .contains("no space left");

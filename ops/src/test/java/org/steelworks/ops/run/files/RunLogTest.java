@@ -29,11 +29,11 @@ class RunLogTest {
 
     private final Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
 
-    private static RunObservation stepped(long step) {
+    private static RunObservation stepRecorded(long step) {
         return new RunObservation.StepRecorded(RUN, new RunProgress(step, 2.5, 1e-3, 0.75, 900, 2, 1));
     }
 
-    private static RunObservation noticed(RunNotice.Type type, String worker, String reason, double seconds) {
+    private static RunObservation eventLogged(RunNotice.Type type, String worker, String reason, double seconds) {
         return new RunObservation.EventLogged(
                 RUN, NOW, new RunNotice(type, 2, worker, 5, Reason.plain(reason), seconds));
     }
@@ -43,13 +43,13 @@ class RunLogTest {
     }
 
     @Test
-    void aStepHeldBackIsWrittenBeforeTheNextNotice() throws Exception {
+    void shouldFlushARateLimitedStepBeforeTheNextEvent() throws Exception {
         RunLog log = new RunLog(dir, clock);
-        log.accept(stepped(3));
-        log.accept(stepped(4));
-        log.accept(stepped(5));
+        log.accept(stepRecorded(3));
+        log.accept(stepRecorded(4));
+        log.accept(stepRecorded(5));
         assertEquals(STEP_3, text(), "one step a second");
-        log.accept(noticed(RunNotice.Type.RECOVERED, "node-1/w0", "a worker\nleft", 1.25));
+        log.accept(eventLogged(RunNotice.Type.RECOVERED, "node-1/w0", "a worker\nleft", 1.25));
         assertEquals(
                 STEP_3
                         + STEP_3.replace("step 3", "step 5")
@@ -78,28 +78,28 @@ class RunLogTest {
                 return Instant.ofEpochMilli(now.time());
             }
         });
-        log.accept(stepped(3));
+        log.accept(stepRecorded(3));
         now.advance(-1, TimeUnit.HOURS);
-        log.accept(stepped(4));
+        log.accept(stepRecorded(4));
         assertEquals(2, text().lines().count());
     }
 
     @Test
     void aPartialLastLineIsTerminatedBeforeAppending() throws Exception {
         Files.writeString(dir.resolve(RunLog.FILE), "whole\ntorn");
-        new RunLog(dir, clock).accept(stepped(3));
+        new RunLog(dir, clock).accept(stepRecorded(3));
         assertEquals("whole\ntorn\n" + STEP_3, text());
     }
 
     @Test
     void linesStayQueuedWhileWritesFail() throws Exception {
-        Path blocked = dir.resolve("later");
-        RunLog log = new RunLog(blocked, clock);
-        log.accept(stepped(3));
-        Files.createDirectories(blocked);
-        log.accept(noticed(RunNotice.Type.ENDED, "", "done", Double.NaN));
+        Path missingDir = dir.resolve("later");
+        RunLog log = new RunLog(missingDir, clock);
+        log.accept(stepRecorded(3));
+        Files.createDirectories(missingDir);
+        log.accept(eventLogged(RunNotice.Type.ENDED, "", "done", Double.NaN));
         assertEquals(
                 STEP_3 + "2026-03-01T10:00:00Z  ended              generation 2  step 5  done\n",
-                Files.readString(blocked.resolve(RunLog.FILE)));
+                Files.readString(missingDir.resolve(RunLog.FILE)));
     }
 }

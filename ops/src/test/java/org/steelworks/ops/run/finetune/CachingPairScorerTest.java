@@ -18,36 +18,36 @@ class CachingPairScorerTest {
     Path folder;
 
     /** Scores one pair per token, and returns the tokens whose scores had to be computed. */
-    private List<Integer> pass(int model, int... tokens) throws IOException {
+    private List<Integer> scoreAndListCacheMisses(int modelId, int... tokens) throws IOException {
         List<Integer> computed = new ArrayList<>();
         RowScorer scorer = (rows, count) -> {
             computed.add(rows[0]);
-            return new double[] {rows[0] / 3.0, model};
+            return new double[] {rows[0] / 3.0, modelId};
         };
         try (CachingPairScorer scores =
-                new CachingPairScorer(folder.resolve("scores"), scorer, new Digest128(model, 0))) {
+                new CachingPairScorer(folder.resolve("scores"), scorer, new Digest128(modelId, 0))) {
             for (int token : tokens) {
-                assertThat(scores.score(new int[] {token, 0}, 2)).containsExactly(token / 3.0, model);
+                assertThat(scores.score(new int[] {token, 0}, 2)).containsExactly(token / 3.0, modelId);
             }
         }
         return computed;
     }
 
     @Test
-    void shouldComputeOnlyWhatIsMissingOrHasChanged() throws IOException {
-        assertThat(pass(1, 10, 11)).containsExactly(10, 11);
-        assertThat(pass(1, 10, 11, 12)).containsExactly(12);
-        assertThat(pass(1, 10, 20, 12)).containsExactly(20);
-        assertThat(pass(2, 10, 20, 12)).containsExactly(10, 20, 12);
+    void shouldScoreOnlyUncachedOrChangedPairs() throws IOException {
+        assertThat(scoreAndListCacheMisses(1, 10, 11)).containsExactly(10, 11);
+        assertThat(scoreAndListCacheMisses(1, 10, 11, 12)).containsExactly(12);
+        assertThat(scoreAndListCacheMisses(1, 10, 20, 12)).containsExactly(20);
+        assertThat(scoreAndListCacheMisses(2, 10, 20, 12)).containsExactly(10, 20, 12);
     }
 
     @Test
-    void shouldComputeDamagedAndTornEntriesAgain() throws IOException {
-        pass(1, 10, 11, 12);
+    void shouldRecomputeCorruptAndTruncatedEntries() throws IOException {
+        scoreAndListCacheMisses(1, 10, 11, 12);
         byte[] bytes = Files.readAllBytes(folder.resolve("scores"));
         bytes[3] ^= 1;
         Files.write(folder.resolve("scores"), Arrays.copyOf(bytes, bytes.length - 1));
 
-        assertThat(pass(1, 10, 11, 12)).containsExactly(10, 12);
+        assertThat(scoreAndListCacheMisses(1, 10, 11, 12)).containsExactly(10, 12);
     }
 }

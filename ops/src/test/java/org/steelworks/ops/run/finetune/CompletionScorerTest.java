@@ -29,20 +29,21 @@ class CompletionScorerTest {
     @TempDir
     Path dir;
 
-    private static ObjectiveSpec.Grpo settings(String reward, List<String> command, boolean seesAll) {
+    private static ObjectiveSpec.Grpo settings(String reward, List<String> command, boolean includePrompt) {
         return new ObjectiveSpec.Grpo(
-                2, 16, 16, 1, 1, 0.2, 0.001, 0, true, ObjectiveSpec.Mean.TOKEN, reward, command, seesAll, false);
+                2, 16, 16, 1, 1, 0.2, 0.001, 0, true, ObjectiveSpec.Mean.TOKEN, reward, command, includePrompt, false);
     }
 
-    private static RewardFunction.ScoredAnswer judged(
-            ObjectiveSpec.Grpo settings, String prompt, String row, String answer, boolean ended) throws IOException {
+    private static RewardFunction.ScoredAnswer score(
+            ObjectiveSpec.Grpo settings, String prompt, String row, String answer, boolean endsWithEos)
+            throws IOException {
         try (Tokenizer tokenizer = Tokenizer.open(TinyModel.tokenizer());
-                CompletionScorer judge = new CompletionScorer(settings, TinyModel.tokenizer())) {
-            int[] ids = tokenizer.encode(ended ? answer + "<|im_end|>" : answer);
-            return judge.score(
+                CompletionScorer scorer = new CompletionScorer(settings, TinyModel.tokenizer())) {
+            int[] ids = tokenizer.encode(endsWithEos ? answer + "<|im_end|>" : answer);
+            return scorer.score(
                             tokenizer.encode(prompt),
                             row,
-                            List.of(new RewardFunction.Answer(ids, ended)),
+                            List.of(new RewardFunction.Answer(ids, endsWithEos)),
                             CompletionScorerTest::noOp)
                     .get(0);
         }
@@ -56,13 +57,14 @@ class CompletionScorerTest {
         "gsm8k, it is 7, true, NO_ANSWER",
         "gsm8k, it is 7, false, CUT_OFF"
     })
-    void shouldGiveEachAnswerItsVerdict(String rule, String answer, boolean ended, Verdict verdict) throws IOException {
-        RewardFunction.ScoredAnswer judged =
-                judged(settings(rule, List.of(), false), "q", "{\"answer\": 7}", answer, ended);
+    void shouldGiveEachAnswerItsVerdict(String rule, String answer, boolean endsWithEos, Verdict verdict)
+            throws IOException {
+        RewardFunction.ScoredAnswer score =
+                score(settings(rule, List.of(), false), "q", "{\"answer\": 7}", answer, endsWithEos);
 
-        assertThat(judged.verdict()).isEqualTo(verdict);
-        assertThat(judged.reward()).isEqualTo(verdict == Verdict.RIGHT ? 1 : 0);
-        assertThat(judged.text()).isEqualTo(answer);
+        assertThat(score.verdict()).isEqualTo(verdict);
+        assertThat(score.reward()).isEqualTo(verdict == Verdict.RIGHT ? 1 : 0);
+        assertThat(score.text()).isEqualTo(answer);
     }
 
     @Test
@@ -70,10 +72,10 @@ class CompletionScorerTest {
         String row = "{\"reward_model\": {\"ground_truth\": \"A\"}, \"extra_info\": {" + OPTIONS + "}}";
         String prompt = "Which? A. red B. green C. blue D. grey";
 
-        assertThat(judged(settings("choice_en", List.of(), false), prompt, row, "blue", true)
+        assertThat(score(settings("choice_en", List.of(), false), prompt, row, "blue", true)
                         .verdict())
                 .isEqualTo(Verdict.WRONG);
-        assertThat(judged(settings("choice_en", List.of(), true), prompt, row, "blue", true)
+        assertThat(score(settings("choice_en", List.of(), true), prompt, row, "blue", true)
                         .verdict())
                 .isEqualTo(Verdict.RIGHT);
     }
@@ -84,22 +86,22 @@ class CompletionScorerTest {
         Path program = Files.writeString(
                 dir.resolve("reward.sh"), "read -r line; echo \"$line\" > " + receivedInput + "; echo -0.5");
 
-        RewardFunction.ScoredAnswer judged = judged(
+        RewardFunction.ScoredAnswer score = score(
                 settings("", List.of("sh", program.toString()), false),
                 "<|im_start|>user",
                 "{\"prompt\": \"1 + 1\", \"answer\": \"2\", \"level\": 3}",
                 "zwei ≠ 3",
                 true);
 
-        assertThat(judged.reward()).isEqualTo(-0.5);
-        assertThat(judged.verdict()).isEqualTo(Verdict.WRONG);
+        assertThat(score.reward()).isEqualTo(-0.5);
+        assertThat(score.verdict()).isEqualTo(Verdict.WRONG);
         assertThat(receivedInput)
                 .hasContent("{\"prompt\":\"1 + 1\",\"answer\":\"2\",\"level\":3,\"completion\":\"zwei \\u2260 3\"}\n");
     }
 
     @Test
-    void shouldFailWithoutAKeyRatherThanRewardNothing() {
-        assertThatThrownBy(() -> judged(settings("gsm8k", List.of(), false), "q", "{}", "#### 7", true))
+    void shouldFailIfTheReferenceAnswerIsMissing() {
+        assertThatThrownBy(() -> score(settings("gsm8k", List.of(), false), "q", "{}", "#### 7", true))
                 .isInstanceOf(RewardFailed.class)
                 .hasMessageContaining("no 'answer'");
     }
@@ -115,27 +117,27 @@ class CompletionScorerTest {
         "so #### 40.0, 40",
         "-0.0, 0"
     })
-    void shouldAcceptEquivalentSpellingsOfANumber(String key, String generated) throws IOException {
+    void shouldAcceptEquivalentSpellingsOfANumber(String referenceAnswer, String generated) throws IOException {
         ObjectiveSpec.Grpo settings = settings("gsm8k", List.of(), false);
-        ObjectNode row = JsonNodeFactory.instance.objectNode().put("answer", key);
+        ObjectNode row = JsonNodeFactory.instance.objectNode().put("answer", referenceAnswer);
         assertThat(ReferenceAnswerCheck.of(settings).validationError(row)).isEmpty();
         String stored = ReferenceAnswerCheck.of(settings).toStoredForm(row).toString();
 
-        assertThat(judged(settings, "q", stored, "#### " + generated, true).verdict())
+        assertThat(score(settings, "q", stored, "#### " + generated, true).verdict())
                 .isEqualTo(Verdict.RIGHT);
-        assertThat(judged(settings, "q", stored, "#### 4", true).verdict()).isEqualTo(Verdict.WRONG);
+        assertThat(score(settings, "q", stored, "#### 4", true).verdict()).isEqualTo(Verdict.WRONG);
     }
 
     /** A resumed run must compute the same rewards as the release that started it. */
     @Test
     void shouldKeepTheRewardsOfRowsFromEarlierVersions() throws IOException {
-        assertThat(judged(settings("gsm8k", List.of(), false), "q", "{\"answer\": 40.0}", "#### 40", true)
+        assertThat(score(settings("gsm8k", List.of(), false), "q", "{\"answer\": 40.0}", "#### 40", true)
                         .verdict())
                 .isEqualTo(Verdict.WRONG);
     }
 
     @Test
-    void shouldSayWhichKeysTheRuleCannotRead() {
+    void shouldReportInvalidReferenceAnswers() {
         AnswerKeyRule rule = ReferenceAnswerCheck.of(new ObjectiveSpec(0, settings("gsm8k", List.of(), false)));
         ObjectNode row = JsonNodeFactory.instance.objectNode();
         assertThat(rule.validationError(row)).contains("no field 'answer'");

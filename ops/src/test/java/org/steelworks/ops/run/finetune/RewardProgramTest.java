@@ -27,14 +27,14 @@ class RewardProgramTest {
         return program(script, Duration.ofSeconds(30));
     }
 
-    private RewardProgram program(String script, Duration limit) throws IOException {
+    private RewardProgram program(String script, Duration timeout) throws IOException {
         Path file = dir.resolve("reward.sh");
         Files.writeString(file, script.replace("LOG", dir.resolve("starts").toString()));
-        return new RewardProgram(List.of("sh", file.toString()), limit, false);
+        return new RewardProgram(List.of("sh", file.toString()), timeout, false);
     }
 
     @Test
-    void progressLinesAndEarlierAnswersExtendTheLimit() throws IOException {
+    void shouldExtendTheTimeoutAfterProgressOutputAndEarlierReplies() throws IOException {
         String script =
                 """
                 echo start >> LOG
@@ -45,10 +45,10 @@ class RewardProgramTest {
             assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
             assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(2);
         }
-        assertThat(starts()).isEqualTo(1);
+        assertThat(startCount()).isEqualTo(1);
     }
 
-    private long starts() throws IOException {
+    private long startCount() throws IOException {
         return Files.readAllLines(dir.resolve("starts")).size();
     }
 
@@ -58,7 +58,7 @@ class RewardProgramTest {
             assertThat(program.reward("abc", RewardProgramTest::noOp)).isEqualTo(3);
             assertThat(program.reward("abcde", RewardProgramTest::noOp)).isEqualTo(5);
         }
-        assertThat(starts()).isEqualTo(1);
+        assertThat(startCount()).isEqualTo(1);
     }
 
     @Test
@@ -67,7 +67,7 @@ class RewardProgramTest {
             assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(0.5);
             assertThat(program.reward("b", RewardProgramTest::noOp)).isEqualTo(0.5);
         }
-        assertThat(starts()).isEqualTo(2);
+        assertThat(startCount()).isEqualTo(2);
     }
 
     @Test
@@ -95,7 +95,7 @@ class RewardProgramTest {
                     .hasMessageContaining(message)
                     .hasMessageContaining("{\"answer\": 7}");
         }
-        assertThat(starts()).isEqualTo(3);
+        assertThat(startCount()).isEqualTo(3);
     }
 
     @Test
@@ -120,7 +120,7 @@ class RewardProgramTest {
 
     /** {@code ConfinedJobSystemTest} covers a token in the node's environment. */
     @Test
-    void aConfinedProgramIsNotShownTheHubsTokenFile() {
+    void shouldHideTheHubTokenFileFromAConfinedProgram() {
         List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
         try (RewardProgram confined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, true);
                 RewardProgram unconfined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false)) {

@@ -11,13 +11,13 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.ModelSpec;
 
 class UntrainedRowTest {
-    private static final int WIDTH = 64;
+    private static final int HIDDEN_SIZE = 64;
 
     /** Large enough that the matrix is read in several chunks. */
-    private static final int ROWS = 5000;
+    private static final int VOCAB_SIZE = 5000;
 
     /**
-     * Row 7 of the LM head is {@code twin} times the last row, plus Gaussian noise. {@code shared} is added to every
+     * Row 7 of the LM head is {@code copyScale} times the last row, plus Gaussian noise. {@code commonOffset} is added to every
      * element.
      */
     @ParameterizedTest
@@ -28,27 +28,28 @@ class UntrainedRowTest {
         "true, 1, 0.15, 0,",
         "false, 0, 1, 50,"
     })
-    void shouldTellUntrainedRowsFromTrainedOnes(boolean tied, double twin, double noise, float shared, String expected)
-            throws IOException {
+    void shouldDetectUntrainedLmHeadRows(
+            boolean tied, double copyScale, double noiseStd, float commonOffset, String expected) throws IOException {
         ModelSpec spec = ModelConfigReader.read(
                 """
                 {"model_type": "llama", "vocab_size": %d, "hidden_size": %d, "intermediate_size": 8,
                  "num_hidden_layers": 1, "num_attention_heads": 2, "tie_word_embeddings": %b}
                 """
-                        .formatted(ROWS, WIDTH, tied),
+                        .formatted(VOCAB_SIZE, HIDDEN_SIZE, tied),
                 "config.json");
         Random random = new Random(1);
-        float[] head = new float[ROWS * WIDTH];
-        for (int i = 0; i < head.length; i++) {
-            head[i] = (float) random.nextGaussian();
+        float[] lmHead = new float[VOCAB_SIZE * HIDDEN_SIZE];
+        for (int i = 0; i < lmHead.length; i++) {
+            lmHead[i] = (float) random.nextGaussian();
         }
-        for (int i = 0; i < WIDTH; i++) {
-            head[7 * WIDTH + i] = (float) (twin * head[(ROWS - 1) * WIDTH + i] + noise * random.nextGaussian());
+        for (int i = 0; i < HIDDEN_SIZE; i++) {
+            lmHead[7 * HIDDEN_SIZE + i] =
+                    (float) (copyScale * lmHead[(VOCAB_SIZE - 1) * HIDDEN_SIZE + i] + noiseStd * random.nextGaussian());
         }
         WeightSource weights = (parameter, first, out) -> {
             assertThat(parameter.name()).isEqualTo(tied ? "model.embed_tokens.weight" : "lm_head.weight");
             for (int i = (int) first; out.hasRemaining(); i++) {
-                out.putFloat(head[i] + shared);
+                out.putFloat(lmHead[i] + commonOffset);
             }
         };
 

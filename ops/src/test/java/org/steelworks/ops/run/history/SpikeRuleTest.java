@@ -17,14 +17,14 @@ class SpikeRuleTest {
     }
 
     @Test
-    void noiseAndAFallingCurveAreNoSpikes() {
+    void shouldFindNoSpikesInANoisyDecreasingLoss() {
         assertThat(SpikeRule.spikes(curve(), 0.02)).isEmpty();
         assertThat(SpikeRule.spikes(new double[0], 0.02)).isEmpty();
         assertThat(SpikeRule.spikes(new double[] {2, 2, 2.001, 2}, 0.02)).isEmpty();
     }
 
     @Test
-    void aSpikeIsListedOnceWithItsAftermath() {
+    void shouldReportAMultiStepSpikeOnce() {
         double[] losses = curve();
         losses[29] += 2;
         losses[499] += 3;
@@ -38,7 +38,7 @@ class SpikeRuleTest {
     }
 
     @Test
-    void onlySamplesFarAboveTheOthersStandOut() {
+    void shouldFlagOnlyExtremeSampleLossesAsOutliers() {
         assertThat(SpikeRule.outlierLoss(new double[] {3.3, 3.2, 3.1, 3.0, 2.9, 2.8}))
                 .isGreaterThan(3.3);
         assertThat(SpikeRule.outlierLoss(new double[] {9, 6, 3.2, 3.1, 3.0, 3.0, 2.9, 2.8}))

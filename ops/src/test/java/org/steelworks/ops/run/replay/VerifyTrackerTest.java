@@ -10,24 +10,25 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.ops.run.replay.ReplayPlan.Part;
 
 class VerifyTrackerTest {
-    private static final Fingerprint ONE = new Fingerprint(Map.of("libtorch", "1"));
-    private static final Fingerprint TWO = new Fingerprint(Map.of("libtorch", "2"));
-    private static final Chapter FIRST = Chapter.first(ONE);
-    private static final Part A = new Part(FIRST, 1, 10, 20);
-    private static final Part B = new Part(FIRST, 11, 20, 20);
-    private static final Part C = new Part(new Chapter(2, 20, TWO, "libtorch was 1, now 2"), 21, 25, Long.MAX_VALUE);
+    private static final Fingerprint LIBTORCH_1 = new Fingerprint(Map.of("libtorch", "1"));
+    private static final Fingerprint LIBTORCH_2 = new Fingerprint(Map.of("libtorch", "2"));
+    private static final Chapter FIRST_CHAPTER = Chapter.first(LIBTORCH_1);
+    private static final Part A = new Part(FIRST_CHAPTER, 1, 10, 20);
+    private static final Part B = new Part(FIRST_CHAPTER, 11, 20, 20);
+    private static final Part C =
+            new Part(new Chapter(2, 20, LIBTORCH_2, "libtorch was 1, now 2"), 21, 25, Long.MAX_VALUE);
 
     private static VerifiedPart verdict(Part part, String difference) {
         return new VerifiedPart(part.from(), part.to(), part.from() - 1, difference, List.of(), null);
     }
 
     @Test
-    void shouldGiveThePartOfALostProcessToAnother() {
+    void shouldReassignTheStepRangeOfALostProcess() {
         VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of());
 
-        assertThat(tracker.assign("p", ONE)).contains(A);
-        assertThat(tracker.assign("p", ONE)).isEmpty();
-        assertThat(tracker.assign("q", ONE)).contains(B);
+        assertThat(tracker.assign("p", LIBTORCH_1)).contains(A);
+        assertThat(tracker.assign("p", LIBTORCH_1)).isEmpty();
+        assertThat(tracker.assign("q", LIBTORCH_1)).contains(B);
         tracker.computed("p", 4);
         assertThat(tracker.completedSteps()).isEqualTo(4);
         tracker.onProcessLost("p");
@@ -37,7 +38,7 @@ class VerifyTrackerTest {
                 .isFalse();
         assertThat(tracker.verified("q", verdict(B, null))).isTrue();
         assertThat(tracker.isComplete()).isFalse();
-        assertThat(tracker.assign("q", ONE)).contains(A);
+        assertThat(tracker.assign("q", LIBTORCH_1)).contains(A);
         assertThat(tracker.verified("q", verdict(A, null))).isTrue();
 
         assertThat(tracker.isComplete()).isTrue();
@@ -46,7 +47,7 @@ class VerifyTrackerTest {
     }
 
     @Test
-    void shouldGiveAProcessChaptersOfAnyThreadCount() {
+    void shouldIgnoreThreadCountWhenMatchingFingerprints() {
         Part part = new Part(Chapter.first(new Fingerprint(Map.of("threads", "1"))), 1, 10, 10);
 
         assertThat(new VerifyTracker(List.of(part), List.of()).assign("p", new Fingerprint(Map.of("threads", "2"))))
@@ -55,13 +56,15 @@ class VerifyTrackerTest {
 
     @Test
     void shouldSearchOnlyForTheFirstMismatch() {
-        VerifyTracker tracker = new VerifyTracker(List.of(A, B, new Part(FIRST, 21, 30, 40)), List.of());
-        tracker.assign("p", ONE);
-        tracker.assign("q", ONE);
+        VerifyTracker tracker = new VerifyTracker(List.of(A, B, new Part(FIRST_CHAPTER, 21, 30, 40)), List.of());
+        tracker.assign("p", LIBTORCH_1);
+        tracker.assign("q", LIBTORCH_1);
 
         tracker.verified("q", verdict(B, "step 12"));
 
-        assertThat(tracker.assign("q", ONE)).as("steps after a mismatch are not assigned").isEmpty();
+        assertThat(tracker.assign("q", LIBTORCH_1))
+                .as("steps after a mismatch are not assigned")
+                .isEmpty();
         assertThat(tracker.isComplete()).as("an earlier step may differ").isFalse();
         tracker.verified("p", verdict(A, "step 3"));
         assertThat(tracker.isComplete()).isTrue();
@@ -74,11 +77,13 @@ class VerifyTrackerTest {
 
         assertThat(tracker.incompatibility(new Fingerprint(Map.of("libtorch", "3"))))
                 .isPresent();
-        assertThat(tracker.incompatibility(TWO)).isEmpty();
-        assertThat(tracker.assign("two", TWO)).contains(C);
-        assertThat(tracker.incompatibility(TWO)).as("still needed in case its range must be reassigned").isEmpty();
+        assertThat(tracker.incompatibility(LIBTORCH_2)).isEmpty();
+        assertThat(tracker.assign("two", LIBTORCH_2)).contains(C);
+        assertThat(tracker.incompatibility(LIBTORCH_2))
+                .as("still needed in case its range must be reassigned")
+                .isEmpty();
         tracker.verified("two", verdict(C, null));
-        assertThat(tracker.incompatibility(TWO))
+        assertThat(tracker.incompatibility(LIBTORCH_2))
                 .hasValueSatisfying(reason -> assertThat(reason).contains("libtorch"));
 
         tracker.skipUnmatchedChapters("nobody computes them");
@@ -89,15 +94,15 @@ class VerifyTrackerTest {
     }
 
     @Test
-    void shouldWaitForAMachineThatHasComputedPartOfAChapter() {
+    void shouldNotSkipAPartlyVerifiedChapter() {
         VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of());
-        tracker.assign("p", ONE);
+        tracker.assign("p", LIBTORCH_1);
         tracker.verified("p", verdict(A, null));
 
         tracker.skipUnmatchedChapters("the other machine computes other bits");
 
         assertThat(tracker.isComplete()).isFalse();
-        assertThat(tracker.assign("again", ONE)).contains(B);
+        assertThat(tracker.assign("again", LIBTORCH_1)).contains(B);
     }
 
     @Test
@@ -105,6 +110,6 @@ class VerifyTrackerTest {
         VerifyTracker tracker = new VerifyTracker(List.of(A, B), List.of(verdict(A, null), verdict(B, "step 12")));
 
         assertThat(tracker.completedSteps()).isEqualTo(10);
-        assertThat(tracker.assign("p", ONE)).contains(B);
+        assertThat(tracker.assign("p", LIBTORCH_1)).contains(B);
     }
 }

@@ -23,7 +23,7 @@ class CheckpointSeriesTest {
     private Path run;
 
     @Test
-    void followsTheRunToItsEnd() throws IOException {
+    void shouldEvaluateNewCheckpointsUntilTheRunEnds() throws IOException {
         TinyModel.writeRun(run, 1);
         Files.writeString(run.resolve("recipe.resolved.yaml"), "kind: pretrain\n");
         EvalSpec spec = EvalSpec.of(run, List.of(EvalTask.CMMLU), run, run);
@@ -36,7 +36,9 @@ class CheckpointSeriesTest {
 
         TinyModel.writeCheckpoints(run, 2, 3);
         assertThat(series.next()).isEqualTo(new NextCheckpoint.Evaluate(2));
-        assertThat(series.skipReason(2)).as("the checkpoint exists and is intact").isEmpty();
+        assertThat(series.skipReason(2))
+                .as("the checkpoint exists and is intact")
+                .isEmpty();
         new DirectoryStore(run.resolve("checkpoints")).delete("step-00000002");
         assertThat(series.skipReason(2).orElseThrow()).contains("step 2").contains("checkpoint.keep");
         series.done(2);

@@ -22,7 +22,7 @@ class ScoresFileTest {
     }
 
     @Test
-    void aScoreIsALineAndTheSameOneIsNotAddedTwice() throws IOException {
+    void shouldWriteOneLinePerScoreAndSkipDuplicates() throws IOException {
         assertThat(ScoresFile.read(run)).isEmpty();
         Score first = score(100, 1, 0.25, "a");
         assertThat(ScoresFile.add(run, List.of(first))).containsExactly(first);

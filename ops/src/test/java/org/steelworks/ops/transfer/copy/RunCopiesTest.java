@@ -49,7 +49,7 @@ import org.steelworks.ops.cli.TinyModel;
 
 class RunCopiesTest {
     private static final RunId RUN = new RunId("copied");
-    private static final String FOLDER = "step-00000001";
+    private static final String CHECKPOINT_FOLDER = "step-00000001";
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
 
@@ -62,7 +62,7 @@ class RunCopiesTest {
     private long manifestBytes;
 
     @BeforeEach
-    void host() throws IOException {
+    void startFileHost() throws IOException {
         Path init = TinyModel.write(dir.resolve("model"));
         ModelSpec model = ModelImport.readSpec(init);
         setup = new RunSetup(
@@ -79,33 +79,33 @@ class RunCopiesTest {
     }
 
     @Test
-    void shouldMoveTwoCheckpointsToEightMachinesWithTwoReplicas() throws IOException {
-        GenerationPlan plan = plan(1, 8, Base.checkpoint(1, 1, FOLDER));
-        long moved = 0;
+    void shouldTransferEachBucketOnlyToItsTwoReplicas() throws IOException {
+        GenerationPlan plan = plan(1, 8, Base.checkpoint(1, 1, CHECKPOINT_FOLDER));
+        long transferredBytes = 0;
         for (int machine = 0; machine < 8; machine++) {
             RunCopies copies = copies(machine);
             fetch(copies, plan, machine);
             assertState(copies, plan.generation().heldBy(machine), 1);
-            moved += copies.fetchedBytes();
+            transferredBytes += copies.fetchedBytes();
         }
 
-        assertThat(moved).isEqualTo(2 * stateBytes + 8 * manifestBytes);
+        assertThat(transferredBytes).isEqualTo(2 * stateBytes + 8 * manifestBytes);
     }
 
     @Test
-    void shouldFetchOnlyWhatALaterGenerationAddsUnlessTheCheckpointWasReplaced() throws IOException {
-        Base base = Base.checkpoint(1, 1, FOLDER);
-        BitSet all = plan(2, 1, base).generation().heldBy(0);
+    void shouldFetchOnlyMissingBucketsUnlessTheCheckpointWasReplaced() throws IOException {
+        Base base = Base.checkpoint(1, 1, CHECKPOINT_FOLDER);
+        BitSet allBuckets = plan(2, 1, base).generation().heldBy(0);
         RunCopies copies = copies(0);
 
         fetch(copies, plan(1, 8, base), 0);
         fetch(copies, plan(2, 1, base), 0);
-        assertState(copies, all, 1);
+        assertState(copies, allBuckets, 1);
         assertThat(copies.fetchedBytes()).isEqualTo(stateBytes + 2 * manifestBytes);
 
         publish(2);
         fetch(copies, plan(3, 1, base), 0);
-        assertState(copies, all, 2);
+        assertState(copies, allBuckets, 2);
     }
 
     @Test
@@ -141,9 +141,9 @@ class RunCopiesTest {
         List<Member> members = IntStream.range(0, machines)
                 .mapToObj(machine -> new Member(new WorkerId("m" + machine, 0), 1))
                 .toList();
-        List<BitSet> none = Collections.nCopies(machines, new BitSet());
-        HolderPlan holders =
-                HolderPlan.of(buckets.stream().mapToInt(Bucket::length).toArray(), Machines.of(members), 2, none);
+        List<BitSet> noHeldBuckets = Collections.nCopies(machines, new BitSet());
+        HolderPlan holders = HolderPlan.of(
+                buckets.stream().mapToInt(Bucket::length).toArray(), Machines.of(members), 2, noHeldBuckets);
         Generation generation = new Generation(
                 number, members, RankPlan.of(8, Machines.of(members)).ranges(), holders.holders());
         return new GenerationPlan(
@@ -151,7 +151,7 @@ class RunCopiesTest {
                 base,
                 null,
                 0,
-                GenerationPlan.sources(base, generation, none),
+                GenerationPlan.sources(base, generation, noHeldBuckets),
                 9,
                 false,
                 -1,
@@ -163,19 +163,19 @@ class RunCopiesTest {
     }
 
     private void publish(int seed) throws IOException {
-        Disk.delete(Path.of(setup.checkpoints(), FOLDER));
+        Disk.delete(Path.of(setup.checkpoints(), CHECKPOINT_FOLDER));
         DirectoryStore store = new DirectoryStore(Path.of(setup.checkpoints()));
         BucketGroup group = new BucketGroupWriter(store)
                 .write(
                         1,
                         "node/w0",
                         buckets,
-                        (bucket, use) ->
-                                use.accept(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
-        CheckpointMetadata facts = new CheckpointMetadata(
+                        (bucket, consumer) ->
+                                consumer.accept(part(seed, bucket, 0), part(seed, bucket, 1), part(seed, bucket, 2)));
+        CheckpointMetadata metadata = new CheckpointMetadata(
                 "recipe", new Fingerprint(Map.of("threads", "1")), 1, 1, "{}", 8, setup.model(), null);
-        new CheckpointPublisher(store, 1, step -> false).publish(facts, List.of(group));
-        manifestBytes = Files.size(Path.of(setup.checkpoints(), FOLDER, Manifest.FILE));
+        new CheckpointPublisher(store, 1, step -> false).publish(metadata, List.of(group));
+        manifestBytes = Files.size(Path.of(setup.checkpoints(), CHECKPOINT_FOLDER, Manifest.FILE));
     }
 
     private static ByteBuffer part(int seed, Bucket bucket, int part) {
@@ -184,11 +184,12 @@ class RunCopiesTest {
         return ByteBuffer.wrap(bytes);
     }
 
-    private void assertState(RunCopies copies, BitSet held, int seed) throws IOException {
+    private void assertState(RunCopies copies, BitSet heldBuckets, int seed) throws IOException {
         DirectoryStore store =
                 new DirectoryStore(Path.of(copies.withLocalPaths(setup).checkpoints()));
-        try (BucketGroupReader reader = CheckpointFolder.open(store, FOLDER).reader()) {
-            for (Bucket bucket : held.stream().mapToObj(buckets::get).toList()) {
+        try (BucketGroupReader reader =
+                CheckpointFolder.open(store, CHECKPOINT_FOLDER).reader()) {
+            for (Bucket bucket : heldBuckets.stream().mapToObj(buckets::get).toList()) {
                 List<ByteBuffer> parts = IntStream.range(0, 3)
                         .mapToObj(part -> ByteBuffer.allocate(4 * bucket.length()))
                         .toList();

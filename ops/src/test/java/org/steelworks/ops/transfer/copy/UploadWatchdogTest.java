@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class UploadWatchdogTest {
     private static final ActorTestKit KIT =
             ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
-    private static final Duration STALL = Duration.ofSeconds(1);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     @AfterAll
@@ -30,16 +30,17 @@ class UploadWatchdogTest {
     }
 
     @Test
-    void anUploadThatMovesMayTakeLongerThanTheLimit() {
-        assertThat(UploadWatchdog.<Integer>upload(bytes(40), STALL, source -> source.throttle(1, Duration.ofMillis(50))
-                        .runFold(0, (sum, chunk) -> sum + chunk.size(), KIT.system())))
+    void shouldNotTimeOutWhileAnUploadMakesProgress() {
+        assertThat(UploadWatchdog.<Integer>upload(
+                        bytes(40), STALL_TIMEOUT, source -> source.throttle(1, Duration.ofMillis(50))
+                                .runFold(0, (sum, chunk) -> sum + chunk.size(), KIT.system())))
                 .succeedsWithin(DEADLINE)
                 .isEqualTo(40);
     }
 
     @Test
-    void aReceiverThatTakesNoBytesFailsTheUpload() {
-        assertThat(UploadWatchdog.<Integer>upload(bytes(1000), STALL, source -> {
+    void shouldFailIfTheReceiverStopsReading() {
+        assertThat(UploadWatchdog.<Integer>upload(bytes(1000), STALL_TIMEOUT, source -> {
                     source.runWith(Sink.queue(), KIT.system());
                     return new CompletableFuture<>();
                 }))
@@ -50,7 +51,7 @@ class UploadWatchdogTest {
 
     @Test
     void aReceiverThatNeverAnswersFailsTheUpload() {
-        assertThat(UploadWatchdog.<Integer>upload(bytes(1), STALL, source -> {
+        assertThat(UploadWatchdog.<Integer>upload(bytes(1), STALL_TIMEOUT, source -> {
                     source.run(KIT.system());
                     return new CompletableFuture<>();
                 }))

@@ -24,7 +24,7 @@ class OpenArchivesTest {
     }
 
     @Test
-    void shouldReleaseTheFilesOfAnArchiveThatNobodyResumes() throws IOException {
+    void shouldCloseAnUnusedArchiveAfterTheRetentionPeriod() throws IOException {
         Archive used = archive("used");
         archives.add(JOB, used);
         archives.add(JOB, archive("abandoned"));
@@ -36,7 +36,7 @@ class OpenArchivesTest {
     }
 
     @Test
-    void shouldMakeRoomOnlyByClosingAnIdleArchive() throws IOException {
+    void shouldEvictOnlyIdleArchives() throws IOException {
         for (int i = 0; i < OpenArchives.MAX_OPEN; i++) {
             assertThat(archives.add(JOB, archive("open " + i))).isTrue();
         }
@@ -47,7 +47,7 @@ class OpenArchivesTest {
     }
 
     @Test
-    void shouldNotGiveAnArchiveToAnotherJobThatNamesItsVersion() throws IOException {
+    void shouldNotReturnAnArchiveForADifferentJobId() throws IOException {
         Archive archive = archive("model");
         archives.add(JOB, archive);
         assertThat(archives.getAndTouch(

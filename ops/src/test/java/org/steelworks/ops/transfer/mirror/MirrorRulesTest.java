@@ -24,11 +24,11 @@ import org.steelworks.ops.transfer.mirror.OwnerRule.Decision;
 
 class MirrorRulesTest {
     private static final S3Url URL = S3Url.parse("s3://bucket/run");
-    private final MirrorOwnerMarker mark = new MirrorOwnerMarker(UUID.randomUUID(), null);
-    private final Writer first = writer(mark, 2, "/run");
-    private final MirrorIndex index = MirrorIndex.empty(first)
+    private final MirrorOwnerMarker ownerMarker = new MirrorOwnerMarker(UUID.randomUUID(), null);
+    private final Writer firstWriter = writer(ownerMarker, 2, "/run");
+    private final MirrorIndex index = MirrorIndex.empty(firstWriter)
             .next(
-                    first,
+                    firstWriter,
                     List.of(new StoredFile("ledger.jsonl", 0, List.of(new Block(1, 100, "a")))),
                     List.of(),
                     checkpoints(10));
@@ -44,28 +44,29 @@ class MirrorRulesTest {
     }
 
     @Test
-    void aRestartTakesOverAndOnlyANewerCoordinatorTakesTheMirrorBack() {
-        assertThat(OwnerRule.decide(index, first, mark, true, 100)).isEqualTo(Decision.WRITE);
-        assertThat(OwnerRule.decide(index, writer(mark, 1, "/run"), mark, false, 90))
+    void shouldClaimAfterARestartButReclaimOnlyWithAHigherFence() {
+        assertThat(OwnerRule.decide(index, firstWriter, ownerMarker, true, 100)).isEqualTo(Decision.WRITE);
+        assertThat(OwnerRule.decide(index, writer(ownerMarker, 1, "/run"), ownerMarker, false, 90))
                 .isEqualTo(Decision.CLAIM);
-        assertThat(OwnerRule.decide(index, writer(mark, 1, "/run"), mark, true, 100))
+        assertThat(OwnerRule.decide(index, writer(ownerMarker, 1, "/run"), ownerMarker, true, 100))
                 .isEqualTo(Decision.REFUSE);
-        assertThat(OwnerRule.decide(index, writer(mark, 3, "/run"), mark, true, 100))
+        assertThat(OwnerRule.decide(index, writer(ownerMarker, 3, "/run"), ownerMarker, true, 100))
                 .isEqualTo(Decision.CLAIM);
     }
 
     @Test
     void aCopiedOrRestoredFolderMustBeUpToDate() {
-        assertThat(OwnerRule.decide(index, writer(mark, 1, "/copy"), mark, false, 100))
+        assertThat(OwnerRule.decide(index, writer(ownerMarker, 1, "/copy"), ownerMarker, false, 100))
                 .isEqualTo(Decision.CLAIM_IF_IDLE);
-        assertThat(OwnerRule.decide(index, writer(mark, 1, "/copy"), mark, false, 99))
+        assertThat(OwnerRule.decide(index, writer(ownerMarker, 1, "/copy"), ownerMarker, false, 99))
                 .isEqualTo(Decision.REFUSE);
 
         MirrorOwnerMarker restored = MirrorOwnerMarker.restored(index, 10);
-        Writer second = writer(restored, 1, "/run");
-        MirrorIndex later = index.next(first, index.files(), List.of(), checkpoints(20));
-        assertThat(OwnerRule.decide(index, second, restored, false, 100)).isEqualTo(Decision.CLAIM_IF_IDLE);
-        assertThat(OwnerRule.decide(later, second, restored, false, 100)).isEqualTo(Decision.REFUSE);
+        Writer secondWriter = writer(restored, 1, "/run");
+        MirrorIndex newerIndex = index.next(firstWriter, index.files(), List.of(), checkpoints(20));
+        assertThat(OwnerRule.decide(index, secondWriter, restored, false, 100)).isEqualTo(Decision.CLAIM_IF_IDLE);
+        assertThat(OwnerRule.decide(newerIndex, secondWriter, restored, false, 100))
+                .isEqualTo(Decision.REFUSE);
     }
 
     @Test
@@ -82,7 +83,7 @@ class MirrorRulesTest {
     }
 
     @Test
-    void aStandbyWithAnIncompleteCopyDeletesNeitherAChaptersStartNorTheStartingWeights() {
+    void shouldKeepChapterStartsAndInitialWeightsMissingFromAStandby() {
         assertThat(MirrorRetentionRule.checkpointsToKeep(
                         checkpoints(10, 20, 30), Map.of(30L, "m"), step -> false, List.of(10L), 1, 0))
                 .extracting(StoredCheckpoint::step)
@@ -99,7 +100,7 @@ class MirrorRulesTest {
     }
 
     @Test
-    void aChapterWithdrawsLaterCheckpointsExceptItsOwn() {
+    void shouldDropCheckpointsSupersededByANewChapter() {
         assertThat(MirrorRetentionRule.checkpointsToKeep(
                         checkpoints(10, 20, 30, 40),
                         Map.of(20L, "other", 30L, "m"),
@@ -126,7 +127,7 @@ class MirrorRulesTest {
                 "start/a\\u0000",
                 ""
             })
-    void anIndexCannotNameOtherFiles(String name) throws IOException {
+    void shouldRejectAnIndexWithDisallowedPaths(String name) throws IOException {
         String json = new ObjectMapper().writeValueAsString(index);
         assertThat(parse(json)).isEqualTo(index);
 

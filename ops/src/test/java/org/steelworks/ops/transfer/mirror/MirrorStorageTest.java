@@ -80,8 +80,9 @@ class MirrorStorageTest {
         storage.close();
     }
 
-    private static String recipeWithUpload(String jobs, String space, String id) {
-        return RECIPE.formatted(String.join("/", jobs, UploadId.FOLDER, space.repeat(16), id.repeat(32), "rows.jsonl"));
+    private static String recipeWithUpload(String jobs, String namespace, String id) {
+        return RECIPE.formatted(
+                String.join("/", jobs, UploadId.FOLDER, namespace.repeat(16), id.repeat(32), "rows.jsonl"));
     }
 
     private static void append(Path folder, String name, String text) throws IOException {
@@ -109,7 +110,7 @@ class MirrorStorageTest {
         return new MirrorWriter(mirror(folder), KEEP_TWO, proxy.settings(), "node", 1);
     }
 
-    private long catchUp(Path folder) throws IOException {
+    private long syncMirror(Path folder) throws IOException {
         try (MirrorWriter writer = writer(folder)) {
             long newest = writer.sync(step -> {});
             writer.release();
@@ -123,35 +124,35 @@ class MirrorStorageTest {
         }
     }
 
-    private List<S3Url> objects(String part) throws IOException {
+    private List<S3Url> objects(String keyFragment) throws IOException {
         return storage.list(url).stream()
                 .map(S3Object::url)
-                .filter(object -> object.key().contains(part))
+                .filter(object -> object.key().contains(keyFragment))
                 .toList();
     }
 
-    private static boolean isPut(FaultyProxy.Request request, String part) {
-        return request.method().equals("PUT") && request.path().contains(part);
+    private static boolean isPut(FaultyProxy.Request request, String pathFragment) {
+        return request.method().equals("PUT") && request.path().contains(pathFragment);
     }
 
-    private void before(String upload, Executable action) {
-        proxy.before(request -> isPut(request, upload), () -> assertDoesNotThrow(action));
+    private void beforeUpload(String pathFragment, Executable action) {
+        proxy.runBefore(request -> isPut(request, pathFragment), () -> assertDoesNotThrow(action));
     }
 
     @Test
     void aRestoredRunKeepsPermanentCheckpointsAndTheOldFolderIsRefused() throws IOException {
         save(run, 110);
         save(run, 120);
-        catchUp(run);
-        Path second = dir.resolve("second");
+        syncMirror(run);
+        Path restoredRun = dir.resolve("second");
 
         assertThat(restore("second")).startsWith("step 120 was restored");
-        assertThat(Disk.list(second.resolve("checkpoints"))).containsExactly(checkpoint(second, 120));
-        assertThat(second.resolve("examples/train-0/行 1+%.bin")).hasContent("rows");
-        assertThat(second.resolve("examples/quarantine.jsonl")).isEmptyFile();
-        save(second, 130);
+        assertThat(Disk.list(restoredRun.resolve("checkpoints"))).containsExactly(checkpoint(restoredRun, 120));
+        assertThat(restoredRun.resolve("examples/train-0/行 1+%.bin")).hasContent("rows");
+        assertThat(restoredRun.resolve("examples/quarantine.jsonl")).isEmptyFile();
+        save(restoredRun, 130);
         proxy.reset();
-        catchUp(second);
+        syncMirror(restoredRun);
 
         assertThat(proxy.requests())
                 .noneMatch(request -> isPut(request, "examples") || isPut(request, "step-00000120"));
@@ -159,14 +160,14 @@ class MirrorStorageTest {
                 .extracting(object -> object.parent().name())
                 .containsExactlyInAnyOrder("step-00000100", "step-00000120", "step-00000130");
         assertThat(objects("token")).isEmpty();
-        assertThatThrownBy(() -> catchUp(run))
+        assertThatThrownBy(() -> syncMirror(run))
                 .isInstanceOf(MirrorConflict.class)
-                .hasMessageContainingAll(second.toString(), "step 130");
+                .hasMessageContainingAll(restoredRun.toString(), "step 130");
         assertThatThrownBy(() -> restore("run")).hasMessageContaining("is in the way");
     }
 
     @Test
-    void aCheckpointUploadsOnlyTheEndOfALongHistory() throws IOException {
+    void shouldUploadOnlyTheChangedTailOfALongLog() throws IOException {
         Path metrics = run.resolve("metrics.jsonl");
         String history = "{\"step\":100000}\n".repeat(10 * FileUploads.BLOCK_BYTES / 16 - 1);
         // the last line spans two blocks, and its first part is rewritten
@@ -190,13 +191,13 @@ class MirrorStorageTest {
 
     @Test
     void aHalfWrittenOrDamagedCheckpointIsNotRestored() throws IOException {
-        proxy.fail(request -> isPut(request, "manifest.json"), 3, FaultyProxy.Fault.BREAK);
-        assertThatThrownBy(() -> catchUp(run)).isInstanceOf(S3Failure.class);
+        proxy.injectFault(request -> isPut(request, "manifest.json"), 3, FaultyProxy.Fault.BREAK);
+        assertThatThrownBy(() -> syncMirror(run)).isInstanceOf(S3Failure.class);
         assertThat(restore("second")).isEqualTo("nothing");
 
         save(run, 110);
-        proxy.fail(request -> isPut(request, "mirror.json"), 1, FaultyProxy.Fault.LOSE_ANSWER);
-        catchUp(run);
+        proxy.injectFault(request -> isPut(request, "mirror.json"), 1, FaultyProxy.Fault.LOSE_ANSWER);
+        syncMirror(run);
         assertThat(objects(".safetensors")).hasSize(2);
         S3Url part = objects("step-00000110/buckets").get(0);
         byte[] bytes = storage.get(part, 1 << 24).orElseThrow().bytes();
@@ -209,7 +210,7 @@ class MirrorStorageTest {
         assertThat(dir.resolve("third/ledger.jsonl")).doesNotExist();
 
         save(dir.resolve("second"), 110);
-        catchUp(dir.resolve("second"));
+        syncMirror(dir.resolve("second"));
         assertThat(restore("third")).startsWith("step 110 was restored");
 
         storage.delete(objects("mirror.json"));
@@ -217,23 +218,23 @@ class MirrorStorageTest {
     }
 
     @Test
-    void aChapterOfAFolderWithFewerStepsWithdrawsTheMirrorsLaterCheckpoints() throws IOException {
+    void shouldDropSupersededCheckpointsWhenAnOlderCopyBeginsAChapter() throws IOException {
         byte[] ledgerAtStep100 = Files.readAllBytes(run.resolve("ledger.jsonl"));
         save(run, 200);
-        catchUp(run);
+        syncMirror(run);
         Disk.delete(checkpoint(run, 200));
         Files.write(run.resolve("ledger.jsonl"), ledgerAtStep100);
         append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
         save(run, 110);
 
-        assertThat(catchUp(run)).isEqualTo(110);
+        assertThat(syncMirror(run)).isEqualTo(110);
         assertThat(restore("second")).startsWith("step 110 was restored");
     }
 
     @Test
     void aRollbackCheckpointStaysInTheMirrorAndARestoreWarnsOfDamagedSteps() throws IOException {
         save(run, 110);
-        catchUp(run);
+        syncMirror(run);
         Disk.delete(checkpoint(run, 110));
         append(
                 run,
@@ -243,51 +244,51 @@ class MirrorStorageTest {
                  "feeds":{},"incidents":[],"checked_after":[]}""");
         save(run, 120);
         save(run, 130);
-        catchUp(run);
+        syncMirror(run);
 
         assertThat(restore("second")).contains("115", "a.bin");
         assertThat(checkpoint(dir.resolve("second"), 110)).exists();
     }
 
     @Test
-    void aChapterWithdrawsLaterCheckpointsAndItsStartIsRestored() throws IOException {
+    void shouldDropSupersededCheckpointsAndRestoreTheChapterStart() throws IOException {
         save(run, 200);
-        catchUp(run);
+        syncMirror(run);
         Disk.delete(checkpoint(run, 200));
         append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
         save(run, 110);
-        before("ledger.jsonl", () -> Disk.delete(checkpoint(run, 110)));
+        beforeUpload("ledger.jsonl", () -> Disk.delete(checkpoint(run, 110)));
 
-        assertThat(catchUp(run))
+        assertThat(syncMirror(run))
                 .as("although retention deleted it during the upload")
                 .isEqualTo(110);
         restore("second");
 
-        Path second = dir.resolve("second");
-        assertThat(Disk.list(second.resolve("checkpoints")))
-                .containsExactly(checkpoint(second, 100), checkpoint(second, 110));
+        Path restoredRun = dir.resolve("second");
+        assertThat(Disk.list(restoredRun.resolve("checkpoints")))
+                .containsExactly(checkpoint(restoredRun, 100), checkpoint(restoredRun, 110));
         assertThat(Disk.list(run.resolve("checkpoints"))).containsExactly(checkpoint(run, 100));
     }
 
     @Test
     void aWriterThatIsReplacedJustBeforeItsCommitChangesNothing() throws IOException {
-        try (MirrorWriter old = writer(run)) {
-            old.sync(step -> {});
+        try (MirrorWriter oldWriter = writer(run)) {
+            oldWriter.sync(step -> {});
             restore("second");
-            Path second = dir.resolve("second");
-            save(second, 120);
-            assertThatThrownBy(() -> catchUp(second)).hasMessageContaining("is still running");
+            Path restoredRun = dir.resolve("second");
+            save(restoredRun, 120);
+            assertThatThrownBy(() -> syncMirror(restoredRun)).hasMessageContaining("is still running");
 
-            old.release();
+            oldWriter.release();
             save(run, 130);
-            before("mirror.json", () -> catchUp(second));
-            assertThatThrownBy(() -> old.sync(step -> {})).isInstanceOf(MirrorConflict.class);
+            beforeUpload("mirror.json", () -> syncMirror(restoredRun));
+            assertThatThrownBy(() -> oldWriter.sync(step -> {})).isInstanceOf(MirrorConflict.class);
         }
         assertThat(restore("third")).startsWith("step 120 was restored");
     }
 
     @Test
-    void theCheckpointsThatADamagedShardRollsBackToAreRestored() throws IOException {
+    void shouldRestoreRollbackCheckpointsForShardCorruption() throws IOException {
         for (long step = 110; step <= 140; step += 10) {
             save(run, step);
         }
@@ -298,19 +299,20 @@ class MirrorStorageTest {
                 {"version": 1, "next": 0, "fallback": 100, "fallback_chosen_ms": 0, "trusted": 125,
                  "feeds": {}, "incidents": [], "checked_after": []}
                 """);
-        catchUp(run);
+        syncMirror(run);
         restore("second");
 
-        Path second = dir.resolve("second");
-        assertThat(Disk.list(second.resolve("checkpoints")))
-                .containsExactly(checkpoint(second, 100), checkpoint(second, 120), checkpoint(second, 140));
+        Path restoredRun = dir.resolve("second");
+        assertThat(Disk.list(restoredRun.resolve("checkpoints")))
+                .containsExactly(
+                        checkpoint(restoredRun, 100), checkpoint(restoredRun, 120), checkpoint(restoredRun, 140));
     }
 
     @Test
     void aLinkIsNotFollowed() throws IOException {
         Files.createSymbolicLink(run.resolve("tokenizer"), run.resolve("node"));
 
-        assertThatThrownBy(() -> catchUp(run)).hasMessageContaining("symbolic link");
+        assertThatThrownBy(() -> syncMirror(run)).hasMessageContaining("symbolic link");
         assertThat(objects("token")).isEmpty();
     }
 
@@ -336,9 +338,9 @@ class MirrorStorageTest {
     }
 
     @Test
-    void aJobRestoresOnlyItsOwnRecipeAndOnlyWhatItMayRead() throws IOException {
+    void shouldRequireAMatchingRecipeAndReadAccessToRestore() throws IOException {
         append(run, "examples/rows.json", "{\"start\": \"" + dir.resolve("private") + "\"}");
-        catchUp(run);
+        syncMirror(run);
         Path job = dir.resolve("job");
         TaskProgress silent = new TaskProgress() {
             @Override
@@ -350,8 +352,8 @@ class MirrorStorageTest {
             @Override
             public void sendPartialResult(Object part) {}
         };
-        String same = recipeWithUpload("/new", "b", "c");
-        InputCheck confined = new AccessControl(
+        String sameRecipe = recipeWithUpload("/new", "b", "c");
+        InputCheck accessCheck = new AccessControl(
                         AccessSettings.from(ConfigFactory.load(), dir.resolve("node"), dir.resolve("jobs")),
                         HubSettings.ofProcess(),
                         ChildTasks.IN_PROCESS)
@@ -360,12 +362,12 @@ class MirrorStorageTest {
         assertThatThrownBy(() -> new RestoreRun(mirror(job), recipeWithUpload("/new", "b", "d"), null)
                         .run(proxy.settings(), silent))
                 .hasMessageContainingAll("another recipe", "data.train");
-        assertThatThrownBy(() -> new RestoreRun(mirror(job), same, confined).run(proxy.settings(), silent))
+        assertThatThrownBy(() -> new RestoreRun(mirror(job), sameRecipe, accessCheck).run(proxy.settings(), silent))
                 .hasMessageContainingAll(
                         "checkpoint.mirror", dir.resolve("private").toString());
         assertThat(job.resolve("examples")).doesNotExist();
 
-        new RestoreRun(mirror(job), same, null).run(proxy.settings(), silent);
-        assertThat(job.resolve(RunFolder.RECIPE)).content().endsWith(same);
+        new RestoreRun(mirror(job), sameRecipe, null).run(proxy.settings(), silent);
+        assertThat(job.resolve(RunFolder.RECIPE)).content().endsWith(sameRecipe);
     }
 }

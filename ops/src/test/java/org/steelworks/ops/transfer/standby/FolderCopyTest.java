@@ -59,16 +59,16 @@ class FolderCopyTest {
 
     /** Returns the contents of a run's files by relative path, excluding the lock file. */
     private static Map<String, String> files(Path jobs) throws IOException {
-        Map<String, String> found = new TreeMap<>();
+        Map<String, String> contents = new TreeMap<>();
         Path run = jobs.resolve(RUN);
         try (Stream<Path> all = Files.walk(run)) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
                 if (!file.endsWith(FolderLock.FILE)) {
-                    found.put(run.relativize(file).toString(), Files.readString(file, ISO_8859_1));
+                    contents.put(run.relativize(file).toString(), Files.readString(file, ISO_8859_1));
                 }
             }
         }
-        return found;
+        return contents;
     }
 
     private void copyAll() throws IOException {
@@ -77,18 +77,19 @@ class FolderCopyTest {
     }
 
     @Test
-    void shouldRepairOnlyTheEndOfALongLog() throws IOException {
-        byte[] shared = bytes(JobsFolder.MAX_READ_BYTES, 1);
+    void shouldRewriteOnlyTheTailOfALongLog() throws IOException {
+        byte[] commonPrefix = bytes(JobsFolder.MAX_READ_BYTES, 1);
         Path localFile = Files.createDirectories(ours.resolve(RUN)).resolve("metrics.jsonl");
-        Path sameFile = Files.createLink(folder.resolve("link"), Files.write(localFile, shared));
+        Path hardLink = Files.createLink(folder.resolve("link"), Files.write(localFile, commonPrefix));
         int round = 0;
-        for (int end : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.MAX_READ_BYTES}) {
-            Path file = Files.write(write("metrics.jsonl", shared), bytes(end, ++round), StandardOpenOption.APPEND);
+        for (int tailLength : new int[] {0, 900, 900, 300, 0, 500, 2 * JobsFolder.MAX_READ_BYTES}) {
+            Path file = Files.write(
+                    write("metrics.jsonl", commonPrefix), bytes(tailLength, ++round), StandardOpenOption.APPEND);
             Files.setLastModifiedTime(file, FileTime.fromMillis(round));
             copy.copyTopLevelFiles(RUN);
 
             assertThat(Files.mismatch(localFile, file)).isEqualTo(-1);
-            assertThat(Files.isSameFile(localFile, sameFile)).isTrue();
+            assertThat(Files.isSameFile(localFile, hardLink)).isTrue();
         }
         Path other = write("metrics.jsonl", bytes(3 * JobsFolder.MAX_READ_BYTES, 99));
         copy.copyTopLevelFiles(RUN);
@@ -117,7 +118,7 @@ class FolderCopyTest {
     }
 
     @Test
-    void shouldReplaceWhatAnotherCoordinatorWroteMeanwhile() throws IOException {
+    void shouldOverwriteADivergedLocalCopy() throws IOException {
         write("metrics.jsonl", "{\"step\":1}\n{\"step\":2,\"seconds\":0.5}\n{\"step\":3}\n".getBytes(UTF_8));
         Files.createDirectories(ours.resolve(RUN));
         Files.writeString(ours.resolve(RUN).resolve("metrics.jsonl"), "{\"step\":1}\n{\"step\":2,\"seconds\":0.7}\n");
@@ -165,16 +166,16 @@ class FolderCopyTest {
     }
 
     @Test
-    void shouldKeepACopyThatIsAheadAndLetTheOtherCatchUp() throws IOException {
+    void shouldSyncOnlyFromTheNewerCopyToTheOlder() throws IOException {
         Path ledger = write("ledger.jsonl", bytes(50, 1));
         Files.setLastModifiedTime(ledger, FileTime.fromMillis(1_000));
         write("checkpoints/step-00000010/manifest.json", bytes(50, 2));
-        Path wrong =
+        Path suspectCheckpoint =
                 write("checkpoints/step-00000020/manifest.json", bytes(50, 3)).getParent();
         copyAll();
         // this node is offline while the run continues
         Files.write(ledger, bytes(50, 4), StandardOpenOption.APPEND);
-        Files.move(wrong, wrong.resolveSibling("step-00000020.doubtful"));
+        Files.move(suspectCheckpoint, suspectCheckpoint.resolveSibling("step-00000020.doubtful"));
         write("checkpoints/step-00000090/manifest.json", bytes(50, 5));
         Map<String, String> newest = files(remoteDir);
 
@@ -186,7 +187,7 @@ class FolderCopyTest {
     }
 
     @Test
-    void shouldFollowASuccessorThatHasFewerStepsSoFar() throws IOException {
+    void shouldCopyANewerLedgerEvenIfItIsShorter() throws IOException {
         Files.setLastModifiedTime(write("ledger.jsonl", bytes(90, 1)), FileTime.fromMillis(1_000));
         copyAll();
         write("ledger.jsonl", bytes(50, 2));
@@ -222,7 +223,9 @@ class FolderCopyTest {
         try (FolderLock lock = FolderLock.acquireUnfenced(remoteDir.resolve(RUN))) {
             assertThat(source.activeRuns()).containsExactly(new Change(RUN, 0));
         }
-        assertThat(source.activeRuns()).as("a run stays active after it ends so that its last lines are copied").hasSize(1);
+        assertThat(source.activeRuns())
+                .as("a run stays active after it ends so that its last lines are copied")
+                .hasSize(1);
         nowNs.addAndGet(600_000_000_000L);
         assertThat(source.activeRuns()).isEmpty();
     }
@@ -245,10 +248,14 @@ class FolderCopyTest {
                 .isFalse();
 
         tracker.onAck(new Copied("node-2", RUN, -1, true));
-        assertThat(run.isReplicated(second, true)).as("a standby that cannot copy checkpoints is not awaited").isTrue();
+        assertThat(run.isReplicated(second, true))
+                .as("a standby that cannot copy checkpoints is not awaited")
+                .isTrue();
         tracker.onAck(new Copied("node-2", RUN, first, false));
         nowNs.addAndGet(StandbyTracker.ACK_TIMEOUT_NS + 1);
-        assertThat(run.isReplicated(second, false)).as("a standby that timed out is not awaited").isTrue();
+        assertThat(run.isReplicated(second, false))
+                .as("a standby that timed out is not awaited")
+                .isTrue();
         assertThat(tracker.of(folder.resolve("elsewhere")).isReplicated(9, true))
                 .isTrue();
     }

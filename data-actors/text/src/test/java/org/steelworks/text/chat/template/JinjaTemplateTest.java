@@ -35,8 +35,8 @@ class JinjaTemplateTest {
         JsonNode cases = JSON.readTree(getClass().getResource("/chat/cases.json"));
         assertThat(cases.path("constructs")).hasSizeGreaterThan(70);
         SoftAssertions softly = new SoftAssertions();
-        for (JsonNode row : cases.path("constructs")) {
-            check(softly, row, values(cases.path("values")));
+        for (JsonNode testCase : cases.path("constructs")) {
+            assertCase(softly, testCase, values(cases.path("values")));
         }
         softly.assertAll();
     }
@@ -46,21 +46,22 @@ class JinjaTemplateTest {
         JsonNode cases = JSON.readTree(getClass().getResource("/chat/cases.json"));
         assertThat(cases.path("chats")).hasSize(36);
         SoftAssertions softly = new SoftAssertions();
-        for (JsonNode row : cases.path("chats")) {
+        for (JsonNode testCase : cases.path("chats")) {
             Map<String, Object> values = values(cases.path("given"));
-            values.put("messages", JSON.convertValue(row.path("messages"), Object.class));
+            values.put("messages", JSON.convertValue(testCase.path("messages"), Object.class));
             values.put(
-                    "add_generation_prompt", row.path("add_generation_prompt").asBoolean());
-            check(softly, row, values);
+                    "add_generation_prompt",
+                    testCase.path("add_generation_prompt").asBoolean());
+            assertCase(softly, testCase, values);
         }
         softly.assertAll();
     }
 
-    private static void check(SoftAssertions softly, JsonNode row, Map<String, Object> values) {
-        String template = row.path("template").asText();
-        if (row.has("text")) {
+    private static void assertCase(SoftAssertions softly, JsonNode testCase, Map<String, Object> values) {
+        String template = testCase.path("template").asText();
+        if (testCase.has("text")) {
             softly.assertThatCode(() -> assertThat(render(template, values))
-                            .isEqualTo(row.path("text").asText()))
+                            .isEqualTo(testCase.path("text").asText()))
                     .as(template)
                     .doesNotThrowAnyException();
         } else {
@@ -68,7 +69,9 @@ class JinjaTemplateTest {
                     .as(template)
                     .isInstanceOf(RefusedConversation.class)
                     .hasMessageContaining(
-                            row.path("raised").asBoolean() ? row.path("error").asText() : "in line 1 ");
+                            testCase.path("raised").asBoolean()
+                                    ? testCase.path("error").asText()
+                                    : "in line 1 ");
         }
     }
 
@@ -140,8 +143,8 @@ class JinjaTemplateTest {
     })
     void shouldRejectExcessiveNesting(String begin, String end) {
         for (int depth : List.of(42, 50_000)) {
-            String whole = (begin + " ").repeat(depth) + "1" + (end == null ? "" : end).repeat(depth);
-            assertThatThrownBy(() -> JinjaTemplate.of(begin.startsWith("{%") ? whole : "{{ " + whole + " }}"))
+            String nested = (begin + " ").repeat(depth) + "1" + (end == null ? "" : end).repeat(depth);
+            assertThatThrownBy(() -> JinjaTemplate.of(begin.startsWith("{%") ? nested : "{{ " + nested + " }}"))
                     .isInstanceOf(UnknownConstruct.class)
                     .hasMessageContaining("more than 40 parts within one another");
         }
@@ -169,7 +172,7 @@ class JinjaTemplateTest {
     }
 
     @Test
-    void shouldReadLongChains() {
+    void shouldParseLongOperatorAndElifChains() {
         Map<String, Object> values = Collections.singletonMap("a", "b");
         assertThat(render("{{ a" + " + a".repeat(2_000) + " }}", values)).hasSize(2_001);
         assertThat(render("{{ a" + " | trim".repeat(20_000) + " }}", values)).isEqualTo("b");

@@ -1,0 +1,78 @@
+package org.steelworks.core.job;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.h2.store.fs.FileBaseDefault;
+import org.h2.store.fs.FilePath;
+import org.h2.store.fs.FilePathWrapper;
+
+/** An H2 file system, with the scheme {@code short:}, that simulates a full disk on demand. */
+public final class FullDiskFileSystem extends FilePathWrapper {
+    static final String SCHEME = "short";
+    static final AtomicBoolean FULL = new AtomicBoolean();
+
+    /** Registers the scheme with H2. */
+    static void mount() {
+        FULL.set(false);
+        FilePath.register(new FullDiskFileSystem());
+    }
+
+    @Override
+    public String getScheme() {
+        return SCHEME;
+    }
+
+    @Override
+    public FileChannel open(String mode) throws IOException {
+        return new FullDiskChannel(getBase().open(mode));
+    }
+
+    private static final class FullDiskChannel extends FileBaseDefault {
+        private final FileChannel file;
+
+        FullDiskChannel(FileChannel file) {
+            this.file = file;
+        }
+
+        @Override
+        public synchronized int write(ByteBuffer source, long position) throws IOException {
+            if (FULL.get()) {
+                throw new IOException("No space left on device");
+            }
+            return file.write(source, position);
+        }
+
+        @Override
+        public synchronized int read(ByteBuffer destination, long position) throws IOException {
+            return file.read(destination, position);
+        }
+
+        @Override
+        public long size() throws IOException {
+            return file.size();
+        }
+
+        @Override
+        public void force(boolean metaData) throws IOException {
+            file.force(metaData);
+        }
+
+        @Override
+        public FileLock tryLock(long position, long size, boolean shared) throws IOException {
+            return file.tryLock(position, size, shared);
+        }
+
+        @Override
+        protected void implTruncate(long size) throws IOException {
+            file.truncate(size);
+        }
+
+        @Override
+        protected void implCloseChannel() throws IOException {
+            file.close();
+        }
+    }
+}

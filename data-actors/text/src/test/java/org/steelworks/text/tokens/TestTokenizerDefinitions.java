@@ -1,0 +1,82 @@
+package org.steelworks.text.tokens;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.zip.GZIPInputStream;
+import org.steelworks.text.Goldens;
+import org.steelworks.text.bpe.WordSplit;
+
+/** Builds {@code tokenizer.json} definitions for tests. */
+public final class TestTokenizerDefinitions {
+    private TestTokenizerDefinitions() {}
+
+    /** Returns {@link TinyTokenizer} with Qwen2's pre-tokenizer regex and NFC normalization. */
+    public static ObjectNode tiny() {
+        return tiny(WordSplit.QWEN2);
+    }
+
+    /** Returns {@link TinyTokenizer} with the given pre-tokenizer regex. */
+    public static ObjectNode tiny(WordSplit split) {
+        ObjectNode definition = Goldens.JSON.createObjectNode();
+        definition.put("version", "1.0").putNull("truncation").putNull("padding");
+        ArrayNode addedTokens = definition.putArray("added_tokens");
+        addSpecialToken(addedTokens, TinyTokenizer.PAD, "<|endoftext|>");
+        addSpecialToken(addedTokens, TinyTokenizer.START, "<|im_start|>");
+        addSpecialToken(addedTokens, TinyTokenizer.EOS, "<|im_end|>");
+        definition.putObject("normalizer").put("type", "NFC");
+        ArrayNode steps =
+                definition.putObject("pre_tokenizer").put("type", "Sequence").putArray("pretokenizers");
+        ObjectNode splitStep = steps.addObject().put("type", "Split");
+        splitStep.putObject("pattern").put("Regex", split.pattern());
+        splitStep.put("behavior", "Isolated").put("invert", false);
+        byteLevel(steps.addObject()).put("use_regex", false);
+        byteLevel(definition.putObject("post_processor"));
+        byteLevel(definition.putObject("decoder"));
+        ObjectNode model = definition.putObject("model");
+        model.put("type", "BPE").putNull("dropout").putNull("unk_token");
+        model.putNull("continuing_subword_prefix").putNull("end_of_word_suffix");
+        model.put("fuse_unk", false).put("byte_fallback", false).put("ignore_merges", false);
+        model.set("vocab", TinyTokenizer.vocabulary());
+        model.putArray("merges").add("h e").add("l l").add("he ll");
+        return definition;
+    }
+
+    /** Configures a ByteLevel step, which uses GPT-2's split pattern by default. */
+    public static ObjectNode byteLevel(ObjectNode node) {
+        return node.put("type", "ByteLevel").put("add_prefix_space", false).put("trim_offsets", true);
+    }
+
+    /** Appends a special token. */
+    public static ObjectNode addSpecialToken(ArrayNode tokens, int id, String content) {
+        ObjectNode token = tokens.addObject().put("id", id).put("content", content);
+        token.put("single_word", false).put("lstrip", false).put("rstrip", false);
+        return token.put("normalized", false).put("special", true);
+    }
+
+    /** The tokenizer of the quickstart. */
+    public static ObjectNode quickstart() throws IOException {
+        try (InputStream in =
+                TestTokenizerDefinitions.class.getResourceAsStream("/quickstart/tokenizer/tokenizer.json")) {
+            return (ObjectNode) Goldens.JSON.readTree(in);
+        }
+    }
+
+    /** The Pythia tokenizer, which one preprocessing operator uses to count tokens. */
+    public static ObjectNode pythia() throws IOException {
+        try (InputStream in =
+                TestTokenizerDefinitions.class.getResourceAsStream("/tokenizers/pythia/tokenizer.json.gz")) {
+            return (ObjectNode) Goldens.JSON.readTree(new GZIPInputStream(in));
+        }
+    }
+
+    /** Writes a definition where {@link Tokenizer#open} finds it. */
+    public static Path write(ObjectNode definition, Path folder) throws IOException {
+        Files.createDirectories(folder);
+        Goldens.JSON.writeValue(folder.resolve("tokenizer.json").toFile(), definition);
+        return folder;
+    }
+}

@@ -1,0 +1,106 @@
+package org.steelworks.eval.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.eval.fixture.TinyModel;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.task.EvalTask;
+import org.steelworks.eval.task.reward.ExactMatch;
+
+class CustomDataEvalTest {
+    @TempDir
+    private Path temp;
+
+    private Path model;
+
+    @BeforeEach
+    void writeModel() throws IOException {
+        model = TinyModel.write(temp.resolve("model"));
+    }
+
+    private ScoreReport run(EvalTask task, String file, String content) throws IOException {
+        Path data = Files.writeString(temp.resolve(file), content);
+        return EvalRun.run(EvalSpec.of(model, List.of(task), data, temp.resolve("out")), (name, done, total) -> {});
+    }
+
+    /**
+     * The model has a context length of 256 and one token per byte, so 300 bytes are scored in windows of 256 and 44
+     * target tokens.
+     */
+    @Test
+    void shouldScoreEachTokenOnceForBitsPerByte() throws IOException {
+        String text = "é1".repeat(100);
+
+        ScoreReport report = run(EvalTask.BITS_PER_BYTE, "text.txt", text);
+
+        try (LanguageModel loaded = LanguageModel.load(model, null, ModelDevice.cpu(1))) {
+            int[] ids = IntStream.concat(
+                            loaded.tokenizer().specialTokens().eos().stream(),
+                            IntStream.of(loaded.tokenizer().encode(text)))
+                    .toArray();
+            double nats = loss(loaded, ids, 0, 257) + loss(loaded, ids, 44, 301) - loss(loaded, ids, 44, 257);
+            // The two sums differ only in the order of their terms.
+            assertThat(report.primaryScoreByTask().get("bpb")).isCloseTo(nats / 300 / Math.log(2), within(1e-9));
+        }
+    }
+
+    private static double loss(LanguageModel model, int[] ids, int from, int to) {
+        return model.loss(Arrays.copyOfRange(ids, from, to), -100, () -> false).sum();
+    }
+
+    @Test
+    void everyExampleFormatGivesTheSameQuestionAndAnswer() throws IOException {
+        String rows =
+                """
+                {"instruction": "2+2?", "output": "4"}
+                {"question": "2+2?", "answer": 4}
+                {"messages": [{"role": "user", "content": "2+2?"}, {"role": "assistant", "content": "4"}]}
+                {"conversations": [{"from": "human", "value": "2+2?"}, {"from": "gpt", "value": "4"}]}
+                {"prompt": "2+2?", "chosen": "4", "rejected": "5"}
+                """;
+
+        ScoreReport report = run(EvalTask.EXAMPLES, "rows.jsonl", rows);
+
+        assertThat(Files.readAllLines(report.samples().get(0)))
+                .hasSize(5)
+                .allMatch(line -> line.contains("\"doc\":{\"question\":\"2+2?\",\"answer\":\"4\"}"));
+    }
+
+    @Test
+    void exactMatchIgnoresOuterSpaceAndComparesObjectsAsJson() {
+        ObjectNode text = JsonNodeFactory.instance.objectNode().put("answer", "Yes ");
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        json.putObject("answer").put("a", 1).put("b", "x");
+
+        assertThat(Stream.of("\nYes", "yes", "Yes.").map(answer -> new ExactMatch().score(text, answer)))
+                .containsExactly(1.0, 0.0, 0.0);
+        assertThat(Stream.of("{\"b\": \"x\", \"a\": 1}", "{\"a\": 1}", "{", "")
+                        .map(answer -> new ExactMatch().score(json, answer)))
+                .containsExactly(1.0, 0.0, 0.0, 0.0);
+    }
+
+    @Test
+    void shouldRejectInvalidRowsWithTheirLocation() {
+        assertThatThrownBy(() -> run(EvalTask.EXAMPLES, "a.jsonl", "{\"question\": \"why?\"}\n"))
+                .hasMessageContaining("line 1: it has no answer");
+        assertThatThrownBy(() -> run(EvalTask.EXAMPLES, "b.csv", "question,answer\n" + "x".repeat(300) + ",y\n"))
+                .hasMessageContainingAll("b.csv, row", "no room for an answer");
+        assertThatThrownBy(() -> run(EvalTask.BITS_PER_BYTE, "c.txt", "")).hasMessageContaining("has no text");
+    }
+}

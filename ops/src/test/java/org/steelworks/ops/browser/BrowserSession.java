@@ -1,0 +1,61 @@
+package org.steelworks.ops.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.BrowserContext;
+import com.microsoft.playwright.Page;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** A browser session with one page. Records its requests, and its console errors and warnings. */
+public final class BrowserSession {
+    private final BrowserContext context;
+    private final Page page;
+    private final List<String> requests = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> consoleErrors = Collections.synchronizedList(new ArrayList<>());
+
+    BrowserSession(BrowserContext context) {
+        this.context = context;
+        this.page = context.newPage();
+        page.onRequest(request -> {
+            if (request.url().startsWith("http")) {
+                requests.add(request.url());
+            }
+        });
+        page.onConsoleMessage(message -> {
+            if (message.type().equals("error") || message.type().equals("warning")) {
+                consoleErrors.add(message.text());
+            }
+        });
+        page.onPageError(consoleErrors::add);
+    }
+
+    public Page page() {
+        return page;
+    }
+
+    public void setOffline(boolean offline) {
+        context.setOffline(offline);
+    }
+
+    /** Discards expected console errors that contain one of the texts. Without arguments, discards all. */
+    public void ignoreErrors(String... texts) {
+        consoleErrors.removeIf(
+                error -> texts.length == 0 || List.of(texts).stream().anyMatch(error::contains));
+    }
+
+    /** Returns the serious and critical accessibility violations. */
+    public List<?> accessibilityViolations() {
+        return (List<?>) page.evaluate("async () => (await axe.run()).violations"
+                + ".filter(fault => ['serious', 'critical'].includes(fault.impact))"
+                + ".map(fault => fault.id + ': ' + fault.nodes[0].html)");
+    }
+
+    /** Closes the session, and asserts that all requests went to this server and that no console errors remain. */
+    public void closeAndVerify(String server) {
+        context.close();
+        assertThat(requests).isNotEmpty().allSatisfy(url -> assertThat(url).startsWith(server));
+        assertThat(consoleErrors).isEmpty();
+    }
+}
