@@ -81,7 +81,7 @@ public final class ChatPrompt {
         try {
             return ModelTemplate.of(text.text(), text.tokens());
         } catch (UnknownConstruct e) {
-            throw new InvalidTokenizer(text.location() + ": this chat template cannot be run because " + e.getMessage()
+            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run because " + e.getMessage()
                     + ", which is not supported; write the whole prompt in the model's own format and give"
                     + " it without --chat");
         }

@@ -118,7 +118,7 @@ public record TrainedChatFormat(ChatTemplateText template, ObjectNode generation
         try (Tokenizer loadedTokenizer = Tokenizer.open(tokenizer)) {
             int endToken = endToken(loadedTokenizer)
                     .orElseThrow(() -> new IOException(loadedTokenizer + " lacks the token that ends an answer in "
-                            + template.location() + ": give the tokenizer that the model was trained with"));
+                            + template.where() + ": give the tokenizer that the model was trained with"));
             String token = loadedTokenizer.decode(new int[] {endToken}, false);
             return new InferenceDefaults(new InferenceDefaults.Chat(template.text(), token, endToken), generation);
         }

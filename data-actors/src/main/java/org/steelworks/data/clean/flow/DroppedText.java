@@ -40,17 +40,17 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
     /**
      * The text that one operator dropped.
      *
-     * @param location the file and number of the first dropped document and, for a duplicate, of the kept one
+     * @param place the file and number of the first dropped document and, for a duplicate, of the kept one
      * @param example the start of the dropped document, on one line
-     * @param operatorsToSkip this operator and the later filters that would also drop that document
+     * @param skip this operator and the later filters that would also drop that document
      */
-    public record Cause(String operator, long bytes, String location, String example, List<String> operatorsToSkip) {
+    public record Cause(String operator, long bytes, String place, String example, List<String> skip) {
         public Cause {
-            operatorsToSkip = List.copyOf(operatorsToSkip);
+            skip = List.copyOf(skip);
         }
 
         private Cause plus(Cause later) {
-            return new Cause(operator, bytes + later.bytes, location, example, operatorsToSkip);
+            return new Cause(operator, bytes + later.bytes, place, example, skip);
         }
     }
 
@@ -149,11 +149,10 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
                         droppedBytes(),
                         keptBytes + droppedBytes()));
             }
-            lines.add("  " + cause.operator + " dropped " + percent(cause.bytes) + " %, for example " + cause.location
+            lines.add("  " + cause.operator + " dropped " + percent(cause.bytes) + " %, for example " + cause.place
                     + ":");
             lines.add("    \"" + cause.example + "\"");
-            lines.add("    to keep such text, "
-                    + advice.apply(SKIP_OPTION + " " + String.join(",", cause.operatorsToSkip)));
+            lines.add("    to keep such text, " + advice.apply(SKIP_OPTION + " " + String.join(",", cause.skip)));
         }
         return lines;
     }

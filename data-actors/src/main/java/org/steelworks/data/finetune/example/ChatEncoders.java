@@ -64,7 +64,7 @@ final class ChatEncoders {
                     ? segmentEncoder
                     : templateEncoder(tokenizer, text, template, parseSpecialTokens, true);
         } catch (UnknownConstruct e) {
-            throw new InvalidTokenizer(text.location() + ": this chat template cannot be run, for " + e.getMessage()
+            throw new InvalidTokenizer(text.where() + ": this chat template cannot be run, for " + e.getMessage()
                     + ", which is not known; set data.template to plain");
         }
     }
@@ -96,14 +96,14 @@ final class ChatEncoders {
                     SPECIAL_TOKEN.matcher(template.render(PROBE_CONVERSATION.messages(), true, ModelTemplate.FIXED_DATE)
                             .toString());
             while (specialTokens.find()) {
-                requireToken(tokenizer, specialTokens.group(), text.location());
+                requireToken(tokenizer, specialTokens.group(), text.where());
             }
         } catch (RefusedConversation e) {
-            throw new InvalidTokenizer(text.location() + ": this chat template rejects a question with its answer ("
+            throw new InvalidTokenizer(text.where() + ": this chat template rejects a question with its answer ("
                     + e.getMessage() + "); set data.template to plain");
         }
         if (renderer.endToken().isEmpty()) {
-            throw new InvalidTokenizer(text.location()
+            throw new InvalidTokenizer(text.where()
                     + ": this chat template writes no special token after an answer, so no model could learn to end"
                     + " one; set data.template to plain");
         }

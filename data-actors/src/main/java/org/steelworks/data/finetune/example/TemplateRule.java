@@ -110,7 +110,7 @@ public final class TemplateRule {
     private static ChatTemplateText withSystem(ChatTemplateText template, String system) {
 
         return new ChatTemplateText(
-                template.location() + " with data.system",
+                template.where() + " with data.system",
                 DEFAULT_SYSTEM.formatted(escaped(system)) + template.text(),
                 template.tokens());
     }

@@ -59,12 +59,12 @@ public final class ThinkingRule {
             return template;
         }
         if (switchable.isEmpty() && thinking == Thinking.ON) {
-            throw new InvalidTokenizer(template.location() + ": " + setting + " is on, but this chat template has no"
+            throw new InvalidTokenizer(template.where() + ": " + setting + " is on, but this chat template has no"
                     + " thinking to turn on; omit " + setting + ", or use a reasoning model with its own template");
         }
         return switchable
                 .map(text -> new ChatTemplateText(
-                        template.location() + " with " + setting + " " + thinking.key(),
+                        template.where() + " with " + setting + " " + thinking.key(),
                         SET_DEFAULT_FORMAT.formatted(THINKING_VARIABLE, thinking == Thinking.ON) + text,
                         template.tokens()))
                 .orElse(template);

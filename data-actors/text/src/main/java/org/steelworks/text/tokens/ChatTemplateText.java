@@ -12,11 +12,11 @@ import java.util.Optional;
 /**
  * The source of a chat template from a tokenizer folder.
  *
- * @param location the file and key, for messages
+ * @param where the file and key, for messages. Runs store this record as JSON, so its field names must not change.
  * @param text the Jinja source
  * @param tokens the special tokens by variable name, such as {@code bos_token}
  */
-public record ChatTemplateText(String location, String text, Map<String, String> tokens) {
+public record ChatTemplateText(String where, String text, Map<String, String> tokens) {
     private static final String FILE = "chat_template.jinja";
     private static final String CONFIG = "tokenizer_config.json";
     /** The file in which multimodal models store the template. */

@@ -180,7 +180,7 @@ class TokenizerTest {
             Goldens.JSON.writeValue(config.toFile(), settings);
             assertThat(tokenizer.chatTemplate().orElseThrow().text()).isEqualTo("c");
             Files.writeString(path.resolve("chat_template.jinja"), "d");
-            assertThat(tokenizer.chatTemplate().orElseThrow().location()).endsWith("/chat_template.jinja");
+            assertThat(tokenizer.chatTemplate().orElseThrow().where()).endsWith("/chat_template.jinja");
             assertThat(tokenizer.chatTemplate().orElseThrow().text()).isEqualTo("d");
         }
     }

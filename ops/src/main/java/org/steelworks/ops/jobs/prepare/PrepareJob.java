@@ -298,9 +298,9 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
                             text.percent(text.droppedBytes()),
                             cause.operator(),
                             text.percent(cause.bytes()),
-                            cause.location(),
+                            cause.place(),
                             cause.example(),
-                            String.join(", ", cause.operatorsToSkip())));
+                            String.join(", ", cause.skip())));
         }
     }
 
