@@ -26,7 +26,7 @@ class CudaMemorySystemTest {
     private static final int KILLS = Integer.getInteger("steel.cuda.losses", 2);
 
     /**
-     * With six leaves, each worker holds one partial gradient sum if there are three workers, and two if there are two.
+     * With six leaves, each worker holds one partial gradient sum if there are three workers, and two sums with two workers.
      */
     private static final int LEAVES = 6;
 
@@ -75,7 +75,7 @@ class CudaMemorySystemTest {
         MemorySample last = readings.get(KILLS);
         long microBatches = (last.step - first.step) * LEAVES * ACCUMULATE;
         System.out.printf(
-                "%d micro-batches and %d losses: heap from %d to %d bytes, %s%n",
+                "%d micro-batches and %d worker kills: heap from %d to %d bytes, %s%n",
                 microBatches, KILLS, firstHeap, lastHeap, readings);
         assertThat(microBatches).isGreaterThanOrEqualTo(MICRO_BATCHES);
         assertThat(readings).extracting(MemorySample::pinnedBytes).containsOnly(first.pinnedBytes);

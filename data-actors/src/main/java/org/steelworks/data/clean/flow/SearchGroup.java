@@ -16,7 +16,7 @@ import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.data.read.unit.UnitTally;
 
 /**
- * The units whose documents are compared with each other: those of all input sets with the same deduplicators. A group is stored
+ * A group of work units that are deduplicated together. Datasets with identical deduplicators share a group. A group is stored
  * in the units' folder, so that a data node can run a search task without the plan.
  */
 public final class SearchGroup {
@@ -29,9 +29,9 @@ public final class SearchGroup {
      * A work unit in the group.
      *
      * @param end the cumulative document count up to and including this unit
-     * @param oneText whether the unit's documents are chunks of a single source text
+     * @param fromSingleDocument whether the unit's documents are chunks of a single source text
      */
-    record UnitEntry(int unit, int set, long end, boolean oneText) {}
+    record UnitEntry(int unit, int set, long end, boolean fromSingleDocument) {}
 
     private SearchGroup(int number, List<Deduplicator> deduplicators, List<UnitEntry> members) {
         this.number = number;
@@ -96,7 +96,7 @@ public final class SearchGroup {
     }
 
     /**
-     * Creates the duplicate search, with one part per input set index. Sets that belong to another group have an empty
+     * Creates the duplicate search, with one document range per dataset. Sets that belong to another group have an empty
      * part.
      */
     DuplicateSearch search(UnitFolder folder) {
@@ -116,7 +116,7 @@ public final class SearchGroup {
 
     private boolean areFromSameText(long document, long other) {
         UnitEntry member = member(document);
-        return member.oneText() && member.equals(member(other));
+        return member.fromSingleDocument() && member.equals(member(other));
     }
 
     UnitEntry member(long document) {
