@@ -20,8 +20,11 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +36,7 @@ import org.steelworks.ops.node.status.StatusBoard;
 /** Tests dashboard performance and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs. */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LargeClusterTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The promised limit for the first paint. Two otherwise idle cores need about half of it. */
@@ -133,6 +137,8 @@ class LargeClusterTest {
         return page.locator("#" + section + " tbody tr").nth(number);
     }
 
+    /** Runs first, because the other tests change the shared cluster and its alerts. */
+    @Order(1)
     @ParameterizedTest
     @ValueSource(
             strings = {"/", "/ui/cluster", "/ui/runs/" + LargeCluster.LARGEST_JOB, "/ui/runs/" + LargeCluster.STUCK_JOB
