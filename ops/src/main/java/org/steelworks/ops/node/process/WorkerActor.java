@@ -2,6 +2,7 @@ package org.steelworks.ops.node.process;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -14,6 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
@@ -247,7 +249,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 inRun ? claim.run().toString() : "",
                 run.generation(),
                 run.step(),
-                inRun && claim.setup() != null ? claim.setup().train().device() : TrainSpec.Device.CPU));
+                Optional.ofNullable(inRun ? claim.setup() : null)
+                        .map(RunSetup::train)
+                        .map(TrainSpec::device)
+                        .orElse(TrainSpec.Device.CPU)));
     }
 
     private final class ProcessEvents implements SlotProcess.Listener {
