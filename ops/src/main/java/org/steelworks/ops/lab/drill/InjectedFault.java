@@ -12,7 +12,7 @@ public final class InjectedFault implements AutoCloseable {
 
     private final Action undo;
     private final String manualFix;
-    private final Thread shutdownHook = new Thread(this::undoAtExit, "steel-drill-mend");
+    private final Thread shutdownHook = new Thread(this::undoAtExit, "steel-drill-undo");
     private boolean active;
 
     private InjectedFault(Action undo, String manualFix) {
