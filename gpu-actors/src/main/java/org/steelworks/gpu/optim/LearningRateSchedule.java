@@ -13,12 +13,10 @@ import org.steelworks.core.spec.TrainSpec;
  *   <li>cosine: half a period
  *   <li>linear
  *   <li>constant: stays at lr, even after M
- *   <li>wsd: stays at lr for a fraction {@value #STABLE_FRACTION} of the way from W to M, then falls linearly
+ *   <li>wsd: stays at lr, and falls linearly during the last decay_fraction of the way from W to M
  * </ul>
  */
 public final class LearningRateSchedule {
-    /** The fraction of the decay period after which wsd starts to fall. */
-    public static final double STABLE_FRACTION = 0.9;
 
     private final TrainSpec.Schedule schedule;
     private final double peakLr;
@@ -71,11 +69,12 @@ public final class LearningRateSchedule {
     }
 
     private double decayFactor(double progress) {
+        double stableFraction = 1 - schedule.decayFraction();
         return switch (schedule.name()) {
             case COSINE -> 0.5 * (1 + StrictMath.cos(Math.PI * progress));
             case LINEAR -> 1 - progress;
             case CONSTANT -> 1;
-            case WSD -> progress <= STABLE_FRACTION ? 1 : (1 - progress) / (1 - STABLE_FRACTION);
+            case WSD -> progress <= stableFraction ? 1 : (1 - progress) / (1 - stableFraction);
         };
     }
 }

@@ -79,6 +79,15 @@ class LearningRateScheduleTest {
     }
 
     @Test
+    void wsdDecaysOverTheGivenFractionOfTheStepsAfterTheWarmup() {
+        LearningRateSchedule schedule =
+                new LearningRateSchedule(new Schedule(Schedule.Shape.WSD, 20, 0, 1, 0, 0.75), 1, 100);
+        assertThat(schedule.at(40)).isEqualTo(1);
+        assertThat(schedule.at(70)).isEqualTo(0.5);
+        assertThat(schedule.at(100)).isZero();
+    }
+
+    @Test
     void wsdDecaysOverTheLastTenthOfTheSteps() {
         LearningRateSchedule schedule = new LearningRateSchedule(new Schedule(Schedule.Shape.WSD, 0, 0, 1), 1e-3, 100);
         assertThat(schedule.at(0)).isEqualTo(1e-3);

@@ -64,6 +64,7 @@ final class RecipeKeys {
             "checkpoint.keep_every",
             "checkpoint.mirror",
             "train.reduce_dtype",
+            "train.schedule.decay_fraction",
             "train.skip_samples",
             "fork.run",
             "fork.step",

@@ -243,6 +243,12 @@ final class TrainingKeys {
                 builtIn(0L),
                 FINE_TUNING,
                 "Step at which the learning rate reaches min_lr; 0: the run's last step.");
+        key(
+                "train.schedule.decay_fraction",
+                new ScalarTypes.Decimal(0, true, 1),
+                builtIn(TrainSpec.Schedule.DEFAULT_DECAY_FRACTION),
+                TRAINING,
+                "Share of the steps after the warmup during which wsd decays. Other schedules ignore it.");
     }
 
     static void loss() {

@@ -239,7 +239,8 @@ final class TrainingSpecs {
                 values.getLong("train.schedule.warmup_steps"),
                 values.getDouble("train.schedule.min_lr"),
                 values.getInt("train.schedule.micro_steps"),
-                values.getLong("train.schedule.decay_steps"));
+                values.getLong("train.schedule.decay_steps"),
+                values.getDouble("train.schedule.decay_fraction"));
     }
 
     private static TrainSpec.Loss loss(RecipeValues values) {

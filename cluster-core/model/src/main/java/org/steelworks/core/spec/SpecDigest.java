@@ -180,6 +180,9 @@ public final class SpecDigest {
         out.put("warmup_steps", s.warmupSteps());
         out.put("min_lr", exactDecimal(s.minLr()));
         out.put("micro_steps", s.microSteps());
+        if (s.decayFraction() != TrainSpec.Schedule.DEFAULT_DECAY_FRACTION) {
+            out.put("decay_fraction", exactDecimal(s.decayFraction()));
+        }
         return out;
     }
 

@@ -69,11 +69,15 @@ public record TrainSpec(
      *     {@code f(s * A + A - 1)}
      * @param decaySteps the step at which the decay reaches its floor, or 0 for the run's last step; not part of the
      *     recipe's digest
+     * @param decayFraction the fraction of the steps after the warm-up during which {@code wsd} decays
      */
-    public record Schedule(Shape name, long warmupSteps, double minLr, int microSteps, long decaySteps) {
+    public record Schedule(
+            Shape name, long warmupSteps, double minLr, int microSteps, long decaySteps, double decayFraction) {
+        public static final double DEFAULT_DECAY_FRACTION = 0.1;
+
         /** Creates a schedule whose decay ends at the run's last step. */
         public Schedule(Shape name, long warmupSteps, double minLr, int microSteps) {
-            this(name, warmupSteps, minLr, microSteps, 0);
+            this(name, warmupSteps, minLr, microSteps, 0, DEFAULT_DECAY_FRACTION);
         }
 
         /** Shapes of a schedule. */
@@ -209,7 +213,12 @@ public record TrainSpec(
     public TrainSpec withSteps(long totalSteps) {
         Schedule pinnedSchedule = schedule.decaySteps() == 0
                 ? new Schedule(
-                        schedule.name(), schedule.warmupSteps(), schedule.minLr(), schedule.microSteps(), totalSteps)
+                        schedule.name(),
+                        schedule.warmupSteps(),
+                        schedule.minLr(),
+                        schedule.microSteps(),
+                        totalSteps,
+                        schedule.decayFraction())
                 : schedule;
         return with(totalSteps, globalBatch, microBatch, accumulate, pinnedSchedule, recomputeLayers);
     }

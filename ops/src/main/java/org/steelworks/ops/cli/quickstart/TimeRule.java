@@ -1,7 +1,5 @@
 package org.steelworks.ops.cli.quickstart;
 
-import org.steelworks.gpu.optim.LearningRateSchedule;
-
 /**
  * Decides how many steps a run needs to end within 85 to 100 % of a time budget.
  *
@@ -25,10 +23,10 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
     /** The allowed deviation from the target end time, as a fraction of the budget. */
     private static final double TOLERANCE = 0.025;
     /**
-     * Changing the step count restarts the job, so small corrections are deferred until this fraction of the steps is
-     * done, shortly before the decay phase.
+     * Changing the step count restarts the job, so small corrections are deferred until this fraction of the steps
+     * before the decay phase is done.
      */
-    private static final double LATE_CORRECTION_FRACTION = 0.8;
+    private static final double LATE_CORRECTION_FRACTION = 0.89;
     /**
      * If the step count is off by more than this factor, it is corrected once the fraction {@link #EARLY_CORRECTION_FRACTION} of the budget
      * is used. This keeps the progress display accurate.
@@ -43,10 +41,12 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
      * @param step the number of completed steps
      * @param steps the total steps in the current recipe
      * @param warmupSteps the number of warmup steps
+     * @param decayFraction the fraction of the steps after the warmup that the decay takes
      * @param stepSeconds the recent wall time per step; NaN if it is not known yet
      * @param elapsedSeconds the seconds of the budget used so far
      */
-    record Position(long step, long steps, long warmupSteps, double stepSeconds, double elapsedSeconds) {}
+    record Position(
+            long step, long steps, long warmupSteps, double decayFraction, double stepSeconds, double elapsedSeconds) {}
 
     /** The time at which training stops, even if steps are left. */
     double deadline() {
@@ -82,12 +82,13 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
         long smallerCount = Math.min(revised, position.steps());
         boolean correctEarly = Math.max(revised, position.steps()) > LARGE_ERROR_FACTOR * smallerCount
                 && position.elapsedSeconds() >= EARLY_CORRECTION_FRACTION * budgetSeconds;
-        return correctEarly || position.step() >= LATE_CORRECTION_FRACTION * smallerCount ? revised : position.steps();
+        double decayStart = smallerCount - position.decayFraction() * (smallerCount - position.warmupSteps());
+        return correctEarly || position.step() >= LATE_CORRECTION_FRACTION * decayStart ? revised : position.steps();
     }
 
     /** Returns the smallest step count whose decay starts after the completed steps. */
     private static long minSteps(Position position) {
         double stableSteps = Math.max(0, position.step() - position.warmupSteps());
-        return position.warmupSteps() + (long) Math.ceil(stableSteps / LearningRateSchedule.STABLE_FRACTION) + 1;
+        return position.warmupSteps() + (long) Math.ceil(stableSteps / (1 - position.decayFraction())) + 1;
     }
 }

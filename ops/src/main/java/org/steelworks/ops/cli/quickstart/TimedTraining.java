@@ -147,6 +147,7 @@ final class TimedTraining {
                     completedSteps,
                     train.steps(),
                     train.schedule().warmupSteps(),
+                    train.schedule().decayFraction(),
                     steps >= MIN_STEPS && seconds >= MIN_SECONDS ? seconds / steps : Double.NaN,
                     clock.getAsDouble());
         }

@@ -42,7 +42,7 @@ class TimeRuleTest {
             learningRates.add(learningRate(steps, learningRates.size()));
             now += stepSeconds;
             TimeRule.Position position =
-                    new TimeRule.Position(learningRates.size(), steps, WARMUP_STEPS, stepSeconds, now);
+                    new TimeRule.Position(learningRates.size(), steps, WARMUP_STEPS, 0.1, stepSeconds, now);
             if (rule.timeIsUp(position)) {
                 break;
             }
@@ -64,7 +64,7 @@ class TimeRuleTest {
     @Test
     void shouldKeepThePlanWhileTheSpeedIsUnknown() {
         assertThat(new TimeRule(120, FINALIZATION_SECONDS, Long.MAX_VALUE)
-                        .steps(new TimeRule.Position(85, 100, WARMUP_STEPS, Double.NaN, 20)))
+                        .steps(new TimeRule.Position(85, 100, WARMUP_STEPS, 0.1, Double.NaN, 20)))
                 .isEqualTo(100);
     }
 
@@ -72,9 +72,9 @@ class TimeRuleTest {
     void shouldShortenButNotExtendARunThatIsAtItsLimit() {
         TimeRule rule = new TimeRule(120, FINALIZATION_SECONDS, 100);
 
-        assertThat(rule.steps(new TimeRule.Position(85, 100, WARMUP_STEPS, 0.1, 20)))
+        assertThat(rule.steps(new TimeRule.Position(85, 100, WARMUP_STEPS, 0.1, 0.1, 20)))
                 .isEqualTo(100);
-        assertThat(rule.steps(new TimeRule.Position(45, 100, WARMUP_STEPS, 2, 100)))
+        assertThat(rule.steps(new TimeRule.Position(45, 100, WARMUP_STEPS, 0.1, 2, 100)))
                 .isBetween(46L, 55L);
     }
 }
