@@ -21,10 +21,12 @@ public enum Arithmetic {
      */
     V2,
     /** SFT computes logits only for target tokens, in every model. */
-    V3;
+    V3,
+    /** SFT computes the common prefix of a micro-batch's examples once, and no padding. */
+    V4;
 
     /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
-    public static final Arithmetic NEWEST = V3;
+    public static final Arithmetic NEWEST = V4;
 
     static final String FINGERPRINT_KEY = "arithmetic";
 
@@ -74,6 +76,14 @@ public enum Arithmetic {
     }
 
     /**
+     * Whether SFT training and validation compute logits only for targets and, in a causal model, the common prefix of
+     * a micro-batch's examples once and nothing after an example's last target.
+     */
+    public boolean sharesExamplePrefixes() {
+        return isAtLeast(V4);
+    }
+
+    /**
      * Runs before V3 did not record whether the LM head skipped masked tokens. This rule infers it and must never
      * change.
      */
@@ -96,11 +106,12 @@ public enum Arithmetic {
                 objective != null && objective.kind() == RunKind.SFT && !V2.skipsMaskedLogits(model)
                         ? V3
                         : V2.forRun(model, objective);
+            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective);
         };
     }
 
     /**
-     * Returns the version to use after {@code --new-chapter}. It never upgrades to V3, so an SFT run stays
+     * Returns the version to use after {@code --new-chapter}. It never upgrades beyond V2, so an SFT run stays
      * bit-identical on the same machine.
      */
     public Arithmetic inRequestedChapter() {

@@ -24,8 +24,8 @@ class ArithmeticTest {
     @ParameterizedTest
     @CsvSource({
         "qwen2, , V1, V1",
-        "qwen2, SFT, V1, V3",
-        "llama, SFT, V1, V1",
+        "qwen2, SFT, V1, V4",
+        "llama, SFT, V1, V4",
         "qwen2, DPO, V2, V2",
         "qwen2, GRPO, V2, V2"
     })
@@ -56,6 +56,15 @@ class ArithmeticTest {
         assertThat(models)
                 .allMatch(model -> Arithmetic.NEWEST.forRun(model, sft).skipsMaskedLogits(model));
         assertThat(models.stream().map(Arithmetic.V1::skipsMaskedLogits)).containsExactly(false, false, true, true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"qwen2, V3", "llama, V1"})
+    void shouldNotSharePrefixesInRunsPreparedWithV3(String family, Arithmetic expected) {
+        Arithmetic version = Arithmetic.V3.forRun(dense(family), new ObjectiveSpec(8, new ObjectiveSpec.Sft()));
+
+        assertThat(version).isEqualTo(expected);
+        assertThat(version.inRequestedChapter().sharesExamplePrefixes()).isFalse();
     }
 
     private static ModelSpec dense(String family) {

@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -182,8 +181,8 @@ final class Head {
      * Like {@link #forwardBackward}, but skips prompt and padding positions. The batch must have at least one target.
      */
     Result forwardBackwardOnTargets(
-            Pass pass, MicroBatch batch, double lossScale, DeviceVectors gradBuffers, boolean accumulate) {
-        MicroBatch row = targetRow(batch);
+            Pass pass, TargetTokens targetTokens, double lossScale, DeviceVectors gradBuffers, boolean accumulate) {
+        MicroBatch row = targetTokens.row();
         try (TensorScope scope = new TensorScope()) {
             Gathered gathered = gather(pass, row, scope);
             Result result = forwardBackward(gathered.pass, lossScale, gradBuffers, accumulate);
@@ -191,15 +190,10 @@ final class Head {
         }
     }
 
-    private static MicroBatch targetRow(MicroBatch batch) {
-        return TargetTokens.of(batch, IntStream.range(0, batch.tokenCount()).toArray())
-                .row();
-    }
-
     /** Like {@link #lossSum}, but skips prompt and padding positions. The batch must have at least one target. */
-    double lossSumOnTargets(Pass pass, MicroBatch batch) {
+    double lossSumOnTargets(Pass pass, TargetTokens targetTokens) {
         try (TensorScope scope = new TensorScope()) {
-            return lossSum(gather(pass, targetRow(batch), scope).pass);
+            return lossSum(gather(pass, targetTokens.row(), scope).pass);
         }
     }
 

@@ -17,7 +17,7 @@ import org.steelworks.core.tensor.DType;
  * @param batch the number of sequences
  * @param length the sequence length
  * @param layout the example boundaries and padding of each row
- * @param groupSize the number of consecutive rows that answer the same prompt, or 0 if rows are unrelated
+ * @param groupSize the number of consecutive rows whose examples may start alike, or 0 if rows are unrelated
  */
 public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int length, RowLayout layout, int groupSize) {
     /** The target of a position that is masked out of the loss. */
@@ -94,6 +94,11 @@ public record MicroBatch(ByteBuffer ids, ByteBuffer targets, int batch, int leng
             rows.add(new RowLayout.Row(starts.build().toArray(), end));
         }
         return new MicroBatch(ids.flip(), targets.flip(), batch, length, new RowLayout(length, rows), 0);
+    }
+
+    /** Like {@link #ofRows}, for SFT: all examples form one group, so that a pass can compute their prefix once. */
+    public static MicroBatch ofExamples(int[] tokens, int batch) {
+        return ofRows(tokens, batch).withGroupSize(batch);
     }
 
     /** Builds a batch from row-major ids and targets. */

@@ -9,6 +9,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.Kernel;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -118,8 +119,12 @@ final class Network implements AutoCloseable {
                 : new DecoderLayer.PositionInfo(plain.cos(), plain.sin(), segments);
     }
 
+    private DecoderLayer.PositionInfo positionInfo(SharedPrompts shared, MicroBatch batch, TensorScope scope) {
+        return positionInfoAt(1, shared.positionIds(batch), scope.own(memory.integers(shared.segments())), scope);
+    }
+
     /**
-     * A batch laid out for a pass with a {@code TokenObjective}.
+     * A batch laid out for a pass.
      *
      * @param batch the input of the layers
      * @param targetTokens the positions for which the LM head computes logits, or null for all
@@ -136,14 +141,40 @@ final class Network implements AutoCloseable {
             return new PreparedBatch(batch, positionInfo(batch, scope), null);
         }
         if (mixesPositions() || batch.layout().isPacked()) {
-            int[] all = IntStream.range(0, batch.tokenCount()).toArray();
-            return new PreparedBatch(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
+            return unshared(batch, scope);
         }
         SharedPrompts shared = SharedPrompts.of(batch);
         return new PreparedBatch(
-                shared.row(batch),
-                positionInfoAt(1, shared.positionIds(batch), scope.own(memory.integers(shared.segments())), scope),
+                shared.row(batch), positionInfo(shared, batch, scope), TargetTokens.of(batch, shared.sourceIndices()));
+    }
+
+    /**
+     * Lays out a batch for the cross-entropy loss. See {@link Arithmetic#sharesExamplePrefixes} for SFT examples.
+     *
+     * @param targets the number of targets in the batch
+     * @param skipMaskedLogits whether the LM head skips masked positions of other batches too
+     */
+    PreparedBatch prepareForLoss(
+            MicroBatch batch, CausalLmLoss loss, long targets, boolean skipMaskedLogits, TensorScope scope) {
+        boolean shares = arithmetic.sharesExamplePrefixes() && batch.groupSize() > 0;
+        if (loss.ignoreIndex() != MicroBatch.IGNORE_INDEX || targets == 0 || !(shares || skipMaskedLogits)) {
+            return new PreparedBatch(batch, positionInfo(batch, scope), null);
+        }
+        if (!shares || mixesPositions()) {
+            return unshared(batch, scope);
+        }
+        SharedPrompts shared = SharedPrompts.ofExamples(batch);
+        MicroBatch row = shared.row(batch);
+        return new PreparedBatch(
+                row,
+                shared.isOneSequence() ? positionInfo(row, scope) : positionInfo(shared, batch, scope),
                 TargetTokens.of(batch, shared.sourceIndices()));
+    }
+
+    /** Keeps the rows as they are, and selects their targets for the LM head. */
+    private PreparedBatch unshared(MicroBatch batch, TensorScope scope) {
+        int[] all = IntStream.range(0, batch.tokenCount()).toArray();
+        return new PreparedBatch(batch, positionInfo(batch, scope), TargetTokens.of(batch, all));
     }
 
     boolean skipsMaskedLogits() {

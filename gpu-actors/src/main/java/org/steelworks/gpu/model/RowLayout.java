@@ -18,7 +18,14 @@ public record RowLayout(int length, List<Row> rows) {
      * @param starts the start offsets of its examples, beginning with 0
      * @param end the offset at which padding starts
      */
-    public record Row(int[] starts, int end) {}
+    public record Row(int[] starts, int end) {
+        int exampleEnd(int example) {
+            return example + 1 < starts.length ? starts[example + 1] : end;
+        }
+    }
+
+    /** The number of values that describe one of the {@link #segments}. */
+    static final int SEGMENT_VALUES = 5;
 
     private static final int[] SINGLE_EXAMPLE = {0};
 
@@ -79,7 +86,7 @@ public record RowLayout(int length, List<Row> rows) {
             Row row = rows.get(i);
             for (int k = 0; k < row.starts.length; k++) {
                 int first = row.starts[k];
-                int end = k + 1 < row.starts.length ? row.starts[k + 1] : row.end;
+                int end = row.exampleEnd(k);
                 if (first < end) {
                     segments.add(new long[] {i, first, end, first, end});
                 }

@@ -1,64 +1,70 @@
 package org.steelworks.gpu.model;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Packs groups of answers into one row without padding, so that each prompt is computed once. A group is laid out as
- * its prompt followed by its answers. Pure.
+ * Packs groups of sequences into one row without padding, so that each group's common prefix is computed once. A group
+ * is the answers to one prompt, or the examples of an SFT micro-batch. It is laid out as its prefix followed by the
+ * rest of each sequence. Pure.
  *
- * <p>An answer continues the prompt's positions and attends to the prompt and to itself. It starts with the prompt's
- * last token, whose target differs between answers, and ends at its last target.
+ * <p>The prefix ends at the first position that differs between the sequences or has a target. The rest of a sequence
+ * continues the prefix's positions, attends to the prefix and to itself, and ends at its last target.
  *
  * @param sourceIndices the micro-batch index of each token in the row
  * @param segments the attention segments, as in {@link RowLayout#segments}
  */
 record SharedPrompts(int[] sourceIndices, long[] segments) {
+    /**
+     * Sharing adds an attention call over all tokens, so SFT shares a prefix only if it saves one in this many tokens.
+     * The value affects the bits of stored runs.
+     */
+    private static final int MAX_TOKENS_PER_SAVED_TOKEN = 32;
 
+    /** A range of micro-batch indices. */
+    private record Sequence(int start, int length) {}
+
+    /** Lays out DPO pairs or GRPO groups, which have one sequence per row. */
     static SharedPrompts of(MicroBatch batch) {
-        IntStream.Builder sourceIndices = IntStream.builder();
-        LongStream.Builder segments = LongStream.builder();
-        int end = 0;
+        Builder builder = new Builder();
         for (int firstRow = 0; firstRow < batch.batch(); firstRow += batch.groupSize()) {
-            int prefixLength = sharedPrefixLength(batch, firstRow);
-            int promptStart = end;
-            end = append(firstRow * batch.length(), prefixLength, end, sourceIndices, segments);
-            int answersStart = end;
-            for (int row = firstRow; row < firstRow + batch.groupSize(); row++) {
-                end = append(
-                        row * batch.length() + prefixLength,
-                        neededLength(batch, row) - prefixLength,
-                        end,
-                        sourceIndices,
-                        segments);
-            }
-            if (promptStart < answersStart && answersStart < end) {
-                segments.add(0).add(answersStart).add(end).add(promptStart).add(answersStart);
-            }
+            List<Sequence> group = IntStream.range(firstRow, firstRow + batch.groupSize())
+                    .mapToObj(row -> upToLastTarget(batch, row * batch.length(), batch.length()))
+                    .toList();
+            builder.addGroup(group, sharedPrefixLength(batch, group));
         }
-        return new SharedPrompts(
-                sourceIndices.build().toArray(), segments.build().toArray());
+        return builder.build();
     }
 
-    /** Appends tokens that attend causally to each other, and returns the new end of the row. */
-    private static int append(
-            int sourceIndex, int count, int end, IntStream.Builder sourceIndices, LongStream.Builder segments) {
-        if (count <= 0) {
-            return end;
+    /** Lays out the examples of all rows, packed or not, as one group. The batch must have a target. */
+    static SharedPrompts ofExamples(MicroBatch batch) {
+        List<Sequence> examples = new ArrayList<>();
+        for (int i = 0; i < batch.batch(); i++) {
+            RowLayout.Row row = batch.layout().rows().get(i);
+            for (int k = 0; k < row.starts().length; k++) {
+                int start = row.starts()[k];
+                examples.add(upToLastTarget(batch, i * batch.length() + start, row.exampleEnd(k) - start));
+            }
         }
-        IntStream.range(sourceIndex, sourceIndex + count).forEach(sourceIndices);
-        segments.add(0).add(end).add(end + count).add(end).add(end + count);
-        return end + count;
+        examples.removeIf(example -> example.length <= 0);
+        int prefixLength = sharedPrefixLength(batch, examples);
+        long saved = (examples.size() - 1L) * prefixLength;
+        long tokens = examples.stream().mapToLong(Sequence::length).sum();
+        Builder builder = new Builder();
+        builder.addGroup(examples, saved * MAX_TOKENS_PER_SAVED_TOKEN >= tokens ? prefixLength : 0);
+        return builder.build();
     }
 
-    /** Returns the length of a group's shared prefix, in which all rows have the same tokens and no targets. */
-    private static int sharedPrefixLength(MicroBatch batch, int firstRow) {
+    /** Returns the length of a group's shared prefix, in which all sequences have the same tokens and no targets. */
+    private static int sharedPrefixLength(MicroBatch batch, List<Sequence> group) {
         for (int i = 0; i < batch.length(); i++) {
-            for (int row = firstRow; row < firstRow + batch.groupSize(); row++) {
-                int index = row * batch.length() + i;
+            for (Sequence sequence : group) {
+                int index = sequence.start + i;
                 if (batch.target(index) != MicroBatch.IGNORE_INDEX
-                        || batch.id(index) != batch.id(firstRow * batch.length() + i)) {
+                        || batch.id(index) != batch.id(group.get(0).start + i)) {
                     return i;
                 }
             }
@@ -66,13 +72,17 @@ record SharedPrompts(int[] sourceIndices, long[] segments) {
         return 0;
     }
 
-    /** Returns a row's length up to and including its last target. */
-    private static int neededLength(MicroBatch batch, int row) {
-        int length = batch.length();
-        while (length > 0 && batch.target(row * batch.length() + length - 1) == MicroBatch.IGNORE_INDEX) {
+    private static Sequence upToLastTarget(MicroBatch batch, int start, int fullLength) {
+        int length = fullLength;
+        while (length > 0 && batch.target(start + length - 1) == MicroBatch.IGNORE_INDEX) {
             length--;
         }
-        return length;
+        return new Sequence(start, length);
+    }
+
+    /** Whether the row is a single sequence, which needs no segmented attention. */
+    boolean isOneSequence() {
+        return segments.length == RowLayout.SEGMENT_VALUES;
     }
 
     /** Builds the packed single-row batch. */
@@ -85,8 +95,39 @@ record SharedPrompts(int[] sourceIndices, long[] segments) {
 
     /** The rotary position of each token. */
     int[] positionIds(MicroBatch batch) {
-        return Arrays.stream(sourceIndices)
-                .map(sourceIndex -> sourceIndex % batch.length())
-                .toArray();
+        int[] positionIds = batch.layout().positionIds();
+        return Arrays.stream(sourceIndices).map(index -> positionIds[index]).toArray();
+    }
+
+    private static final class Builder {
+        private final IntStream.Builder sourceIndices = IntStream.builder();
+        private final LongStream.Builder segments = LongStream.builder();
+        private int end;
+
+        void addGroup(List<Sequence> group, int prefixLength) {
+            int prefixStart = end;
+            append(group.get(0).start, prefixLength);
+            int prefixEnd = end;
+            for (Sequence sequence : group) {
+                append(sequence.start + prefixLength, sequence.length - prefixLength);
+            }
+            if (prefixStart < prefixEnd && prefixEnd < end) {
+                segments.add(0).add(prefixEnd).add(end).add(prefixStart).add(prefixEnd);
+            }
+        }
+
+        /** Appends tokens that attend causally to each other. */
+        private void append(int sourceIndex, int count) {
+            if (count > 0) {
+                IntStream.range(sourceIndex, sourceIndex + count).forEach(sourceIndices);
+                segments.add(0).add(end).add(end + count).add(end).add(end + count);
+                end += count;
+            }
+        }
+
+        SharedPrompts build() {
+            return new SharedPrompts(
+                    sourceIndices.build().toArray(), segments.build().toArray());
+        }
     }
 }

@@ -205,10 +205,14 @@ public final class SteelDecoder implements AutoCloseable {
         long targets = batch.validateAndCountTargets(network.spec.vocabSize(), loss.ignoreIndex());
         Cancellation cancellation = new Cancellation(cancelled);
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor h = network.hiddenStates(batch, weights, scope, cancellation);
-            Head.Pass pass = new Head.Pass(weights, h, network.targets(batch, scope), loss, cancellation);
-            boolean skipMasked = network.spec.hasLora() && loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0;
-            double sum = skipMasked ? network.head.lossSumOnTargets(pass, batch) : network.head.lossSum(pass);
+            Network.PreparedBatch prepared =
+                    network.prepareForLoss(batch, loss, targets, network.spec.hasLora(), scope);
+            DeviceTensor h =
+                    network.hiddenStates(prepared.batch(), prepared.positionInfo(), weights, scope, cancellation);
+            Head.Pass pass = new Head.Pass(weights, h, network.targets(prepared.batch(), scope), loss, cancellation);
+            double sum = prepared.targetTokens() == null
+                    ? network.head.lossSum(pass)
+                    : network.head.lossSumOnTargets(pass, prepared.targetTokens());
             return new MicroBatchLoss(loss.value(sum, targets), sum, targets);
         }
     }

@@ -46,14 +46,18 @@ final class TrainingPass implements AutoCloseable {
 
     MicroBatchLoss run(MicroBatch batch, CausalLmLoss loss, SectionListener listener) {
         long targets = batch.validateAndCountTargets(network.spec.vocabSize(), loss.ignoreIndex());
-        return run(batch, network.positionInfo(batch, scope), listener, (h, targetIds) -> {
+        Network.PreparedBatch prepared =
+                network.prepareForLoss(batch, loss, targets, network.skipsMaskedLogits(), scope);
+        return run(prepared.batch(), prepared.positionInfo(), listener, (h, targetIds) -> {
             Head.Pass pass = new Head.Pass(weights, h, targetIds, loss, cancellation);
             double tokenGradientScale = loss.tokenGradientScale(targets, gradientTarget.scale());
-            boolean skipMasked =
-                    loss.ignoreIndex() == MicroBatch.IGNORE_INDEX && targets > 0 && network.skipsMaskedLogits();
-            Head.Result result = skipMasked
+            Head.Result result = prepared.targetTokens() != null
                     ? network.head.forwardBackwardOnTargets(
-                            pass, batch, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate())
+                            pass,
+                            prepared.targetTokens(),
+                            tokenGradientScale,
+                            gradientTarget.gradBuffers(),
+                            gradientTarget.accumulate())
                     : network.head.forwardBackward(
                             pass, tokenGradientScale, gradientTarget.gradBuffers(), gradientTarget.accumulate());
             double value = loss.value(result.lossSum(), targets);

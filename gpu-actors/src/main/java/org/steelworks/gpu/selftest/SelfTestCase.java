@@ -36,7 +36,7 @@ public record SelfTestCase(
         GENERATION,
         /** The log-probabilities that evaluations and the server report. */
         SCORING,
-        /** DPO and GRPO with shared prompts. */
+        /** Attention to a shared prompt or prefix. */
         GROUPS
     }
 
@@ -76,7 +76,8 @@ public record SelfTestCase(
     /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
     public SelfTestCase withArithmetic(Arithmetic runArithmetic) {
         Set<Pass> all = EnumSet.copyOf(passes);
-        if (passes.contains(Pass.WEIGHTED) && runArithmetic.sharesPrompts()) {
+        if ((passes.contains(Pass.WEIGHTED) && runArithmetic.sharesPrompts())
+                || (passes.contains(Pass.EXAMPLES) && runArithmetic.sharesExamplePrefixes())) {
             all.add(Pass.GROUPS);
         }
         return new SelfTestCase(name, table, precision, all, runArithmetic);

@@ -332,7 +332,7 @@ public final class RunDevice implements AutoCloseable {
             return grpo.reward(samples, weights, cancelled);
         }
         MicroBatch batch = hasLossMask
-                ? MicroBatch.ofRows(samples, validationSequences)
+                ? MicroBatch.ofExamples(samples, validationSequences)
                 : MicroBatch.ofBlocks(samples, validationSequences, samples.length / validationSequences - 1);
         weights.load();
         return decoder.loss(batch, weights, validationLoss, cancelled).value();

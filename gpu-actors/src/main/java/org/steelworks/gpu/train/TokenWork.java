@@ -22,10 +22,14 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
             BooleanSupplier cancelled) {
         int batch = sampleIndices.length;
         boolean isSft = setup.objective() != null;
-        MicroBatch rows =
-                isSft ? MicroBatch.ofRows(samples, batch) : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
-        // Only LoRA runs drop the padding. Other runs keep it, so that their recorded steps replay bit-exactly.
-        if (isSft && setup.model().hasLora() && !decoder.mixesPositions()) {
+        MicroBatch rows = isSft
+                ? MicroBatch.ofExamples(samples, batch)
+                : MicroBatch.ofBlocks(samples, batch, setup.sequenceLength());
+        // Older LoRA runs drop the padding here. In newer runs, the decoder lays out the examples.
+        if (isSft
+                && !setup.arithmetic().sharesExamplePrefixes()
+                && setup.model().hasLora()
+                && !decoder.mixesPositions()) {
             rows = rows.packIntoOneRow();
         }
         MicroBatchLoss result = decoder.forwardBackward(

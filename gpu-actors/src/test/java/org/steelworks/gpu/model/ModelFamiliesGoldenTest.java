@@ -26,6 +26,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.SharedPrefixPasses;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
@@ -118,6 +119,10 @@ class ModelFamiliesGoldenTest {
                 checkCpuDecoder(weights);
                 FlatVectors plain = gradient(decoder, weights, BATCH_SIZE, 0);
                 checkGradient("gradient", plain);
+                checkGradient(
+                        "gradient with shared prefixes",
+                        SharedPrefixPasses.run(decoder, deviceWeights, ids, SEQUENCE_LENGTH)
+                                .getValue());
                 checkGradient("gradient of a packed row", gradient(decoder, weights, 1, 0));
                 assertThat(gradient(decoder, weights, BATCH_SIZE, table.spec().layers())
                                 .buffers())

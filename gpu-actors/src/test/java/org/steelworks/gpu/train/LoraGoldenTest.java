@@ -33,6 +33,7 @@ import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.InMemoryWeights;
 import org.steelworks.gpu.fixture.OnDevice;
+import org.steelworks.gpu.fixture.SharedPrefixPasses;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -224,6 +225,12 @@ class LoraGoldenTest {
             Map.Entry<Double, FlatVectors> unpacked =
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, ROWS), precision, 0);
             checkGradient("gradient", unpacked);
+            try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
+                    DeviceVectors baseWeights = decoder.bind(base);
+                    DeviceVectors weights = decoder.bind(adapter)) {
+                weights.attachToBase(baseWeights);
+                checkGradient("gradient with shared prefixes", SharedPrefixPasses.run(decoder, weights, ids, LENGTH));
+            }
             checkGradient(
                     "gradient of a packed row",
                     gradient(library, base, adapter, MicroBatch.ofRows(tokens, 1), precision, 0));

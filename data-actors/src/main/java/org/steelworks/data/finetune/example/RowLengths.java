@@ -11,9 +11,9 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * The distribution of sequence (row) lengths in a fine-tuning run. A micro-batch is padded to its longest row, so time
- * and memory depend on these lengths rather than on {@code data.sequence_length}. A preference pair counts as one row
- * with the length of its longer sequence.
+ * The distribution of sequence (row) lengths in a fine-tuning run. Time and memory depend on these
+ * lengths rather than on {@code data.sequence_length}. A preference pair counts as one row with the length of its
+ * longer sequence.
  */
 public final class RowLengths {
     /**
@@ -26,6 +26,7 @@ public final class RowLengths {
     private final NavigableMap<Integer, Double> weightByLength = new TreeMap<>();
 
     private final List<Long> sourceRows = new ArrayList<>();
+    private final SftTokenCounts sftTokens = new SftTokenCounts();
     private long rows;
     private boolean fullyRead = true;
     private long pairs;
@@ -90,8 +91,11 @@ public final class RowLengths {
                                         .mapToInt(row -> row.length)
                                         .max()
                                         .orElseThrow());
+                        RowLengths split = isValidation ? splits.validation : splits.train;
                         if (rows.size() == 2) {
-                            (isValidation ? splits.validation : splits.train).addPair(rows.get(0), rows.get(1));
+                            split.addPair(rows.get(0), rows.get(1));
+                        } else {
+                            split.sftTokens.add(rows.get(0));
                         }
                     }
                 }
@@ -153,6 +157,11 @@ public final class RowLengths {
     /** Returns the mean combined length of the chosen and rejected answers in tokens, or 0 if there are no pairs. */
     public double meanAnswerTokens() {
         return (double) answerTokens / Math.max(1, pairs);
+    }
+
+    /** The token counts of the examples that are not preference pairs. */
+    public SftTokenCounts sftTokens() {
+        return sftTokens;
     }
 
     /** The number of rows of each source, extrapolated if it was only partly read. */

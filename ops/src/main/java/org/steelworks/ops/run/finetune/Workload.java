@@ -88,9 +88,18 @@ public record Workload(
                 padded(run, validation.expectedMaxLength(train.microBatch())),
                 (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
                 run.objective().kind() != RunKind.DPO
-                        ? ThroughputPlan.ComputedFractions.ALL
+                        ? sftFractions(run, length, rows)
                         : sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens()),
                 rows.sourceRows());
+    }
+
+    private static ThroughputPlan.ComputedFractions sftFractions(RunSpec.Training run, int length, RowLengths rows) {
+        double padded = (double) run.train().microBatch() * length;
+        double tokens = run.train().microBatch() * rows.expectedMaxLength(1);
+        boolean sharesPrefix = !run.model().spec().feedForward().mixesPositions();
+        return new ThroughputPlan.ComputedFractions(
+                sharesPrefix ? rows.sftTokens().layerPositions(tokens) / padded : 1,
+                rows.sftTokens().headPositions(tokens) / padded);
     }
 
     /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
