@@ -11,6 +11,7 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExamplePreview;
 import org.steelworks.data.finetune.example.RowsRequest;
+import org.steelworks.data.finetune.example.SftTokenCounts;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.tokens.Tokenizer;
@@ -20,8 +21,9 @@ import org.steelworks.text.tokens.Tokenizer;
  *
  * @param sortedLengths the lengths in ascending order; a preference pair counts its longer side
  * @param meanTargetTokens the mean number of tokens that count in the loss
+ * @param sharedPrefix the number of leading tokens that SFT computes once per micro-batch
  */
-record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens) {
+record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int sharedPrefix) {
     private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
@@ -36,6 +38,7 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens) {
                 limited.referenceAnswerRule());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
+        SftTokenCounts counts = new SftTokenCounts();
         ExamplePreview view = new ExamplePreview(request);
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             view.forEach(tokenizer, example -> {
@@ -43,6 +46,7 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens) {
                         .mapToInt(row -> row.length)
                         .max()
                         .orElseThrow());
+                example.rows().forEach(counts::add);
                 answers.accept((int) Arrays.stream(example.rows().get(0))
                         .filter(MarkedToken::isTarget)
                         .count());
@@ -56,7 +60,7 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens) {
                                     : view.rejectionReason()));
         }
         Collections.sort(lengths);
-        return new ExampleLengths(lengths, answers.getAverage());
+        return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix());
     }
 
     double mean() {

@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.finetune;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -47,6 +48,12 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** GPUs need large micro-batches to amortize the kernel launch overhead. */
     private static final int GPU_MICRO_BATCH_TOKENS = 8192;
 
+    /** From this length on, the copies of a shared prefix would leave room for few examples in a packed sequence. */
+    private static final int LONG_PREFIX_TOKENS = 48;
+
+    /** The time of a pass with activation checkpointing, relative to one without. */
+    private static final double CHECKPOINTING_COST = 1.5;
+
     /** Examples up to this length are never left out as outliers. */
     private static final int ALWAYS_KEPT_TOKENS = 256;
 
@@ -83,8 +90,13 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param examples the number of training examples, or of blocks for documents
      * @param lengths the token counts of a sample of the examples, ascending
      * @param answerTokens the mean answer length
+     * @param sharedPrefix the number of leading tokens that all examples have in common
      */
-    record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
+    record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens, int sharedPrefix) {
+        Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
+            this(kind, examples, lengths, answerTokens, 0);
+        }
+
         int lengthQuantile(double quantile) {
             return lengths.get((int) Math.ceil(quantile * lengths.size()) - 1);
         }
@@ -138,7 +150,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
                 && methodChoice.lora()
-                && totalExamples * meanLength() > MAX_LORA_TOKENS
+                && totalExamples * (meanLength() - data.sharedPrefix()) > MAX_LORA_TOKENS
                 && fits(machine, minMemoryShape(false))) {
             methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
         }
@@ -271,10 +283,38 @@ record FinetuneRule(Model model, Data data, Method method) {
         Stream<StepConfig> preferredShapes = machine.gpus() == 0
                 ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
                 : gpuShapes(singleRow, machine.gpus());
+        if (hasLongPrefix()) {
+            preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
+        }
         return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
                 .orElseThrow(() -> outOfMemoryError(machine, lora, false));
+    }
+
+    private boolean hasLongPrefix() {
+        return data.kind() == RunKind.SFT
+                && model.dense()
+                && data.sharedPrefix() >= Math.max(LONG_PREFIX_TOKENS, meanLength() / 4);
+    }
+
+    /**
+     * Returns candidate shapes for examples with a long shared prefix, fastest first. A micro-batch computes the prefix
+     * once, so it takes many examples, one per row. If there is enough data, the batch grows until its examples cost
+     * about as much as the prefix.
+     */
+    private Stream<StepConfig> longPrefixShapes(boolean lora, int batchSize, int gpus) {
+        double prefix = data.sharedPrefix();
+        double ownTokens = meanLength() - prefix;
+        int largestBatch = batchSize(maxEpochs() * (double) data.examples());
+        int rows = Math.max(batchSize, Math.min(largestBatch, Integer.highestOneBit((int) (prefix / ownTokens))));
+        double tokenLimit = Math.max(4 * prefix, gpus == 0 ? MICRO_BATCH_TOKENS : GPU_MICRO_BATCH_TOKENS);
+        int maxMicroBatch = Math.min(rows / Integer.highestOneBit(Math.max(1, gpus)), (int) (tokenLimit / ownTokens));
+        return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), size -> size > 0, size -> size / 2)
+                .flatMap(size -> Stream.of(false, true)
+                        .map(checkpointing -> new StepConfig(lora, maxLength(), rows, size, false, checkpointing)))
+                .sorted(Comparator.comparingDouble(shape -> (ownTokens + prefix / shape.microBatch())
+                        * (shape.activationCheckpointing() ? CHECKPOINTING_COST : 1)));
     }
 
     /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */

@@ -296,7 +296,12 @@ final class Planner implements FinetuneRule.Machine {
         FinetuneRule rule = rule(
                 model,
                 trainedOnChatTokens,
-                new FinetuneRule.Data(kind, split.train(), lengths.sortedLengths(), lengths.meanTargetTokens()));
+                new FinetuneRule.Data(
+                        kind,
+                        split.train(),
+                        lengths.sortedLengths(),
+                        lengths.meanTargetTokens(),
+                        lengths.sharedPrefix()));
         if (kind == RunKind.GRPO) {
             chooseSampling(rule.maxLength(), lengths);
         }

@@ -54,6 +54,33 @@ class FinetuneRuleTest {
                 .isBetween(0.8 * budgetSeconds, budgetSeconds - 20);
     }
 
+    /** Has memory for the given number of rows, or for four times as many with activation checkpointing. */
+    private record RowLimit(int rows, int gpus) implements FinetuneRule.Machine {
+        @Override
+        public double stepSeconds(FinetuneRule.StepConfig shape) {
+            return 5;
+        }
+
+        @Override
+        public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
+            boolean fits = shape.microBatch() <= rows * (shape.activationCheckpointing() ? 4 : 1);
+            return MemoryShortage.onHost(fits ? 0 : 2 * GIB, GIB, "this machine");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"32, 0, 16, false", "2, 0, 8, true", "32, 2, 8, false"})
+    void shouldPutManyExamplesWithALongSystemPromptIntoOneMicroBatch(
+            int rowLimit, int gpus, int microBatch, boolean checkpointing) {
+        FinetuneRule.Data data = new FinetuneRule.Data(RunKind.SFT, 5000, Collections.nCopies(5000, 630), 5, 600);
+
+        FinetuneRule.Choice choice =
+                new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA).choose(new RowLimit(rowLimit, gpus), 600, 20);
+
+        assertThat(choice.shape())
+                .isEqualTo(new FinetuneRule.StepConfig(true, 630, 16, microBatch, false, checkpointing));
+    }
+
     @Test
     void shouldEndEarlyWithFewExamples() {
         FinetuneRule.Choice choice = rule(SMALL, 8, Collections.nCopies(8, 50)).choose(new Laptop(16 * GIB), 600, 20);
