@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -30,14 +31,30 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
 
     private static final String GENERATION_CONFIG_FILE = "generation_config.json";
     private static final String EOS_KEY = "eos_token_id";
+    private static final String CLASSES_KEY = "steelworks_classes";
 
     /**
      * The chat format that a model was fine-tuned with.
      *
      * @param template the Jinja chat template
      * @param endToken the token that ends a response
+     * @param classes the fixed set of answers in the training data, or empty if they were free text
      */
-    public record Chat(String template, String endToken, int endTokenId) {}
+    public record Chat(String template, String endToken, int endTokenId, List<String> classes) {}
+
+    /** Returns the classes that an export records, or an empty list if it has none. */
+    public static List<String> classes(Path folder) throws IOException {
+        Path file = folder.resolve(GENERATION_CONFIG_FILE);
+        JsonNode recorded = object(file).path(CLASSES_KEY);
+        List<String> classes = new ArrayList<>();
+        recorded.forEach(name -> classes.add(name.isTextual() ? name.textValue() : ""));
+        if (!recorded.isMissingNode()
+                && (!recorded.isArray() || classes.stream().anyMatch(String::isBlank))) {
+            throw new FormatException(
+                    file + ": " + CLASSES_KEY + " must be a list of non-empty strings; correct or remove it");
+        }
+        return classes;
+    }
 
     /** Returns the end-of-response token if the folder is an export of a fine-tuned model. */
     public static Optional<String> endToken(Path folder) throws IOException {
@@ -57,6 +74,8 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
         ObjectNode generationConfig = object(folder.resolve(GENERATION_CONFIG_FILE));
         // with this key, some versions of transformers replace the settings by those of config.json
         generationConfig.remove("_from_model_config");
+        // A model that is trained from this one must not inherit its classes.
+        generationConfig.remove(CLASSES_KEY);
         ObjectNode config = object(folder.resolve("config.json"));
         for (String key : List.of("bos_token_id", EOS_KEY, "pad_token_id")) {
             if (!generationConfig.hasNonNull(key) && config.hasNonNull(key)) {
@@ -83,6 +102,9 @@ public record InferenceDefaults(Chat chat, ObjectNode generationConfig) {
         ObjectNode settings = generationConfig == null ? defaults : generationConfig.deepCopy();
         if (chat == null) {
             return settings;
+        }
+        if (!chat.classes().isEmpty()) {
+            chat.classes().forEach(settings.putArray(CLASSES_KEY)::add);
         }
         JsonNode configuredEos = settings.path(EOS_KEY);
         ArrayNode eosIds = settings.arrayNode();

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -16,6 +17,10 @@ import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.ChatTemplate;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.Reasoning;
+import org.steelworks.text.chat.sample.PieceEncoder;
+import org.steelworks.text.chat.sample.SampleRule;
+import org.steelworks.text.chat.sample.TextSample;
+import org.steelworks.text.chat.sample.UnlearnableAnswer;
 import org.steelworks.text.chat.template.value.MarkedText;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -103,6 +108,28 @@ public final class ChatPrompt {
      */
     public int[] ids(ChatRequest request) {
         return tokenizer.encodeChat(render(request), renderer.tokens());
+    }
+
+    /**
+     * Returns the tokens that fine-tuning trains on if this answer follows the request. They include the end token, and
+     * what the template writes before the answer, such as a space or an empty reasoning block.
+     *
+     * @throws RefusedConversation if the template cannot render the answer after the request
+     */
+    public int[] answerIds(ChatRequest request, ChatMessage answer) {
+        List<ChatMessage> messages = new ArrayList<>(request.messages());
+        messages.add(answer);
+        try {
+            ChatRequest adapted = renderer.adapt(new ChatRequest(messages, request.tools(), request.options()));
+            TextSample sample = new SampleRule(renderer)
+                    .firstSample(adapted, List.of(adapted.messages().size() - 1));
+            TextSample.Span target = sample.targets().get(0);
+            return new PieceEncoder(text -> tokenizer.encodeChat(text, renderer.tokens()), renderer.tokens())
+                    .encode(sample.text(), target.start(), target.end())
+                    .ids();
+        } catch (UnknownConstruct | UnlearnableAnswer e) {
+            throw new RefusedConversation("the model's chat template cannot render an answer here: " + e.getMessage());
+        }
     }
 
     /** Whether the template ends the prompt of this request inside a reasoning block. */

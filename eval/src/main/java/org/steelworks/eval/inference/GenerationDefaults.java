@@ -22,6 +22,9 @@ public record GenerationDefaults(
     private static final String FILE = "generation_config.json";
     private static final int DEFAULT_TOP_K = 50;
 
+    /** Greedy decoding without a repetition penalty. */
+    public static final GenerationDefaults GREEDY = new GenerationDefaults(false, 1, 0, 1, 0, 1);
+
     /**
      * A request's sampling options. Empty options take the model's defaults.
      *

@@ -57,9 +57,7 @@ public final class GenerationQueue implements AutoCloseable {
             active.add(this);
             try {
                 ensureCapacity.accept(BatchGenerator.capacity(limits.size().spec(), job.prompt.length, maxTokens));
-                Generator.Request request =
-                        new Generator.Request(maxTokens, job.settings.sampling(), job.settings.stopIds());
-                generator.add(job.prompt, request, this, cancelled);
+                generator.add(job.prompt, job.settings.newRequest(maxTokens), this, cancelled);
             } catch (RuntimeException e) {
                 onFailure(e);
             }

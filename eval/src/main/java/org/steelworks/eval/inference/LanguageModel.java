@@ -281,6 +281,16 @@ public final class LanguageModel implements AutoCloseable {
         templateOverride = Optional.of(TemplateRule.plain(tokenizer()));
     }
 
+    /** Switches to another chat template. Call this before sharing the model with another thread. */
+    public void useTemplate(ChatTemplateText template) {
+        templateOverride = Optional.of(template);
+    }
+
+    /** The fixed set of answers that the model was fine-tuned on, or empty if it has none. */
+    public List<String> classes() {
+        return trainedPrompt.map(TrainedChatFormat::classes).orElse(List.of());
+    }
+
     /** The Jinja source of {@link #chat}, or empty if neither training nor the tokenizer provides one. */
     public Optional<ChatTemplateText> chatTemplate() throws IOException {
         return templateOverride.isPresent() ? templateOverride : template(tokenizer(), trainedPrompt);

@@ -3,13 +3,16 @@ package org.steelworks.eval.inference;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.gpu.generate.TokenFilter;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -20,10 +23,21 @@ public record TextGenerator(LanguageModel model) {
      *
      * @param maxNewTokens the maximum number of tokens to generate
      * @param stopIds the tokens that end generation
+     * @param filters gives each sequence its own filter, for constrained decoding
      */
-    public record Settings(int maxNewTokens, Sampling sampling, Set<Integer> stopIds) {
+    public record Settings(
+            int maxNewTokens, Sampling sampling, Set<Integer> stopIds, Optional<Supplier<TokenFilter>> filters) {
         public Settings {
             stopIds = Set.copyOf(stopIds);
+        }
+
+        /** Creates settings for unconstrained decoding. */
+        public Settings(int maxNewTokens, Sampling sampling, Set<Integer> stopIds) {
+            this(maxNewTokens, sampling, stopIds, Optional.empty());
+        }
+
+        Generator.Request newRequest(int maxTokens) {
+            return new Generator.Request(maxTokens, sampling, stopIds, -1, -1, filters.map(Supplier::get));
         }
     }
 
@@ -130,8 +144,7 @@ public record TextGenerator(LanguageModel model) {
             int[] prompt, Settings settings, Generator.TokenListener listener, BooleanSupplier cancelled)
             throws IOException {
         checkIds(prompt);
-        Generator.Request request =
-                new Generator.Request(settings.maxNewTokens(), settings.sampling(), settings.stopIds());
+        Generator.Request request = settings.newRequest(settings.maxNewTokens());
 
         Completion completion = model.generate(prompt, request, listener, cancelled);
         int[] ids = completion.ids();

@@ -2,11 +2,13 @@ package org.steelworks.eval.inference;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
@@ -24,11 +26,24 @@ import org.steelworks.text.tokens.Tokenizer;
  *
  * @param template the chat template used in training, with its default system message
  * @param generation the starting model's generation settings, or null if that model was pretrained with Steelworks
+ * @param classes the fixed set of answers in the training data, or empty if they were free text
  */
-public record TrainedChatFormat(ChatTemplateText template, ObjectNode generation) {
+public record TrainedChatFormat(
+        ChatTemplateText template,
+        ObjectNode generation,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> classes) {
     private static final String EXAMPLES = "examples";
     private static final String FILE = "prompt.json";
     private static final String RECIPE = "recipe.resolved.yaml";
+
+    public TrainedChatFormat {
+        classes = classes == null ? List.of() : List.copyOf(classes);
+    }
+
+    /** Creates a format without classes. */
+    public TrainedChatFormat(ChatTemplateText template, ObjectNode generation) {
+        this(template, generation, List.of());
+    }
 
     /**
      * Reads a model's prompt format, or returns empty if the model was not fine-tuned with Steelworks.
@@ -44,7 +59,9 @@ public record TrainedChatFormat(ChatTemplateText template, ObjectNode generation
             }
             ObjectNode generation = InferenceDefaults.readGenerationConfig(
                     model.huggingFaceDir().get());
-            return ChatTemplateText.in(tokenizer).map(template -> new TrainedChatFormat(template, generation));
+            List<String> classes =
+                    InferenceDefaults.classes(model.huggingFaceDir().get());
+            return ChatTemplateText.in(tokenizer).map(template -> new TrainedChatFormat(template, generation, classes));
         }
         Optional<Path> tokenizer = model.tokenizer().or(() -> Optional.ofNullable(tokenizerOverride));
         return tokenizer.isEmpty() ? Optional.empty() : ofRun(tokenizer.get().toAbsolutePath(), true);
@@ -120,7 +137,8 @@ public record TrainedChatFormat(ChatTemplateText template, ObjectNode generation
                     .orElseThrow(() -> new IOException(loadedTokenizer + " lacks the token that ends an answer in "
                             + template.where() + ": give the tokenizer that the model was trained with"));
             String token = loadedTokenizer.decode(new int[] {endToken}, false);
-            return new InferenceDefaults(new InferenceDefaults.Chat(template.text(), token, endToken), generation);
+            return new InferenceDefaults(
+                    new InferenceDefaults.Chat(template.text(), token, endToken, classes), generation);
         }
     }
 }

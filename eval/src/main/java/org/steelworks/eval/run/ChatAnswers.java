@@ -143,26 +143,25 @@ final class ChatAnswers {
             if (budget.hasReasoning() && !allowReasoning) {
                 generate(question, true, line, queue, sink);
             } else {
-                putResponse(question, settings, completion.ids(), line);
+                int[] ids = completion.ids();
+                boolean ended = ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]);
+                putResponse(question, settings.maxNewTokens(), generator.text(ids), ended, line);
+                if (question.endsInReasoningBlock) {
+                    line.put(STARTS_IN_REASONING, true);
+                }
                 sink.accept(line);
             }
         });
     }
 
-    private void putResponse(Prompt question, TextGenerator.Settings settings, int[] ids, ObjectNode line)
-            throws IOException {
+    /** @param ended false if a token limit cut off the response */
+    static void putResponse(Prompt question, int maxTokens, String response, boolean ended, ObjectNode line) {
         ObjectNode arguments = line.putObject("arguments").putObject("gen_args_0");
         arguments.put("arg_0", question.text);
-        arguments
-                .putObject("arg_1")
-                .put("max_gen_toks", settings.maxNewTokens())
-                .put("do_sample", false);
-        line.putArray("resps").addArray().add(generator.text(ids));
-        if (question.endsInReasoningBlock) {
-            line.put(STARTS_IN_REASONING, true);
-        }
+        arguments.putObject("arg_1").put("max_gen_toks", maxTokens).put("do_sample", false);
+        line.putArray("resps").addArray().add(response);
         line.put("question_cut", question.truncated);
-        line.put(CUT_OFF, ids.length > 0 && settings.stopIds().contains(ids[ids.length - 1]) ? 0.0 : 1.0);
+        line.put(CUT_OFF, ended ? 0.0 : 1.0);
     }
 
     /**

@@ -207,8 +207,10 @@ public final class EvalRun {
             }
             case EXAMPLES -> {
                 ExampleReward reward = spec.promptOptions().reward();
-                CustomExamples examples = CustomExamples.read(customDataPath(task), reward, spec.limit(), skipped);
-                yield model -> List.of(new ExamplesRun(examples, model, reward, mappers));
+                ExampleOptions options = spec.promptOptions().examples();
+                CustomExamples examples =
+                        CustomExamples.read(customDataPath(task), options.columns(), reward, spec.limit(), skipped);
+                yield model -> List.of(new ExamplesRun(examples, model, reward, options, mappers));
             }
         };
     }
@@ -334,6 +336,9 @@ public final class EvalRun {
         arguments.put("prompt_mappers", String.join(",", spec.promptMappers()));
         if (spec.promptOptions().thinking() != Thinking.AUTO) {
             arguments.put("thinking", spec.promptOptions().thinking().key());
+        }
+        if (spec.promptOptions().examples().classes()) {
+            arguments.put("classes", "true");
         }
         return arguments;
     }

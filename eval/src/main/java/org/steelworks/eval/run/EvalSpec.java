@@ -61,6 +61,13 @@ public record EvalSpec(
             throw new IllegalArgumentException(
                     "a reward scores only the task examples: add that task, or leave out the reward");
         }
+        if (!promptOptions.examples().equals(ExampleOptions.DEFAULT) && !tasks.contains(EvalTask.EXAMPLES)) {
+            throw new IllegalArgumentException(
+                    "--prompt, --answer and --classes apply only to the task examples: add that task, or omit them");
+        }
+        if (promptOptions.examples().classes() && !(promptOptions.reward() instanceof ExactMatch)) {
+            throw new IllegalArgumentException("--classes scores exact matches: omit --reward or --classes");
+        }
     }
 
     /** Creates a spec without a base model override. */

@@ -20,6 +20,7 @@ import org.steelworks.eval.task.reward.ExampleReward;
  * @param split the split to evaluate, or empty for the default
  * @param reward scores the answers to user-supplied examples. Its creator must close it.
  * @param thinking the thinking mode of all chat prompts
+ * @param examples how user-supplied examples are read and answered
  */
 public record PromptOptions(
         boolean chat,
@@ -29,7 +30,8 @@ public record PromptOptions(
         Style style,
         String split,
         ExampleReward reward,
-        Thinking thinking) {
+        Thinking thinking,
+        ExampleOptions examples) {
     /** The defaults: CMMLU by letter likelihood, no chain of thought, all subjects. */
     public static final PromptOptions DEFAULT = new PromptOptions(false, false, false);
 
@@ -61,7 +63,8 @@ public record PromptOptions(
                 style,
                 split,
                 new ExactMatch(),
-                Thinking.AUTO);
+                Thinking.AUTO,
+                ExampleOptions.DEFAULT);
     }
 
     /** Creates options with Steel-LLM's prompt style and the default split. */

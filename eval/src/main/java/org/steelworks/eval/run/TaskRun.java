@@ -33,7 +33,7 @@ interface TaskRun extends AutoCloseable {
     /** Aggregates the ordered result records of all samples into the task's score. */
     TaskScore score(List<ObjectNode> samples);
 
-    /** An optional one-sentence note about the samples for the user. */
+    /** An optional note about the samples for the user. */
     default Optional<String> note(List<ObjectNode> samples) {
         return Optional.empty();
     }

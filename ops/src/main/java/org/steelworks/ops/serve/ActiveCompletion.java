@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.GenerationListener;
@@ -108,7 +109,7 @@ final class ActiveCompletion {
                 params.topLogprobs(),
                 includePromptLogprobs ? params.topLogprobs() : -1,
                 params.grammars().isEmpty()
-                        ? Optional.empty()
+                        ? params.classes().map(ClassTrie::newFilter)
                         : Optional.of(new GrammarFilter(params.grammars(), model, stopIds)));
         GenerationListener listener = includePromptLogprobs ? new EchoListener(choice, prompt) : choice;
         try {

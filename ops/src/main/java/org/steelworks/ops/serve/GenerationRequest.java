@@ -2,6 +2,7 @@ package org.steelworks.ops.serve;
 
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.text.grammar.Automaton;
 
 /**
@@ -13,6 +14,7 @@ import org.steelworks.text.grammar.Automaton;
  * @param maxTokens the maximum number of new tokens, per prompt
  * @param chat whether the output is a new message instead of a continuation of the prompt
  * @param grammars the grammars that every choice must match
+ * @param classes the only answers that a choice may give, if the server constrains them
  * @param reasoning empty if reasoning is treated like any other text
  */
 record GenerationRequest(
@@ -24,6 +26,7 @@ record GenerationRequest(
         boolean chat,
         ToolOptions tools,
         List<Automaton> grammars,
+        Optional<ClassTrie> classes,
         Optional<ReasoningOptions> reasoning) {
     /** Returns the total number of choices. The choices of one prompt have consecutive indices. */
     int choiceCount() {

@@ -42,13 +42,14 @@ final class ModelRegistry implements AutoCloseable {
     record ModelLocation(String name, Path path, Path tokenizer, Path base) {}
 
     /**
-     * The resource limits for serving.
+     * The resource limits and options for serving.
      *
      * @param memoryBytes the bytes available for all weights and KV caches
      * @param slots the maximum number of concurrent sequences per model
      * @param maxQueuedRequests the maximum number of queued requests per model
+     * @param classes whether chat answers are constrained to each model's classes
      */
-    record Settings(ModelDevice device, long memoryBytes, int slots, int maxQueuedRequests) {}
+    record Settings(ModelDevice device, long memoryBytes, int slots, int maxQueuedRequests, boolean classes) {}
 
     private static final class ModelEntry {
         private final ModelLocation location;
@@ -196,7 +197,7 @@ final class ModelRegistry implements AutoCloseable {
             entry.step = newestStep(location);
             long[] requiredBytes = new long[1];
             ModelChoice choice = new ModelChoice(location.path, location.tokenizer, location.base, Thinking.AUTO);
-            ServedModel model = ServedModel.load(choice, settings.device, this::limits, size -> {
+            ServedModel model = ServedModel.load(choice, settings.device, settings.classes, this::limits, size -> {
                 requiredBytes[0] = unsharedBytes(location.name, size);
                 evictUntilFits(location.name, requiredBytes[0], size.shared());
             });

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.grammar.Automaton;
@@ -40,7 +41,16 @@ final class RequestParser {
                 .map(prompt -> MaxTokensRule.of(prompt.length, model.contextLength(), requestedTokens, "prompt"))
                 .toList();
         return new GenerationRequest(
-                prompts, sampling, topLogprobs, echo, maxTokens, false, ToolOptions.NONE, List.of(), Optional.empty());
+                prompts,
+                sampling,
+                topLogprobs,
+                echo,
+                maxTokens,
+                false,
+                ToolOptions.NONE,
+                List.of(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static Set<String> neutralBestOfValues(SamplingParams sampling) {
@@ -74,7 +84,15 @@ final class RequestParser {
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
         int[] prompt = model.encodePrompt(conversation);
         int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.maxTokens(), "messages");
-        boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText();
+        Optional<ClassTrie> classes = model.classesAfter(conversation);
+        if (classes.isPresent() && (!grammar.allowsText() || !tools.callable().isEmpty())) {
+            String field = tools.callable().isEmpty() ? "response_format" : "tools";
+            throw ApiError.unsupported(
+                    field,
+                    "this server answers only with the model's classes: omit " + field
+                            + ", or start the server without --classes");
+        }
+        boolean separate = output == ReasoningOutput.SEPARATE || !grammar.allowsText() || classes.isPresent();
         Optional<ReasoningOptions> reasoning = Optional.empty();
         List<Grammar> grammars = List.of();
         if (separate || !tools.callable().isEmpty()) {
@@ -94,6 +112,7 @@ final class RequestParser {
                 grammars.stream()
                         .map(outputGrammar -> new Automaton(outputGrammar, model.trie()))
                         .toList(),
+                classes,
                 reasoning);
     }
 

@@ -11,6 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.steelworks.eval.classify.ClassConstraint;
+import org.steelworks.eval.classify.ClassTrie;
 import org.steelworks.eval.inference.ChatPrompt;
 import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.eval.inference.LanguageModel;
@@ -41,10 +43,18 @@ final class ServedModel implements AutoCloseable {
     /** Why chat is unsupported, or empty if it is supported. */
     private final String chatUnsupportedReason;
 
+    private final Optional<ClassConstraint> classes;
+
     private TokenTrie trie;
 
-    private ServedModel(LanguageModel model, SharedGenerator generator, GenerationDefaults defaults, int contextLength)
+    private ServedModel(
+            LanguageModel model,
+            SharedGenerator generator,
+            GenerationDefaults defaults,
+            int contextLength,
+            boolean usesClasses)
             throws IOException {
+        this.classes = usesClasses ? Optional.of(ClassConstraint.of(model)) : Optional.empty();
         this.model = model;
         this.contextLength = contextLength;
         this.generator = generator;
@@ -71,6 +81,7 @@ final class ServedModel implements AutoCloseable {
     static ServedModel load(
             ModelChoice choice,
             ModelDevice device,
+            boolean usesClasses,
             Function<ModelSize, SharedGenerator.Limits> limits,
             Consumer<ModelSize> reserveMemory)
             throws IOException {
@@ -83,8 +94,9 @@ final class ServedModel implements AutoCloseable {
                 return new ServedModel(
                         model,
                         generator,
-                        GenerationDefaults.of(choice.path(), choice.base()),
-                        KvCacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()));
+                        usesClasses ? GenerationDefaults.GREEDY : GenerationDefaults.of(choice.path(), choice.base()),
+                        KvCacheRule.maxContextLength(model.size(), generatorLimits.kvCacheBudgetBytes()),
+                        usesClasses);
             } catch (IOException | RuntimeException e) {
                 generator.close();
                 throw e;
@@ -144,6 +156,15 @@ final class ServedModel implements AutoCloseable {
             throw ApiError.invalid("messages", "the model's chat template refuses these messages: " + e.getMessage());
         } catch (IllegalArgumentException e) {
             throw ApiError.invalid("messages", "these messages cannot be read: " + e.getMessage());
+        }
+    }
+
+    /** Returns the answers that may follow a conversation, or empty if the server does not constrain them to classes. */
+    Optional<ClassTrie> classesAfter(ChatRequest conversation) {
+        try {
+            return classes.map(constraint -> constraint.after(conversation));
+        } catch (RefusedConversation e) {
+            throw ApiError.invalid("messages", "no class can follow these messages: " + e.getMessage());
         }
     }
 

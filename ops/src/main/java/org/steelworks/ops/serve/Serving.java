@@ -30,6 +30,7 @@ public final class Serving implements AutoCloseable {
      * @param maxQueued the maximum number of queued sequences per model
      * @param allowedHosts {@code Host} header values besides localhost that are accepted on a loopback address
      * @param base overrides the base model of every adapter, or null
+     * @param classes whether chat answers are constrained to each model's classes
      */
     public record Options(
             List<String> models,
@@ -44,7 +45,8 @@ public final class Serving implements AutoCloseable {
             int maxQueued,
             List<String> allowedHosts,
             ReasoningOutput reasoning,
-            Path base) {
+            Path base,
+            boolean classes) {
         /** Creates options with inline reasoning, no additional hosts and no base override. */
         public Options(
                 List<String> models,
@@ -70,7 +72,8 @@ public final class Serving implements AutoCloseable {
                     maxQueued,
                     List.of(),
                     ReasoningOutput.INLINE,
-                    null);
+                    null,
+                    false);
         }
     }
 
@@ -98,7 +101,8 @@ public final class Serving implements AutoCloseable {
         }
         ModelRegistry registry = new ModelRegistry(
                 locations(options.models, options.tokenizer, options.base),
-                new ModelRegistry.Settings(options.device, options.memory, options.slots, options.maxQueued));
+                new ModelRegistry.Settings(
+                        options.device, options.memory, options.slots, options.maxQueued, options.classes));
         ActorSystem<Void> system = null;
         try {
             registry.lease(null).toCompletableFuture().join().close();

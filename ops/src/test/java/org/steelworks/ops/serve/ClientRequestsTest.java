@@ -62,7 +62,8 @@ class ClientRequestsTest {
                 16,
                 List.of("Host.Docker.Internal"),
                 ReasoningOutput.INLINE,
-                null));
+                null,
+                false));
     }
 
     @AfterAll

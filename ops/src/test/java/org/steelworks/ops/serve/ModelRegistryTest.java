@@ -25,7 +25,7 @@ class ModelRegistryTest {
                 new ModelRegistry.ModelLocation("b", TinyLora.writeRun(folder.resolve("b"), base, 2), null, null));
         long requiredBytes = 0;
         try (ModelRegistry largeBudget =
-                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1))) {
+                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), 1L << 30, 1, 1, false))) {
             for (ModelRegistry.ModelLocation location : locations) {
                 ModelSize size = largeBudget
                         .lease(location.name())
@@ -41,8 +41,8 @@ class ModelRegistryTest {
             }
         }
 
-        try (ModelRegistry exactBudget =
-                new ModelRegistry(locations, new ModelRegistry.Settings(ModelDevice.cpu(1), requiredBytes, 1, 1))) {
+        try (ModelRegistry exactBudget = new ModelRegistry(
+                locations, new ModelRegistry.Settings(ModelDevice.cpu(1), requiredBytes, 1, 1, false))) {
             locations.forEach(location -> exactBudget
                     .lease(location.name())
                     .toCompletableFuture()

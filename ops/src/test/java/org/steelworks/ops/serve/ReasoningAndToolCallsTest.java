@@ -199,7 +199,8 @@ class ReasoningAndToolCallsTest {
                 16,
                 List.of(),
                 output,
-                null));
+                null,
+                false));
     }
 
     @AfterAll

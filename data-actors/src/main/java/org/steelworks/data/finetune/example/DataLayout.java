@@ -19,6 +19,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.pack.DocumentTexts;
+import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
@@ -62,6 +63,18 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
      */
     public static DataLayout of(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward)
             throws IOException {
+        return detect(paths, userColumns, usesReward, false);
+    }
+
+    /** Detects the layout as {@link #of} does, but also accepts reference answers that only a reward reads, such as {@code ground_truth} or a JSON object. */
+    public static DataLayout forScoring(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward)
+            throws IOException {
+        return detect(paths, userColumns, usesReward, true);
+    }
+
+    private static DataLayout detect(
+            List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward, boolean acceptsReferences)
+            throws IOException {
         ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, userColumns).spec();
         List<RawLine> lines = sample(spec);
         List<JsonNode> rows = lines.stream()
@@ -69,6 +82,9 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 .filter(Objects::nonNull)
                 .toList();
         Optional<Content> standardContent = standardContent(spec, lines, usesReward ? RunKind.GRPO : RunKind.SFT);
+        if (standardContent.isEmpty() && acceptsReferences && haveReferences(spec, lines)) {
+            standardContent = Optional.of(Content.QUESTIONS);
+        }
         boolean omitsContextColumns = userColumns.isEmpty()
                 && standardContent.equals(Optional.of(Content.QUESTIONS))
                 && ColumnRule.hasContext(rows);
@@ -105,8 +121,13 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                         || NormalizedKeys.of(rows.get(0)).hasAny(Turns.MESSAGE_LIST_FIELDS));
     }
 
+    /** Opens one of the files. */
+    public RowFile open(Path file) throws IOException {
+        return ExampleFiles.open(spec(), file);
+    }
+
     /** Returns an {@link ExamplesSpec} that reads these files as training data. */
-    ExamplesSpec spec() {
+    public ExamplesSpec spec() {
         return new ExamplesSpec(
                 paths.stream()
                         .map(path -> new ExamplesSpec.Source(path.toString(), 1, ExamplesSpec.LossScope.ANSWERS))
@@ -170,6 +191,16 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
                 .max(Map.Entry.comparingByValue())
                 .filter(mostCommon -> 2 * valid > lines.size())
                 .map(Map.Entry::getKey);
+    }
+
+    /** Whether more than half of the rows are prompts with a reference answer. */
+    private static boolean haveReferences(ExamplesSpec spec, List<RawLine> lines) {
+        RowReader reader = new RowReader(spec, RunKind.GRPO, AnswerKeyRule.NONE);
+        long withReference = lines.stream()
+                .flatMap(line -> ExampleSplit.example(reader, line).stream())
+                .filter(example -> !ExampleSplit.Question.of(example).answer().isEmpty())
+                .count();
+        return 2 * withReference > lines.size();
     }
 
     private static Content content(Example example) {

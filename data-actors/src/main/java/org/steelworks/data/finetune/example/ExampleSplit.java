@@ -44,7 +44,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     public static final String HELD_OUT = "held-out.jsonl";
 
     /** The maximum fraction of invalid rows. A higher fraction suggests that the format was misdetected. */
-    private static final double MAX_INVALID_FRACTION = 0.1;
+    public static final double MAX_INVALID_FRACTION = 0.1;
 
     /**
      * A conversation split before its last answer.

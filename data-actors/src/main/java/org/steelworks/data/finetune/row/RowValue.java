@@ -126,7 +126,7 @@ public final class RowValue {
     }
 
     /** The value at a path such as {@code answers.text.0} or {@code answers.text[0]}; null if there is none. */
-    RowValue at(String path) {
+    public RowValue at(String path) {
         RowValue exactMatch = child(path);
         if (exactMatch != null) {
             return exactMatch;

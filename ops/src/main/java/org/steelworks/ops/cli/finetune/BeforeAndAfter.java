@@ -136,7 +136,7 @@ record BeforeAndAfter(
         return String.format(Locale.ROOT, "%.3f", value);
     }
 
-    private static String row(String name, String before, String after) {
+    static String row(String name, String before, String after) {
         return String.format(Locale.ROOT, "%-16s %12s %12s", name, before, after);
     }
 }

@@ -315,10 +315,12 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run) throws IOException {
-        OutputFolder.publish(folder.summary(), result.json().toPrettyString() + "\n");
+        TaskReport task = TaskReport.of(run, result.questions(), result.before(), result.after());
+        OutputFolder.publish(folder.summary(), task.json().setAll(result.json()).toPrettyString() + "\n");
         PrintWriter stdout = spec.commandLine().getOut();
         stdout.println();
         result.lines().forEach(stdout::println);
+        task.lines().forEach(stdout::println);
         stdout.println();
         stdout.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");

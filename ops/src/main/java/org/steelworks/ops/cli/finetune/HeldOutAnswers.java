@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
@@ -18,6 +19,7 @@ import org.steelworks.eval.inference.AnswerBudget;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.eval.inference.PairLikelihood;
 import org.steelworks.eval.inference.SharedGenerator;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.eval.task.answer.FinalAnswer;
@@ -26,6 +28,7 @@ import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 
@@ -34,12 +37,21 @@ import org.steelworks.text.chat.template.value.RefusedConversation;
  *
  * @param scored whether the expected answers are short enough for exact matches to be meaningful
  * @param maxTokens the token limit of an answer, excluding its reasoning
+ * @param classes the classes to which the answers are constrained, or empty for free text
+ * @param chrF the score of free-text SFT answers, and otherwise null
+ * @param pairs for DPO, the likelihoods of the scored pairs by their index among the held-out pairs
  */
-record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
+record HeldOutAnswers(
+        boolean scored,
+        int maxTokens,
+        List<Answer> answers,
+        List<String> classes,
+        Double chrF,
+        Map<Integer, PairLikelihood> pairs) {
     /** The number of answers to show. They are generated even if the time is up. */
     static final int DISPLAY_COUNT = 3;
 
-    private static final int BATCH_SIZE = 8;
+    static final int BATCH_SIZE = 8;
     private static final int SHORT_ANSWER_TOKENS = 64;
     private static final int GRPO_MAX_TOKENS = 256;
 
@@ -52,17 +64,27 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
     /**
      * @param question the index among the held-out questions
      * @param text the answer with its reasoning, including an opening tag from the prompt
-     * @param probability the model's probability of the whole answer
+     * @param probability the model's probability of the whole answer, or 0 for a class
      */
     record Answer(int question, String text, int tokens, double probability) {}
+
+    HeldOutAnswers {
+        // Earlier releases stored neither of these.
+        classes = classes == null ? List.of() : classes;
+        pairs = pairs == null ? Map.of() : pairs;
+    }
 
     /** Generates the initial model's answers to as many held-out questions as the time limit allows. */
     static HeldOutAnswers generateBeforeTraining(
             Path path, RunSpec.Training run, ModelDevice device, List<ExampleSplit.Question> questions, double seconds)
             throws IOException, InterruptedException {
         RunKind kind = run.kind();
+        List<String> classes = TuningExamples.classes(run);
         try (LanguageModel model = load(path, run, device)) {
-            if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
+            if (!classes.isEmpty() || kind == RunKind.DPO) {
+                // Both models must be scored on the same tokens.
+                model.useTemplate(TuningExamples.request(run).template());
+            } else if (kind.isFineTuning() && run.examples().template().equals(ExamplesSpec.PLAIN)) {
                 model.usePlainFormat();
             }
             List<Integer> lengths = new ArrayList<>();
@@ -82,10 +104,26 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
                     usable.add(i);
                 }
             }
+            if (!classes.isEmpty()) {
+                return new HeldOutAnswers(
+                        true,
+                        maxTokens,
+                        HeldOutScoring.classify(model, classes, questions, usable, seconds),
+                        classes,
+                        null,
+                        Map.of());
+            }
             int count = Math.min(
-                    usable.size(), scored ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
+                    usable.size(),
+                    kind == RunKind.SFT ? Integer.MAX_VALUE : kind == RunKind.GRPO ? BATCH_SIZE : DISPLAY_COUNT);
+            List<Answer> answers = generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds);
             return new HeldOutAnswers(
-                    scored, maxTokens, generate(model, kind, questions, usable.subList(0, count), maxTokens, seconds));
+                    scored,
+                    maxTokens,
+                    answers,
+                    classes,
+                    kind == RunKind.SFT ? HeldOutScoring.chrF(model, questions, answers, maxTokens) : null,
+                    HeldOutScoring.pairs(model, run, index -> true, seconds));
         }
     }
 
@@ -95,10 +133,17 @@ record HeldOutAnswers(boolean scored, int maxTokens, List<Answer> answers) {
         try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
             List<Integer> questionIndexes =
                     answers.stream().map(Answer::question).toList();
+            double seconds = Double.POSITIVE_INFINITY;
+            List<Answer> trained = classes.isEmpty()
+                    ? generate(model, run.kind(), questions, questionIndexes, maxTokens, seconds)
+                    : HeldOutScoring.classify(model, classes, questions, questionIndexes, seconds);
             return new HeldOutAnswers(
                     scored,
                     maxTokens,
-                    generate(model, run.kind(), questions, questionIndexes, maxTokens, Double.POSITIVE_INFINITY));
+                    trained,
+                    classes,
+                    chrF == null ? null : HeldOutScoring.chrF(model, questions, trained, maxTokens),
+                    HeldOutScoring.pairs(model, run, pairs::containsKey, seconds));
         }
     }
 

@@ -3,8 +3,13 @@ package org.steelworks.ops.cli.model;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.steelworks.eval.classify.ClassConstraint;
+import org.steelworks.eval.classify.ClassTrie;
+import org.steelworks.eval.inference.GenerationDefaults;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
@@ -82,6 +87,9 @@ public final class ChatCommand implements Callable<Integer> {
     private SamplingOptions sampling;
 
     @Mixin
+    private ClassesOption classes;
+
+    @Mixin
     private BaseOption base;
 
     @Mixin
@@ -104,8 +112,12 @@ public final class ChatCommand implements Callable<Integer> {
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             languageModel.notes().forEach(err()::println);
             TextGenerator generator = new TextGenerator(languageModel);
+            Optional<ClassConstraint> constraint =
+                    classes.isEnabled() ? Optional.of(ClassConstraint.of(languageModel)) : Optional.empty();
             TextGenerator.Settings settings = new TextGenerator.Settings(
-                    maxNewTokens, sampling.of(model, base.folder()), generator.chatStopIds());
+                    maxNewTokens,
+                    classes.isEnabled() ? sampling.of(GenerationDefaults.GREEDY) : sampling.of(model, base.folder()),
+                    generator.chatStopIds());
             if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");
             }
@@ -113,9 +125,13 @@ public final class ChatCommand implements Callable<Integer> {
                 if (line.startsWith("/")) {
                     runCommand(line.strip(), conversation);
                 } else if (!line.isBlank()) {
+                    if (classes.isEnabled()) {
+                        // Earlier messages and their classes would bias the answer.
+                        conversation.reset(conversation.system());
+                    }
                     conversation.addUserMessage(line);
                     try {
-                        answer(languageModel, generator, settings, conversation);
+                        answer(languageModel, generator, settings, constraint, conversation);
                     } catch (RefusedConversation e) {
                         conversation.removeLast();
                         err().println("the model's chat template rejects this message: " + e.getMessage());
@@ -161,6 +177,7 @@ public final class ChatCommand implements Callable<Integer> {
             LanguageModel languageModel,
             TextGenerator generator,
             TextGenerator.Settings settings,
+            Optional<ClassConstraint> constraint,
             Conversation conversation)
             throws IOException {
         int contextLength = languageModel.spec().maxPositions();
@@ -183,15 +200,21 @@ public final class ChatCommand implements Callable<Integer> {
         interrupted.set(false);
         String note = "";
         try {
-            TextGenerator.Result result = generator.chat(
-                    conversation.messages(),
-                    settings,
-                    piece -> {
-                        reply.append(piece);
-                        out.print(piece);
-                        out.flush();
-                    },
-                    interrupted::get);
+            Consumer<String> print = piece -> {
+                reply.append(piece);
+                out.print(piece);
+                out.flush();
+            };
+            TextGenerator.Result result;
+            if (constraint.isPresent()) {
+                ClassTrie trie = constraint.get().after(new ChatRequest(conversation.messages()));
+                result = generator.chat(
+                        conversation.messages(), trie.untilDecided(settings.sampling()), piece -> {}, interrupted::get);
+                print.accept(trie.classOf(
+                        result.ids().stream().mapToInt(Integer::intValue).toArray()));
+            } else {
+                result = generator.chat(conversation.messages(), settings, print, interrupted::get);
+            }
             note = note(result.finishReason(), contextLength);
         } catch (ComputeCancelled e) {
             note = "(interrupted)";
@@ -199,7 +222,8 @@ public final class ChatCommand implements Callable<Integer> {
         out.println();
         out.flush();
         conversation.addAssistantMessage(
-                reply.toString(), languageModel.chat().opensReasoning(new ChatRequest(conversation.messages())));
+                reply.toString(),
+                constraint.isEmpty() && languageModel.chat().opensReasoning(new ChatRequest(conversation.messages())));
         if (!note.isEmpty()) {
             err().println(note);
         }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.ExampleOptions;
 import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.run.RescoreRun;
 import org.steelworks.eval.score.ScoreReport;
@@ -155,6 +156,18 @@ public final class EvalCommand implements Callable<Integer> {
     private String checkpoints = NEWEST;
 
     @Mixin
+    private ColumnOptions columns;
+
+    @Mixin
+    private ClassesOption classes;
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "FILE",
+            description = "With --classes: also score a bag-of-words classifier that is trained on these examples.")
+    private Path baseline;
+
+    @Mixin
     private BaseOption base;
 
     @Mixin
@@ -201,7 +214,15 @@ public final class EvalCommand implements Callable<Integer> {
                 List.of("none").equals(promptMappers) ? List.of() : promptMappers,
                 device.modelDevice(),
                 new PromptOptions(
-                        chat, letters, chainOfThought, partial, Style.of(style), split, scorer, thinking.mode()),
+                        chat,
+                        letters,
+                        chainOfThought,
+                        partial,
+                        Style.of(style),
+                        split,
+                        scorer,
+                        thinking.mode(),
+                        new ExampleOptions(columns.byRole(), classes.isEnabled(), baseline)),
                 base.folder());
         switch (checkpoints) {
             case NEWEST -> evaluate(evalSpec, "");

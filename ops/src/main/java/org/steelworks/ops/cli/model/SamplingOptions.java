@@ -49,6 +49,10 @@ final class SamplingOptions {
 
     /** @param base replaces the base model of an adapter, or null */
     Sampling of(Path model, Path base) throws IOException {
+        return of(greedy ? GenerationDefaults.GREEDY : GenerationDefaults.of(model, base));
+    }
+
+    Sampling of(GenerationDefaults defaults) {
         if (greedy && (temperature != null || topK != null || topP != null || minP != null)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
@@ -64,6 +68,6 @@ final class SamplingOptions {
                 Optional.ofNullable(topP),
                 Optional.ofNullable(minP),
                 Optional.ofNullable(repetitionPenalty));
-        return GenerationDefaults.of(model, base).sampling(overrides, seed, LogitAdjustments.NONE);
+        return defaults.sampling(overrides, seed, LogitAdjustments.NONE);
     }
 }

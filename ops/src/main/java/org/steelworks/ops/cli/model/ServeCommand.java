@@ -127,6 +127,9 @@ public final class ServeCommand implements Callable<Integer> {
     private ReasoningOutput reasoning = ReasoningOutput.INLINE;
 
     @Mixin
+    private ClassesOption classes;
+
+    @Mixin
     private BaseOption base;
 
     @Mixin
@@ -165,7 +168,8 @@ public final class ServeCommand implements Callable<Integer> {
                 maxQueued,
                 allowedHosts,
                 reasoning,
-                base.folder());
+                base.folder(),
+                classes.isEnabled());
         CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();

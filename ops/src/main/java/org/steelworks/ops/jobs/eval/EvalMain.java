@@ -27,6 +27,7 @@ import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.ExampleOptions;
 import org.steelworks.eval.run.OpenEvaluation;
 import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.score.ScoreReport;
@@ -184,7 +185,8 @@ public final class EvalMain {
                         Style.of(evaluation.style()),
                         evaluation.split().equals(EvaluationSpec.DEFAULT_SPLIT) ? "" : evaluation.split(),
                         EvalRewards.named(evaluation.reward()),
-                        Thinking.AUTO));
+                        Thinking.AUTO,
+                        ExampleOptions.DEFAULT));
     }
 
     /** Serializes a message as one JSON line. */

@@ -1,7 +1,10 @@
 package org.steelworks.ops.run.finetune;
 
 import java.io.IOException;
+import java.util.List;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.AnswerClasses;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.ops.run.files.StartingModel;
 
@@ -12,6 +15,11 @@ public final class TuningExamples {
     /** Builds the request with the recipe's tokenizer, or else the one stored with its model. */
     public static RowsRequest request(RunSpec.Training spec) throws IOException {
         return request(spec, StartingModel.of(spec.model()));
+    }
+
+    /** Returns the classes that an SFT run learns, or an empty list for free text and for other kinds of run. */
+    public static List<String> classes(RunSpec.Training spec) throws IOException {
+        return spec.kind() == RunKind.SFT ? AnswerClasses.of(spec.examples()) : List.of();
     }
 
     static RowsRequest request(RunSpec.Training spec, StartingModel start) {

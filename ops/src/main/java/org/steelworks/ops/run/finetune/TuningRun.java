@@ -210,7 +210,8 @@ public final class TuningRun {
         RunTokenizer.ensureCopied(tokenizer, dir);
         RowsRequest request = TuningExamples.request(spec, model);
         ExampleRows.checkTemplate(request);
-        TrainedChatFormat prompt = new TrainedChatFormat(request.template(), model.generationConfig());
+        TrainedChatFormat prompt =
+                new TrainedChatFormat(request.template(), model.generationConfig(), TuningExamples.classes(spec));
         prompt.write(dir);
         Path initialWeights =
                 InitialWeights.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);

@@ -1,5 +1,7 @@
 package org.steelworks.ops.run.scores;
 
+import java.util.Map;
+import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.PromptOptions;
@@ -33,6 +35,12 @@ final class EvalRequest {
         flag(text, " --style " + options.style().key(), options.style() != Style.ORIGINAL);
         flag(text, " --split " + options.split(), !options.split().isEmpty());
         flag(text, " --reward " + options.reward().name(), task == EvalTask.EXAMPLES);
+        if (task == EvalTask.EXAMPLES) {
+            Map<FieldRole, String> columns = options.examples().columns();
+            flag(text, " --prompt " + columns.get(FieldRole.PROMPT), columns.containsKey(FieldRole.PROMPT));
+            flag(text, " --answer " + columns.get(FieldRole.ANSWER), columns.containsKey(FieldRole.ANSWER));
+            flag(text, " --classes", options.examples().classes());
+        }
         if (spec.promptMappers() != null) {
             String names = spec.promptMappers().isEmpty() ? "none" : String.join(",", spec.promptMappers());
             text.append(" --prompt-mappers ").append(names);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,7 +123,7 @@ class FinetuneRuleTest {
         List<HeldOutAnswers.Answer> answers = Arrays.stream(probabilities)
                 .mapToObj(probability -> new HeldOutAnswers.Answer(0, "", 1, probability))
                 .toList();
-        return FinetuneRule.temperature(new HeldOutAnswers(false, 1, answers).confidence());
+        return FinetuneRule.temperature(new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of()).confidence());
     }
 
     @Test

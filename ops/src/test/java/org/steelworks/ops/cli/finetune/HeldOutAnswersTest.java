@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.finetune;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,6 +24,7 @@ class HeldOutAnswersTest {
             boolean templateOpensThinkTag, String thinking, String expectedPrefix, @TempDir Path folder)
             throws Exception {
         Path model = TinyReasoner.write(folder.resolve("model"), templateOpensThinkTag, false);
+        Files.writeString(folder.resolve("rows.csv"), "question,answer\n1?,ok\n");
         String recipe = "{kind: sft, model: {init: model}, data: {train: [{path: rows.csv}], thinking: " + thinking
                 + "}, train: {global_batch: 1, micro_batch: 1}}";
         RunSpec.Training run = RunRecipes.reader()

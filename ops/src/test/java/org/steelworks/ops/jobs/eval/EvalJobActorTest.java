@@ -32,6 +32,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
+import org.steelworks.eval.run.ExampleOptions;
 import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
@@ -232,7 +233,8 @@ class EvalJobActorTest {
                                 Style.ORIGINAL,
                                 "",
                                 EvalRewards.named("gsm8k"),
-                                Thinking.AUTO)),
+                                Thinking.AUTO,
+                                ExampleOptions.DEFAULT)),
                 (task, done, total) -> {});
         kit.spawn(EvalHost.create(2, temp.resolve("node-1")), DispatcherSelector.blocking());
 

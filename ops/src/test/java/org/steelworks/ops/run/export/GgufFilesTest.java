@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -91,7 +92,7 @@ class GgufFilesTest {
         ObjectNode generation = JsonNodeFactory.instance.objectNode();
         generation.putArray("eos_token_id").add(7).add(9999);
         InferenceDefaults inferenceDefaults =
-                new InferenceDefaults(new InferenceDefaults.Chat(template, "<|im_end|>", 261), generation);
+                new InferenceDefaults(new InferenceDefaults.Chat(template, "<|im_end|>", 261, List.of()), generation);
 
         GgufTokenizer tokenizer = GgufTokenizer.read(TinyModel.tokenizer(), spec, inferenceDefaults);
 

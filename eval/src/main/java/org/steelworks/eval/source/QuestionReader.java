@@ -1,0 +1,121 @@
+package org.steelworks.eval.source;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.row.Example;
+import org.steelworks.data.finetune.row.ExampleFormat;
+import org.steelworks.data.finetune.row.ExampleReader;
+import org.steelworks.data.finetune.row.FieldMap;
+import org.steelworks.data.finetune.row.RowValue;
+import org.steelworks.data.read.record.JsonRow;
+import org.steelworks.data.read.record.RawLine;
+import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.eval.task.reward.ExactMatch;
+import org.steelworks.eval.task.reward.ExampleReward;
+import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.chat.InvalidConversation;
+import org.steelworks.text.chat.ParsedConversation;
+
+/** Parses rows of fine-tuning data into prompts with reference answers. Not thread-safe. */
+final class QuestionReader {
+    private final FieldMap fields;
+    private final ExampleReward reward;
+    private final boolean mapsAnswer;
+
+    /** The mapped columns that no row has had so far. */
+    private final Set<String> missingColumns = new TreeSet<>();
+
+    QuestionReader(Map<FieldRole, String> columns, ExampleReward reward) {
+        this.fields = new FieldMap(columns);
+        this.reward = reward;
+        this.mapsAnswer = columns.containsKey(FieldRole.ANSWER);
+        fields.columns().values().forEach(missingColumns::addAll);
+    }
+
+    /** Returns the row's question, or empty if its answer is labelled as undesirable. */
+    Optional<CustomExamples.Question> read(RawLine line, String location) throws InvalidTaskData {
+        JsonRow json = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList);
+        JsonNode row = json.object();
+        if (row == null) {
+            throw new InvalidTaskData(location + ": " + json.problem());
+        }
+        Example.Prompt prompt;
+        try {
+            missingColumns.removeIf(column -> RowValue.of(row).at(column) != null);
+            prompt = prompt(row);
+        } catch (InvalidConversation e) {
+            String message = e.getMessage()
+                    .replaceFirst("; data\\.fields[^;]*$", "; name other fields with --prompt and --answer")
+                    .replace(FieldRole.SECTION, "--");
+            throw new InvalidTaskData(location + ": " + message, e);
+        }
+        if (prompt.undesirable()) {
+            return Optional.empty();
+        }
+        String problem = prompt.conversation().tools() == null
+                ? reward.validationError(prompt.fields())
+                : "it defines tools, which an evaluation cannot show to the model; remove the row";
+        if (!problem.isEmpty()) {
+            throw new InvalidTaskData(location + ": " + problem);
+        }
+        Optional<Example.Pair> pair =
+                mapsAnswer ? Optional.empty() : tryRead(RunKind.DPO, row).map(Example.Pair.class::cast);
+        return Optional.of(
+                new CustomExamples.Question(location, prompt.conversation().messages(), prompt.fields(), pair));
+    }
+
+    /** Refuses a mapped column that no row had. Such rows are read by their standard columns instead. */
+    void requireColumns(Path data) throws InvalidTaskData {
+        if (!missingColumns.isEmpty()) {
+            throw new InvalidTaskData(data + ": no row has the column " + String.join(" or ", missingColumns)
+                    + "; correct --prompt or --answer");
+        }
+    }
+
+    /** Reads the reference as GRPO does. It is the answer that SFT trains on for preference pairs, for exact matches with a mapped column, and if GRPO finds none. */
+    private Example.Prompt prompt(JsonNode row) {
+        Optional<Example> supervised = tryRead(RunKind.SFT, row);
+        if (supervised.isPresent()
+                && (supervised.get().format() == ExampleFormat.PREFERENCE
+                        || (mapsAnswer && reward instanceof ExactMatch))) {
+            return splitLastAnswer(supervised.get(), row);
+        }
+        Example.Prompt prompt = (Example.Prompt) readAs(RunKind.GRPO, row);
+        return supervised.isEmpty() || reward.validationError(prompt.fields()).isEmpty()
+                ? prompt
+                : splitLastAnswer(supervised.get(), row);
+    }
+
+    private static Example.Prompt splitLastAnswer(Example example, JsonNode row) {
+        ParsedConversation conversation = example.conversation();
+        List<ChatMessage> messages = conversation.messages();
+        int last = messages.size() - 1;
+        ObjectNode values =
+                row instanceof ObjectNode object ? object.deepCopy() : JsonNodeFactory.instance.objectNode();
+        values.put("prompt", messages.get(last - 1).text())
+                .put("answer", messages.get(last).withInlineReasoning().text());
+        return new Example.Prompt(
+                conversation.withMessages(messages.subList(0, last)), example.format(), values, example.undesirable());
+    }
+
+    private Example readAs(RunKind kind, JsonNode row) {
+        return new ExampleReader(kind, null, fields).read(RowValue.of(row));
+    }
+
+    private Optional<Example> tryRead(RunKind kind, JsonNode row) {
+        try {
+            return Optional.of(readAs(kind, row));
+        } catch (InvalidConversation otherKind) {
+            return Optional.empty();
+        }
+    }
+}
