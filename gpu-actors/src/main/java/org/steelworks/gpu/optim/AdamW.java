@@ -12,7 +12,7 @@ import org.steelworks.gpu.tensor.TensorScope;
 
 /**
  * In-place AdamW with decoupled weight decay. The kernel's exact results depend on the tensor boundaries, so each call
- * covers exactly one {@link DecayPlan.DecayRange}, a bucket's contiguous range with a single weight decay. Device thread only.
+ * covers exactly one {@link UpdatePlan.Range}, a bucket's contiguous range with a single weight decay. Device thread only.
  */
 public final class AdamW {
     /**
@@ -48,10 +48,10 @@ public final class AdamW {
     }
 
     /** Updates weights and moments of one bucket. */
-    public void apply(BucketState state, Step step, List<DecayPlan.DecayRange> ranges) {
+    public void apply(BucketState state, Step step, List<UpdatePlan.Range> ranges) {
         // The kernel counts steps in fp32. Beyond 2^24 the bias correction is 1 in fp64 for any usable beta.
         float stepCount = Math.min(step.appliedSteps + 1, MAX_EXACT_STEP);
-        for (DecayPlan.DecayRange range : ranges) {
+        for (UpdatePlan.Range range : ranges) {
             try (TensorScope scope = new TensorScope();
                     DeviceTensor stepTensor = memory.floats(stepCount);
                     DeviceTensor hyperparameters = memory.doubles(
@@ -72,7 +72,7 @@ public final class AdamW {
         }
     }
 
-    private DeviceTensor view(ByteBuffer bytes, DecayPlan.DecayRange range, TensorScope scope) {
+    private DeviceTensor view(ByteBuffer bytes, UpdatePlan.Range range, TensorScope scope) {
         ByteBuffer slice = bytes.slice(bytes.position() + range.from() * Float.BYTES, range.length() * Float.BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN);
         return scope.own(memory.view(slice, range.length()));

@@ -40,7 +40,7 @@ import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.AdamW;
-import org.steelworks.gpu.optim.DecayPlan;
+import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.optim.GradientUpcast;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
@@ -80,7 +80,7 @@ public final class RunDevice implements AutoCloseable {
     private final LeafComputation leaves;
     private final BucketReducer reducer;
     private final AdamW adamW;
-    private final DecayPlan decay;
+    private final UpdatePlan decay;
     private final StateSource source;
     private final Fingerprint fingerprint;
     private final int validationSequences;
@@ -187,7 +187,7 @@ public final class RunDevice implements AutoCloseable {
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.adamW = new AdamW(host, train.optimizer());
-        this.decay = DecayPlan.of(
+        this.decay = UpdatePlan.of(
                 table,
                 buckets,
                 train.optimizer().weightDecay(),

@@ -20,7 +20,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.optim.AdamW;
-import org.steelworks.gpu.optim.DecayPlan;
+import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.FlatVectors;
 
@@ -35,7 +35,7 @@ class RepeatabilityTest {
         ParameterTable table = TinyModels.table("raw_raw");
         BucketPlan buckets = BucketPlan.of(table);
         TrainSpec.Optimizer optimizer = new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1);
-        DecayPlan decay = DecayPlan.of(table, buckets, optimizer.weightDecay(), optimizer.noDecay());
+        UpdatePlan decay = UpdatePlan.of(table, buckets, optimizer.weightDecay(), optimizer.noDecay());
         FlatVectors weights = TinyModels.weights("raw_raw");
         FlatVectors gradient = FlatVectors.zeros(table);
         FlatVectors expAvg = FlatVectors.zeros(table);

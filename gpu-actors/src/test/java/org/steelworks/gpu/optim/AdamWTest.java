@@ -52,7 +52,7 @@ class AdamWTest {
                 .apply(
                         new AdamW.BucketState(weight, gradient, expAvg, expAvgSq),
                         new AdamW.Step(learningRate, clipScale, previousSteps),
-                        List.of(new DecayPlan.DecayRange(0, 1024, 0.05), new DecayPlan.DecayRange(1024, N - 1024, 0))));
+                        List.of(new UpdatePlan.Range(0, 1024, 0.05), new UpdatePlan.Range(1024, N - 1024, 0))));
         assertThat(floats(gradient)).as("the gradient is only read").isEqualTo(g);
         for (int i = 0; i < N; i++) {
             double x = (double) g[i] * clipScale;

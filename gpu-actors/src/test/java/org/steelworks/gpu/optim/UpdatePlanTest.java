@@ -12,22 +12,22 @@ import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.gpu.fixture.GoldenFiles;
 
-class DecayPlanTest {
+class UpdatePlanTest {
     private final ParameterTable table = ParameterTable.of(GoldenFiles.spec("raw_raw"));
     private final BucketPlan buckets = BucketPlan.of(table);
 
     @Test
     void bucketIsOneRangeWithoutNoDecayPatterns() {
-        DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of());
+        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of());
         for (Bucket bucket : buckets.buckets()) {
             assertThat(plan.ranges(bucket.ordinal()))
-                    .containsExactly(new DecayPlan.DecayRange(0, bucket.length(), 0.05));
+                    .containsExactly(new UpdatePlan.Range(0, bucket.length(), 0.05));
         }
     }
 
     @Test
     void excludingBiasesSplitsALayerIntoThreeRanges() {
-        DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of("*.bias"));
+        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of("*.bias"));
         int vector = table.find("model.layers.0.self_attn.q_proj.bias").vector();
         Bucket layer = buckets.buckets().stream()
                 .filter(bucket -> bucket.vector() == vector)
@@ -37,18 +37,18 @@ class DecayPlanTest {
         int biases = 3 * 64;
         assertThat(plan.ranges(layer.ordinal()))
                 .containsExactly(
-                        new DecayPlan.DecayRange(0, weights, 0.05),
-                        new DecayPlan.DecayRange(weights, biases, 0),
-                        new DecayPlan.DecayRange(weights + biases, layer.length() - weights - biases, 0.05));
+                        new UpdatePlan.Range(0, weights, 0.05),
+                        new UpdatePlan.Range(weights, biases, 0),
+                        new UpdatePlan.Range(weights + biases, layer.length() - weights - biases, 0.05));
     }
 
     @Test
     void rangesCoverEveryElementOnce() {
-        DecayPlan plan = DecayPlan.of(table, buckets, 0.05, List.of("*norm*", "*k_proj*", "lm_head.weight"));
+        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of("*norm*", "*k_proj*", "lm_head.weight"));
         for (Bucket bucket : buckets.buckets()) {
             List<Integer> boundaries = new ArrayList<>();
             int next = 0;
-            for (DecayPlan.DecayRange range : plan.ranges(bucket.ordinal())) {
+            for (UpdatePlan.Range range : plan.ranges(bucket.ordinal())) {
                 assertThat(range.from()).isEqualTo(next);
                 next = range.from() + range.length();
                 boundaries.add(next);
@@ -70,6 +70,6 @@ class DecayPlanTest {
         "*, anything, true"
     })
     void matchesParameterNamesByGlob(String glob, String name, boolean matches) {
-        assertThat(DecayPlan.matches(glob, name)).isEqualTo(matches);
+        assertThat(UpdatePlan.matches(glob, name)).isEqualTo(matches);
     }
 }

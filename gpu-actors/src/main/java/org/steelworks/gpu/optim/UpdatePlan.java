@@ -12,21 +12,21 @@ import org.steelworks.core.model.ParameterTable;
  * parameters with equal decay are merged into one range, so a uniform bucket takes one optimizer call. Ranges split
  * only at parameter boundaries, so they and the results depend only on the model and recipe.
  */
-public final class DecayPlan {
+public final class UpdatePlan {
     /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */
-    public record DecayRange(int from, int length, double weightDecay) {}
+    public record Range(int from, int length, double weightDecay) {}
 
-    private final List<List<DecayRange>> ranges;
+    private final List<List<Range>> ranges;
 
-    private DecayPlan(List<List<DecayRange>> ranges) {
+    private UpdatePlan(List<List<Range>> ranges) {
         this.ranges = ranges;
     }
 
     /** @param noDecay globs over Hugging Face names; {@code *} is any text, {@code ?} any one character */
-    public static DecayPlan of(ParameterTable table, BucketPlan buckets, double weightDecay, List<String> noDecay) {
-        List<List<DecayRange>> all = new ArrayList<>();
+    public static UpdatePlan of(ParameterTable table, BucketPlan buckets, double weightDecay, List<String> noDecay) {
+        List<List<Range>> all = new ArrayList<>();
         for (Bucket bucket : buckets.buckets()) {
-            List<DecayRange> ranges = new ArrayList<>();
+            List<Range> ranges = new ArrayList<>();
             for (ParameterPiece piece : table.pieces()) {
                 if (piece.vector() == bucket.vector()) {
                     boolean decays = noDecay.stream()
@@ -36,10 +36,10 @@ public final class DecayPlan {
             }
             all.add(List.copyOf(ranges));
         }
-        return new DecayPlan(List.copyOf(all));
+        return new UpdatePlan(List.copyOf(all));
     }
 
-    private static void add(List<DecayRange> ranges, Bucket bucket, ParameterPiece piece, double decay) {
+    private static void add(List<Range> ranges, Bucket bucket, ParameterPiece piece, double decay) {
         long from = Math.max(piece.offset(), bucket.offset()) - bucket.offset();
         long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length()) - bucket.offset();
         if (from >= to) {
@@ -47,15 +47,15 @@ public final class DecayPlan {
         }
         int last = ranges.size() - 1;
         if (last >= 0 && ranges.get(last).weightDecay == decay) {
-            DecayRange previous = ranges.get(last);
-            ranges.set(last, new DecayRange(previous.from, previous.length + (int) (to - from), decay));
+            Range previous = ranges.get(last);
+            ranges.set(last, new Range(previous.from, previous.length + (int) (to - from), decay));
         } else {
-            ranges.add(new DecayRange((int) from, (int) (to - from), decay));
+            ranges.add(new Range((int) from, (int) (to - from), decay));
         }
     }
 
     /** Returns the ranges that cover a bucket, in order. */
-    public List<DecayRange> ranges(int bucket) {
+    public List<Range> ranges(int bucket) {
         return ranges.get(bucket);
     }
 
