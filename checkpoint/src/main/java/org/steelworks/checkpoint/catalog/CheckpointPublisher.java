@@ -130,7 +130,8 @@ public final class CheckpointPublisher {
     }
 
     private static Manifest assemble(CheckpointMetadata facts, List<BucketGroup> groups) {
-        List<Bucket> plan = BucketPlan.of(ParameterTable.of(facts.model())).buckets();
+        List<Bucket> plan = BucketPlan.of(ParameterTable.of(facts.model()), facts.optimizer())
+                .buckets();
         BucketEntry[] entries = new BucketEntry[plan.size()];
         for (BucketGroup group : groups) {
             if (group.step() != facts.step()) {

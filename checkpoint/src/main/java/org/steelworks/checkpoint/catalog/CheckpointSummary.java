@@ -24,6 +24,7 @@ public final class CheckpointSummary {
                 .put("format", Manifest.FORMAT)
                 .put("step", facts.step())
                 .put("applied_steps", facts.appliedSteps())
+                .put("optimizer", facts.optimizer().key())
                 .put("recipe_digest", facts.recipeDigest())
                 .put("tokenizer_digest", facts.tokenizerDigest());
         ObjectNode fingerprint = summary.putObject("fingerprint");

@@ -4,6 +4,7 @@ import java.util.Locale;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.OptimizerName;
 
 /**
  * A checkpoint's metadata.
@@ -17,6 +18,7 @@ import org.steelworks.core.spec.ModelSpec;
  * @param model the architecture, stored so that the checkpoint can be exported on its own
  * @param tokenizerDigest the digest of the tokenizer files, or null if the run has no tokenizer
  * @param base the frozen base model if the checkpoint holds only an adapter, otherwise null
+ * @param optimizer the optimizer whose state the checkpoint holds
  */
 public record CheckpointMetadata(
         String recipeDigest,
@@ -27,9 +29,10 @@ public record CheckpointMetadata(
         long nextSample,
         ModelSpec model,
         String tokenizerDigest,
-        BaseModel base) {
+        BaseModel base,
+        OptimizerName optimizer) {
 
-    /** Creates the metadata of a full-model checkpoint, which has no base model. */
+    /** Creates the metadata of a full-model AdamW checkpoint, which has no base model. */
     public CheckpointMetadata(
             String recipeDigest,
             Fingerprint fingerprint,
@@ -39,7 +42,17 @@ public record CheckpointMetadata(
             long nextSample,
             ModelSpec model,
             String tokenizerDigest) {
-        this(recipeDigest, fingerprint, step, appliedSteps, dataLedger, nextSample, model, tokenizerDigest, null);
+        this(
+                recipeDigest,
+                fingerprint,
+                step,
+                appliedSteps,
+                dataLedger,
+                nextSample,
+                model,
+                tokenizerDigest,
+                null,
+                OptimizerName.ADAMW);
     }
 
     public CheckpointMetadata {

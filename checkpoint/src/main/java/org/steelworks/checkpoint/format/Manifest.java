@@ -54,7 +54,7 @@ public record Manifest(CheckpointMetadata facts, List<BucketEntry> buckets, List
         if (!buckets.stream()
                 .map(BucketEntry::bucket)
                 .toList()
-                .equals(BucketPlan.of(table).buckets())) {
+                .equals(BucketPlan.of(table, facts.optimizer()).buckets())) {
             throw new IllegalArgumentException("the buckets are not the bucket plan of this model");
         }
         List<ParameterEntry> parameters = new ArrayList<>();

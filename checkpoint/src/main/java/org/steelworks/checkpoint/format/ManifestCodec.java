@@ -15,7 +15,9 @@ import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.tensor.Shape;
 
 /**
@@ -82,6 +84,12 @@ public final class ManifestCodec {
         appendField(text, "model", ModelConfigReader.write(facts.model()));
         if (facts.model().hasLora()) {
             appendField(text, "lora", lora(facts));
+        }
+        if (facts.optimizer() != OptimizerName.ADAMW) {
+            appendField(
+                    text,
+                    "optimizer",
+                    JsonNodeFactory.instance.textNode(facts.optimizer().key()));
         }
         appendArray(
                 text,
@@ -175,7 +183,15 @@ public final class ManifestCodec {
                 ModelConfigReader.read(required(root, "model").toString(), location + ": model")
                         .withLora(lora == null ? null : lora(lora)),
                 tokenizer.isTextual() ? tokenizer.asText() : null,
-                lora == null ? null : new BaseModel(text(lora, "base_digest"), text(lora, "base_folder")));
+                lora == null ? null : new BaseModel(text(lora, "base_digest"), text(lora, "base_folder")),
+                optimizer(root));
+    }
+
+    private static OptimizerName optimizer(JsonNode root) {
+        String name = root.path("optimizer").asText(OptimizerName.ADAMW.key());
+        return Keyed.find(OptimizerName.class, name)
+                .orElseThrow(
+                        () -> new IllegalArgumentException("optimizer " + name + " is not supported by this version"));
     }
 
     private static BucketEntry bucket(JsonNode row) {

@@ -1,6 +1,9 @@
 package org.steelworks.checkpoint.format;
 
-/** The three fp32 values stored per parameter element: the weight and AdamW's two moments. */
+/**
+ * The three fp32 values stored per parameter element: the weight and AdamW's two moments. Muon keeps a matrix's momentum
+ * as the first moment, and leaves the second zero.
+ */
 public enum StatePart {
     WEIGHTS("w"),
     FIRST_MOMENT("m"),

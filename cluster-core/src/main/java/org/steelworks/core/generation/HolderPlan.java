@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.steelworks.core.bucket.UpdateUnits;
 
 /**
  * Assigns the replicas of each bucket's master weights and optimizer moments to members, called holders.
@@ -70,17 +71,47 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         return new HolderPlan(List.copyOf(holders), placement);
     }
 
+    /** Like {@link #of}, but gives all buckets of a unit the same holders. */
+    public static HolderPlan ofUnits(
+            UpdateUnits units,
+            int[] bucketSizes,
+            Machines machines,
+            int replicas,
+            List<BitSet> bucketsByMember,
+            List<BitSet> previousPlacement) {
+        HolderPlan byUnit = of(
+                units.sizes(bucketSizes),
+                machines,
+                replicas,
+                bucketsByMember.stream().map(units::completeIn).toList(),
+                previousPlacement.stream().map(units::completeIn).toList());
+        return new HolderPlan(
+                perBucket(units, byUnit.holders),
+                byUnit.placement.stream().map(units::bucketsOf).toList());
+    }
+
+    private static List<int[]> perBucket(UpdateUnits units, List<int[]> holdersByUnit) {
+        return IntStream.range(0, units.bucketCount())
+                .mapToObj(bucket -> holdersByUnit.get(units.unitOf(bucket)))
+                .toList();
+    }
+
     /**
-     * Chooses the holders for a generation that only checkpoints its starting state. Each bucket gets one holder, from
+     * Chooses the holders for a generation that only checkpoints its starting state. Each unit gets one holder, from
      * the members that already have it.
      */
-    public static List<int[]> forCheckpointOnly(int[] bucketSizes, List<BitSet> bucketsByMember) {
-        List<List<Integer>> currentHolders = IntStream.range(0, bucketSizes.length)
-                .mapToObj(bucket -> membersWith(bucketsByMember, bucket))
+    public static List<int[]> forCheckpointOnly(UpdateUnits units, int[] bucketSizes, List<BitSet> bucketsByMember) {
+        int[] sizes = units.sizes(bucketSizes);
+        List<BitSet> unitsByMember =
+                bucketsByMember.stream().map(units::completeIn).toList();
+        List<List<Integer>> currentHolders = IntStream.range(0, sizes.length)
+                .mapToObj(unit -> membersWith(unitsByMember, unit))
                 .toList();
-        return IntStream.of(primaries(bucketSizes, currentHolders, bucketsByMember.size()))
-                .mapToObj(primary -> new int[] {primary})
-                .toList();
+        return perBucket(
+                units,
+                IntStream.of(primaries(sizes, currentHolders, bucketsByMember.size()))
+                        .mapToObj(primary -> new int[] {primary})
+                        .toList());
     }
 
     private static List<Integer> membersWith(List<BitSet> buckets, int bucket) {

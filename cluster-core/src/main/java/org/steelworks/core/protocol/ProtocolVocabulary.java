@@ -26,7 +26,9 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.ParameterGroup;
 import org.steelworks.core.spec.RopeSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
@@ -129,6 +131,9 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 LoraSpec.class,
                 TrainSpec.ReduceDtype.class,
                 StepNotice.Waited.class,
-                ObjectiveSpec.Sft.class);
+                ObjectiveSpec.Sft.class,
+                ParameterGroup.class,
+                MuonSpec.class,
+                MuonSpec.RateAdjustment.class);
     }
 }

@@ -2,7 +2,6 @@ package org.steelworks.core.run;
 
 import java.util.List;
 import java.util.function.LongPredicate;
-import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
@@ -76,12 +75,12 @@ public record RunAssignment(
                 spec.objective(),
                 spec.cluster().threadsPerWorker(),
                 Arithmetic.NEWEST);
-        int[] bucketSizes = BucketPlan.of(ParameterTable.of(spec.model().spec())).buckets().stream()
-                .mapToInt(Bucket::length)
-                .toArray();
+        BucketPlan buckets = BucketPlan.of(
+                ParameterTable.of(spec.model().spec()), spec.train().optimizer().name());
         RunPlanSettings plan = new RunPlanSettings(
                 spec.train().leaves(),
-                bucketSizes,
+                buckets.lengths(),
+                buckets.units(),
                 spec.cluster().minWorkers(),
                 Integer.MAX_VALUE,
                 spec.cluster().replicas(),

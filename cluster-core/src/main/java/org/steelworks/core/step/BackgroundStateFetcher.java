@@ -12,10 +12,10 @@ import org.steelworks.core.generation.GenerationPlan;
  * Fetches optimizer state in the background for buckets newly assigned to this member. Meanwhile the member trains with
  * weights from the buckets' primaries, and receives reduced gradients like any holder. It becomes a full holder of a
  * bucket if the state of the last decided step arrives before the next decision. Otherwise it requests the state again
- * at the next step.
+ * at the next step. The buckets of one update unit count as arrived only together.
  *
  * <p>Steps may be too short for a transfer. After {@link #MAX_STEPS_WITHOUT_PROGRESS} steps without an arrival, the member therefore
- * delays its Prepared until one bucket's state has arrived.
+ * delays its Prepared until one unit's state has arrived.
  */
 final class BackgroundStateFetcher {
     /** The maximum number of concurrent state transfers, kept small so that they do not delay step traffic. */
@@ -75,14 +75,14 @@ final class BackgroundStateFetcher {
     /**
      * Requests the last decided step's state of a few buckets from their primaries.
      *
-     * @param hasWeights whether a bucket's weights are at that step
+     * @param needsState whether a bucket's weights are at that step, but its state is not
      */
-    void requestStates(GenerationPlan plan, long decidedStep, IntPredicate hasWeights, StepPort port, long nowNs) {
+    void requestStates(GenerationPlan plan, long decidedStep, IntPredicate needsState, StepPort port, long nowNs) {
         int inFlight = 0;
         for (int b = missingBuckets.nextSetBit(0);
                 b >= 0 && inFlight < MAX_IN_FLIGHT;
                 b = missingBuckets.nextSetBit(b + 1)) {
-            if (hasWeights.test(b)) {
+            if (needsState.test(b)) {
                 inFlight++;
                 Long lastRequestNs = requestedAtNs.get(b);
                 if (lastRequestNs == null || nowNs - lastRequestNs >= RETRY_INTERVAL_NS) {

@@ -3,6 +3,7 @@ package org.steelworks.core.step;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.IntPredicate;
+import org.steelworks.core.bucket.UpdateUnits;
 
 /**
  * Tracks the step of each bucket's optimizer state and compute weights on this member. The version is -1 while the data
@@ -12,6 +13,7 @@ import java.util.function.IntPredicate;
  * refilled safely only after those writes finish.
  */
 final class BucketVersions {
+    private final UpdateUnits units;
     private final long[] stateVersions;
     private final long[] weightsVersion;
     private final BitSet updating = new BitSet();
@@ -20,7 +22,9 @@ final class BucketVersions {
     private int pendingWrites;
     private boolean draining;
 
-    BucketVersions(int buckets) {
+    BucketVersions(UpdateUnits units) {
+        int buckets = units.bucketCount();
+        this.units = units;
         this.stateVersions = new long[buckets];
         this.weightsVersion = new long[buckets];
         Arrays.fill(stateVersions, -1);
@@ -44,9 +48,14 @@ final class BucketVersions {
         return weightsVersion[bucket];
     }
 
-    /** Returns the buckets whose optimizer state is at {@code step}. */
+    /** Returns the buckets whose whole unit has the optimizer state of {@code step}. */
     BitSet bucketsWithStateAt(long step) {
-        return matchingBuckets(stateVersions, step);
+        return inCompleteUnits(matchingBuckets(stateVersions, step));
+    }
+
+    /** A part of a unit's state cannot be updated, so it does not count as held. */
+    private BitSet inCompleteUnits(BitSet buckets) {
+        return units.bucketsOf(units.completeIn(buckets));
     }
 
     /**
@@ -56,7 +65,7 @@ final class BucketVersions {
         BitSet expected = matchingBuckets(stateVersions, step);
         expected.or(updating);
         expected.or(loadingState);
-        return expected;
+        return inCompleteUnits(expected);
     }
 
     /** Returns the buckets that have the weights of {@code step}, or will have them once pending updates finish. */

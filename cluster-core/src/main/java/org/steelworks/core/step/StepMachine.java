@@ -83,7 +83,7 @@ public final class StepMachine {
         this.tree = new LeafTree(spec.leaves());
         this.outcomeRule = new OutcomeRule(spec);
         this.port = port;
-        this.buckets = new BucketVersions(spec.buckets());
+        this.buckets = new BucketVersions(spec.units());
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
         this.catchUp = new CatchUp(context, progress, buckets, resendTimer, port);
         this.blocks = new BlockWindow(context, port);
@@ -344,9 +344,17 @@ public final class StepMachine {
         }
         buckets.finishLoad(bucket, withState, progress.decidedStep());
         if (withState) {
-            context.stateFetcher().onStateArrived(bucket);
+            onStateArrived(bucket);
         }
         checkCaughtUp(nowNs);
+    }
+
+    /** A member starts to update a unit once it has the same step's state of all its buckets. */
+    private void onStateArrived(int bucket) {
+        int unit = spec.units().unitOf(bucket);
+        if (spec.units().bucketsOf(unit).allMatch(b -> buckets.hasState(b, progress.decidedStep()))) {
+            spec.units().bucketsOf(unit).forEach(context.stateFetcher()::onStateArrived);
+        }
     }
 
     /** Records the end of a write. Returns true if its result was invalidated in the meantime. */
@@ -632,7 +640,7 @@ public final class StepMachine {
             }
             case STATE -> {
                 buckets.setStateVersion(b, item.step());
-                context.stateFetcher().onStateArrived(b);
+                onStateArrived(b);
                 checkCaughtUp(nowNs);
                 tryPrepare(nowNs);
             }
@@ -719,7 +727,12 @@ public final class StepMachine {
         if (!context.isPrepared()) {
             long decided = progress.decidedStep();
             context.stateFetcher()
-                    .requestStates(context.plan(), decided, b -> buckets.hasWeights(b, decided), port, nowNs);
+                    .requestStates(
+                            context.plan(),
+                            decided,
+                            b -> buckets.hasWeights(b, decided) && !buckets.hasState(b, decided),
+                            port,
+                            nowNs);
         }
     }
 }

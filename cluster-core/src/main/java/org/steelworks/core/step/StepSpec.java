@@ -3,13 +3,14 @@ package org.steelworks.core.step;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongToDoubleFunction;
+import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 
 /**
  * The step settings from a run's recipe, identical on every member.
  *
  * @param leaves the number of leaves per step
- * @param buckets the number of buckets
+ * @param units the buckets that are updated together
  * @param perToken whether leaf losses are sums and the step's loss is the mean over all target tokens
  * @param gradClip the maximum gradient norm; 0 or less disables clipping
  * @param learningRate maps a step, counted from 1, to its learning rate
@@ -21,7 +22,7 @@ import org.steelworks.core.digest.Digest128;
  */
 public record StepSpec(
         int leaves,
-        int buckets,
+        UpdateUnits units,
         boolean perToken,
         double gradClip,
         LongToDoubleFunction learningRate,
@@ -29,4 +30,9 @@ public record StepSpec(
         LongPredicate snapshotDue,
         LongPredicate validationDue,
         int validationBatches,
-        Function<Digest128[], Digest128> digestFold) {}
+        Function<Digest128[], Digest128> digestFold) {
+    /** The number of buckets. */
+    public int buckets() {
+        return units.bucketCount();
+    }
+}

@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
@@ -16,7 +17,7 @@ class OutcomeRuleTest {
             boolean perToken, double maxNorm, double[] losses, long[] targetCounts, double gradSquaredNorm) {
         StepSpec spec = new StepSpec(
                 losses.length,
-                1,
+                UpdateUnits.single(1),
                 perToken,
                 maxNorm,
                 step -> 0.5,

@@ -74,6 +74,7 @@ final class SimCoordinator implements CoordinatorPort {
         RunPlanSettings settings = new RunPlanSettings(
                 world.reference.leaves,
                 elements,
+                world.reference.spec.units(),
                 world.minWorkers,
                 world.slots,
                 world.replicas,

@@ -1,10 +1,12 @@
 package org.steelworks.core.step;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
@@ -52,7 +54,7 @@ final class SimValues {
         this(
                 new StepSpec(
                         leaves,
-                        buckets,
+                        units(buckets, steps),
                         false,
                         1.0,
                         step -> 1.0 / step,
@@ -66,6 +68,15 @@ final class SimValues {
                 bf16,
                 List.of(),
                 List.of());
+    }
+
+    /** In runs with an odd number of steps, up to three buckets form a unit, like a large matrix with Muon. */
+    private static UpdateUnits units(int buckets, long steps) {
+        BitSet continuing = new BitSet();
+        for (int b = 0; b < buckets; b++) {
+            continuing.set(b, steps % 2 == 1 && b % 3 > 0);
+        }
+        return new UpdateUnits(buckets, continuing);
     }
 
     /** Returns a copy whose data changes after {@code step}. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
@@ -619,16 +620,20 @@ final class SimWorker implements StepPort {
         SimValues values = world.referenceFor(machine.generation());
         long perBucketNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
-        for (int b : buckets) {
-            world.copies.recordWrite(member, b, decision.step());
-            submitToDevice(Activity.UPDATING, perBucketNs, () -> {
-                RemoteBucket remote = remoteReduced.get(b);
-                state.update(b, remote == null ? localReducedGradient(b) : remote.memory[b], decision);
-                if (remote != null && !remote.intact(b)) {
-                    world.staleReads++;
-                    lost.set(b);
+        for (int[] unit : values.spec.units().split(buckets)) {
+            IntStream.of(unit).forEach(b -> world.copies.recordWrite(member, b, decision.step()));
+            submitToDevice(Activity.UPDATING, perBucketNs * unit.length, () -> {
+                boolean intact = true;
+                for (int b : unit) {
+                    RemoteBucket remote = remoteReduced.get(b);
+                    state.update(b, remote == null ? localReducedGradient(b) : remote.memory[b], decision);
+                    intact &= remote == null || remote.intact(b);
+                }
+                if (intact) {
+                    IntStream.of(unit).forEach(b -> machine.onUpdated(decision.step(), b));
                 } else {
-                    machine.onUpdated(decision.step(), b);
+                    world.staleReads++;
+                    IntStream.of(unit).forEach(lost::set);
                 }
             });
         }

@@ -34,6 +34,7 @@ public final class KernelLibrary implements AutoCloseable {
             "layout.ts",
             "lora.ts",
             "memory.ts",
+            "muon.ts",
             "objective.ts");
 
     private final DeviceMemory memory;
@@ -126,6 +127,11 @@ public final class KernelLibrary implements AutoCloseable {
         try (view) {
             return kernel("copy_like").call(view, deviceTemplate);
         }
+    }
+
+    /** Returns a tensor that tells a kernel which device to use. The library owns it. */
+    public DeviceTensor deviceTemplate() {
+        return deviceTemplate;
     }
 
     public DeviceMemory memory() {

@@ -8,6 +8,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.kernel.source.KernelEquivalences;
+import org.steelworks.gpu.optim.Muon;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -35,6 +36,9 @@ public final class FingerprintItems {
         KernelEquivalences equivalences =
                 placement == Placement.CUDA ? KernelEquivalences.NONE : KernelEquivalences.ofResources();
         items.put("kernels", equivalences.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
+        if (train.optimizer().muon() != null) {
+            items.put("kernels.muon", equivalences.name(library.source(), Muon.KERNELS));
+        }
         arithmetic.recordIn(items);
         items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), placement)));
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);

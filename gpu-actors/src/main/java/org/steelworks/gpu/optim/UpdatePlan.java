@@ -1,20 +1,50 @@
 package org.steelworks.gpu.optim;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.Shape;
+import org.steelworks.gpu.tensor.DeviceMemory;
+import org.steelworks.gpu.tensor.DeviceTensor;
+import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Assigns weight decay to the elements of each bucket. Parameters that match a {@code no_decay} glob get none. Adjacent
- * parameters with equal decay are merged into one range, so a uniform bucket takes one optimizer call. Ranges split
- * only at parameter boundaries, so they and the results depend only on the model and recipe.
+ * Divides each bucket into ranges that the optimizer treats alike. Adjacent parameters with equal settings share a
+ * range, so a uniform bucket takes one kernel call. The ranges, and with them the results, depend only on the model and
+ * the recipe.
  */
 public final class UpdatePlan {
-    /** Elements {@code [from, from + length)} of a bucket, with one weight decay. */
-    public record Range(int from, int length, double weightDecay) {}
+    /**
+     * Elements {@code [from, from + length)} of a bucket.
+     *
+     * @param lrScale the factor on the learning rate
+     * @param matrix the shape of each matrix if Muon updates the range, otherwise null
+     */
+    public record Range(int from, int length, double weightDecay, double lrScale, Shape matrix) {
+        /** Creates a range for AdamW at the scheduled learning rate. */
+        public Range(int from, int length, double weightDecay) {
+            this(from, length, weightDecay, 1, null);
+        }
+
+        private boolean hasSettingsOf(Range other) {
+            return weightDecay == other.weightDecay && lrScale == other.lrScale && Objects.equals(matrix, other.matrix);
+        }
+
+        /** Returns a tensor over this range of a bucket's fp32 buffer. */
+        DeviceTensor view(ByteBuffer bucket, DeviceMemory memory, TensorScope scope) {
+            ByteBuffer slice = bucket.slice(bucket.position() + from * Float.BYTES, length * Float.BYTES)
+                    .order(ByteOrder.LITTLE_ENDIAN);
+            return scope.own(memory.view(slice, length));
+        }
+    }
 
     private final List<List<Range>> ranges;
 
@@ -22,16 +52,25 @@ public final class UpdatePlan {
         this.ranges = ranges;
     }
 
-    /** @param noDecay globs over Hugging Face names; {@code *} is any text, {@code ?} any one character */
-    public static UpdatePlan of(ParameterTable table, BucketPlan buckets, double weightDecay, List<String> noDecay) {
+    public static UpdatePlan of(ParameterTable table, BucketPlan buckets, TrainSpec.Optimizer optimizer) {
+        List<ParameterPiece> pieces = table.pieces();
         List<List<Range>> all = new ArrayList<>();
         for (Bucket bucket : buckets.buckets()) {
             List<Range> ranges = new ArrayList<>();
-            for (ParameterPiece piece : table.pieces()) {
-                if (piece.vector() == bucket.vector()) {
-                    boolean decays = noDecay.stream()
-                            .noneMatch(glob -> matches(glob, piece.parameter().name()));
-                    add(ranges, bucket, piece, decays ? weightDecay : 0);
+            for (ParameterPiece piece : pieces) {
+                long from = Math.max(0, piece.offset() - bucket.offset());
+                long to = Math.min(bucket.length(), piece.offset() + piece.length() - bucket.offset());
+                if (piece.vector() == bucket.vector() && from < to) {
+                    Parameter parameter = piece.parameter();
+                    boolean usesMuon = optimizer.muon() != null && table.isLayerMatrix(parameter);
+                    append(
+                            ranges,
+                            new Range(
+                                    (int) from,
+                                    (int) (to - from),
+                                    optimizer.weightDecayOf(parameter.name()),
+                                    optimizer.lrScaleOf(parameter.name()),
+                                    usesMuon ? parameter.shape() : null));
                 }
             }
             all.add(List.copyOf(ranges));
@@ -39,48 +78,21 @@ public final class UpdatePlan {
         return new UpdatePlan(List.copyOf(all));
     }
 
-    private static void add(List<Range> ranges, Bucket bucket, ParameterPiece piece, double decay) {
-        long from = Math.max(piece.offset(), bucket.offset()) - bucket.offset();
-        long to = Math.min(piece.offset() + piece.length(), bucket.offset() + bucket.length()) - bucket.offset();
-        if (from >= to) {
-            return;
-        }
+    private static void append(List<Range> ranges, Range next) {
         int last = ranges.size() - 1;
-        if (last >= 0 && ranges.get(last).weightDecay == decay) {
+        if (last >= 0 && ranges.get(last).hasSettingsOf(next)) {
             Range previous = ranges.get(last);
-            ranges.set(last, new Range(previous.from, previous.length + (int) (to - from), decay));
+            ranges.set(
+                    last,
+                    new Range(
+                            previous.from, previous.length + next.length, next.weightDecay, next.lrScale, next.matrix));
         } else {
-            ranges.add(new Range((int) from, (int) (to - from), decay));
+            ranges.add(next);
         }
     }
 
     /** Returns the ranges that cover a bucket, in order. */
     public List<Range> ranges(int bucket) {
         return ranges.get(bucket);
-    }
-
-    static boolean matches(String glob, String name) {
-        int star = -1;
-        int resume = 0;
-        int g = 0;
-        int n = 0;
-        while (n < name.length()) {
-            if (g < glob.length() && glob.charAt(g) == '*') {
-                star = g++;
-                resume = n;
-            } else if (g < glob.length() && (glob.charAt(g) == '?' || glob.charAt(g) == name.charAt(n))) {
-                g++;
-                n++;
-            } else if (star >= 0) {
-                g = star + 1;
-                n = ++resume;
-            } else {
-                return false;
-            }
-        }
-        while (g < glob.length() && glob.charAt(g) == '*') {
-            g++;
-        }
-        return g == glob.length();
     }
 }

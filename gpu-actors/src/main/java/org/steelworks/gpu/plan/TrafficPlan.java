@@ -37,13 +37,13 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
      * @param replicas the number of replicas of each bucket
      */
     public static TrafficPlan of(ParameterTable table, TrainSpec train, Machines machines, int replicas) {
-        List<Bucket> buckets = BucketPlan.of(table).buckets();
+        BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
         Generation generation = generation(buckets, train.leaves(), machines, replicas);
         ExchangePlan exchange = new ExchangePlan(generation, new LeafTree(train.leaves()));
         long[][] reduceBytes = new long[2][machines.count()];
         long[][] broadcastBytes = new long[2][machines.count()];
         boolean mixed = train.precision() == TrainSpec.Precision.BF16_MIXED;
-        for (Bucket bucket : buckets) {
+        for (Bucket bucket : buckets.buckets()) {
             int b = bucket.ordinal();
             int primary = generation.primary(b);
             long fp32Bytes = (long) bucket.length() * FP32;
@@ -65,16 +65,13 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
                         + Arrays.stream(broadcastBytes[0]).sum());
     }
 
-    private static Generation generation(List<Bucket> buckets, int leaves, Machines machines, int replicas) {
+    private static Generation generation(BucketPlan buckets, int leaves, Machines machines, int replicas) {
         List<Member> members = new ArrayList<>();
         for (int member = 0; member < machines.memberCount(); member++) {
             members.add(new Member(new WorkerId("m" + machines.of(member), member), 1));
         }
-        HolderPlan holders = HolderPlan.of(
-                buckets.stream().mapToInt(Bucket::length).toArray(),
-                machines,
-                replicas,
-                Collections.nCopies(members.size(), new BitSet()));
+        List<BitSet> none = Collections.nCopies(members.size(), new BitSet());
+        HolderPlan holders = HolderPlan.ofUnits(buckets.units(), buckets.lengths(), machines, replicas, none, none);
         return new Generation(1, members, RankPlan.of(leaves, machines).ranges(), holders.holders());
     }
 

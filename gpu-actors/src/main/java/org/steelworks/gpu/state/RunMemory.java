@@ -29,9 +29,9 @@ public final class RunMemory {
     private final ByteBuffer[] firstMoments;
     private final ByteBuffer[] secondMoments;
 
-    public RunMemory(ParameterTable table, TrainSpec.Precision precision) {
+    public RunMemory(ParameterTable table, BucketPlan buckets, TrainSpec.Precision precision) {
         this.table = table;
-        this.buckets = BucketPlan.of(table);
+        this.buckets = buckets;
         boolean mixed = precision == TrainSpec.Precision.BF16_MIXED;
         this.compute = FlatVectors.zeros(table, mixed ? DType.BF16 : DType.F32);
         this.masters = new ByteBuffer[buckets.size()];

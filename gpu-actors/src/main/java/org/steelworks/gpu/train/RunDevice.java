@@ -39,9 +39,9 @@ import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
-import org.steelworks.gpu.optim.AdamW;
-import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.optim.GradientUpcast;
+import org.steelworks.gpu.optim.Optimizer;
+import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.TrainingFit;
@@ -79,8 +79,8 @@ public final class RunDevice implements AutoCloseable {
     private final DeviceVectors weights;
     private final LeafComputation leaves;
     private final BucketReducer reducer;
-    private final AdamW adamW;
-    private final UpdatePlan decay;
+    private final Optimizer optimizer;
+    private final UpdatePlan updatePlan;
     private final StateSource source;
     private final Fingerprint fingerprint;
     private final int validationSequences;
@@ -166,12 +166,12 @@ public final class RunDevice implements AutoCloseable {
             RewardFunction rewardFunction) {
         TrainSpec train = setup.train();
         ParameterTable table = ParameterTable.of(setup.model());
-        BucketPlan buckets = BucketPlan.of(table);
+        BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
         this.compute = compute;
         this.precision = train.precision();
         this.fingerprint = fingerprint(host, compute, setup);
         this.bf16Downcaster = new WeightDowncast(host);
-        this.memory = new RunMemory(table, train.precision());
+        this.memory = new RunMemory(table, buckets, train.precision());
         this.pinnedMemory = PinnedMemory.of(compute.memory().placement());
         memory.computeWeights().buffers().forEach(pinnedMemory::pin);
         DType reduceDtype = train.reduceDtype().dtype();
@@ -186,12 +186,8 @@ public final class RunDevice implements AutoCloseable {
                 setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
-        this.adamW = new AdamW(host, train.optimizer());
-        this.decay = UpdatePlan.of(
-                table,
-                buckets,
-                train.optimizer().weightDecay(),
-                train.optimizer().noDecay());
+        this.optimizer = Optimizer.of(host, compute, train);
+        this.updatePlan = UpdatePlan.of(table, buckets, train.optimizer());
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
@@ -398,11 +394,11 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /**
-     * Runs the AdamW update on the given buckets, unless {@code decision} skips the step.
+     * Runs the optimizer on the given buckets, which must be whole units, unless {@code decision} skips the step.
      *
      * @param onBucketUpdated is called for each valid bucket as soon as its compute weights are ready
-     * @return the buckets whose reduced gradients were invalidated before they were fully read. Their state is
-     *     undefined.
+     * @return the buckets of the units whose reduced gradients were invalidated before they were fully read. Their
+     *     state is undefined.
      */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer onBucketUpdated) throws InterruptedException {
         weights.markStale();
@@ -411,24 +407,26 @@ public final class RunDevice implements AutoCloseable {
             Arrays.stream(buckets).forEach(onBucketUpdated);
             return invalidBuckets;
         }
-        AdamW.Step step =
-                new AdamW.Step(decision.learningRate(), (float) decision.gradientScale(), decision.appliedSteps() - 1);
-        for (int b : buckets) {
-            pins.beforeUpdate(b);
-            AdamW.BucketState state = new AdamW.BucketState(
-                    memory.weight(b),
-                    fp32Upcaster.toFp32(reduced.bytes(b)),
-                    memory.firstMoment(b),
-                    memory.secondMoment(b));
-            adamW.apply(state, step, decay.ranges(b));
-            refreshBf16Weights(b);
-            if (reduced.isValid(b)) {
-                onBucketUpdated.accept(b);
-            } else {
-                invalidBuckets.set(b);
+        Optimizer.Step step = new Optimizer.Step(
+                decision.learningRate(), (float) decision.gradientScale(), decision.appliedSteps() - 1);
+        for (int[] unit : memory.buckets().units().split(buckets)) {
+            for (int bucket : unit) {
+                pins.beforeUpdate(bucket);
             }
+            optimizer.update(unit, this::bucketState, step, updatePlan);
+            Arrays.stream(unit).forEach(this::refreshBf16Weights);
+            boolean valid = Arrays.stream(unit).allMatch(reduced::isValid);
+            Arrays.stream(unit).forEach(valid ? onBucketUpdated : invalidBuckets::set);
         }
         return invalidBuckets;
+    }
+
+    private Optimizer.BucketState bucketState(int bucket) {
+        return new Optimizer.BucketState(
+                memory.weight(bucket),
+                fp32Upcaster.toFp32(reduced.bytes(bucket)),
+                memory.firstMoment(bucket),
+                memory.secondMoment(bucket));
     }
 
     /** Refreshes a bucket's bf16 compute weights from its master weights, if it has a separate copy. */

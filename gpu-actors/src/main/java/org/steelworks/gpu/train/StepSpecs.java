@@ -1,6 +1,7 @@
 package org.steelworks.gpu.train;
 
 import java.util.Arrays;
+import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.run.machine.RunPlanSettings;
@@ -12,8 +13,7 @@ import org.steelworks.gpu.optim.LearningRateSchedule;
 public final class StepSpecs {
     private StepSpecs() {}
 
-    /** @param buckets number of buckets of the run's state */
-    public static StepSpec of(RunSetup setup, int buckets) {
+    public static StepSpec of(RunSetup setup, BucketPlan buckets) {
         LearningRateSchedule schedule = LearningRateSchedule.of(setup.train());
         long lastStep = setup.train().steps();
         long checkpointEvery = setup.checkpointEvery();
@@ -21,7 +21,7 @@ public final class StepSpecs {
         boolean validates = setup.validationBatches() > 0 && validateEvery > 0;
         return new StepSpec(
                 setup.train().leaves(),
-                buckets,
+                buckets.units(),
                 setup.train().loss().normalize() == TrainSpec.Loss.Normalize.TOKEN,
                 setup.train().optimizer().gradClip(),
                 step -> schedule.rate(step - 1),

@@ -86,8 +86,8 @@ final class StepEngine implements StepPort {
         this.peakFlops = peakFlops;
         this.tree = new LeafTree(setup.train().leaves());
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
-        this.machine = new StepMachine(
-                self, StepSpecs.of(setup, runDevice.memory().buckets().size()), this);
+        this.machine =
+                new StepMachine(self, StepSpecs.of(setup, runDevice.memory().buckets()), this);
         this.tasks =
                 new DeviceTasks(setup, device, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);

@@ -20,6 +20,7 @@ import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.optim.AdamW;
+import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.reduce.GradientMean;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -35,7 +36,7 @@ class RepeatabilityTest {
         ParameterTable table = TinyModels.table("raw_raw");
         BucketPlan buckets = BucketPlan.of(table);
         TrainSpec.Optimizer optimizer = new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of("*.bias"), 1);
-        UpdatePlan decay = UpdatePlan.of(table, buckets, optimizer.weightDecay(), optimizer.noDecay());
+        UpdatePlan decay = UpdatePlan.of(table, buckets, optimizer);
         FlatVectors weights = TinyModels.weights("raw_raw");
         FlatVectors gradient = FlatVectors.zeros(table);
         FlatVectors expAvg = FlatVectors.zeros(table);
@@ -59,12 +60,12 @@ class RepeatabilityTest {
                                     gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NO_ADDEND, 0))
                             .getBytes(StandardCharsets.UTF_8));
                     adamW.apply(
-                            new AdamW.BucketState(
+                            new Optimizer.BucketState(
                                     weights.bytes(bucket),
                                     gradient.bytes(bucket),
                                     expAvg.bytes(bucket),
                                     expAvgSq.bytes(bucket)),
-                            new AdamW.Step(1e-3, 0.37f, step),
+                            new Optimizer.Step(1e-3, 0.37f, step),
                             decay.ranges(bucket.ordinal()));
                     sha.update(weights.bytes(bucket));
                     sha.update(expAvgSq.bytes(bucket));

@@ -50,8 +50,8 @@ class AdamWTest {
         int previousSteps = 7;
         OnDevice.run(library -> new AdamW(library, OPTIMIZER)
                 .apply(
-                        new AdamW.BucketState(weight, gradient, expAvg, expAvgSq),
-                        new AdamW.Step(learningRate, clipScale, previousSteps),
+                        new Optimizer.BucketState(weight, gradient, expAvg, expAvgSq),
+                        new Optimizer.Step(learningRate, clipScale, previousSteps),
                         List.of(new UpdatePlan.Range(0, 1024, 0.05), new UpdatePlan.Range(1024, N - 1024, 0))));
         assertThat(floats(gradient)).as("the gradient is only read").isEqualTo(g);
         for (int i = 0; i < N; i++) {

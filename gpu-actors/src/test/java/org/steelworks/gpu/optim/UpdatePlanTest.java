@@ -10,24 +10,29 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.NamePattern;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
 
 class UpdatePlanTest {
     private final ParameterTable table = ParameterTable.of(GoldenFiles.spec("raw_raw"));
     private final BucketPlan buckets = BucketPlan.of(table);
 
+    private UpdatePlan plan(List<String> noDecay) {
+        return UpdatePlan.of(table, buckets, new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, noDecay, 1));
+    }
+
     @Test
     void bucketIsOneRangeWithoutNoDecayPatterns() {
-        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of());
+        UpdatePlan plan = plan(List.of());
         for (Bucket bucket : buckets.buckets()) {
-            assertThat(plan.ranges(bucket.ordinal()))
-                    .containsExactly(new UpdatePlan.Range(0, bucket.length(), 0.05));
+            assertThat(plan.ranges(bucket.ordinal())).containsExactly(new UpdatePlan.Range(0, bucket.length(), 0.05));
         }
     }
 
     @Test
     void excludingBiasesSplitsALayerIntoThreeRanges() {
-        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of("*.bias"));
+        UpdatePlan plan = plan(List.of("*.bias"));
         int vector = table.find("model.layers.0.self_attn.q_proj.bias").vector();
         Bucket layer = buckets.buckets().stream()
                 .filter(bucket -> bucket.vector() == vector)
@@ -44,7 +49,7 @@ class UpdatePlanTest {
 
     @Test
     void rangesCoverEveryElementOnce() {
-        UpdatePlan plan = UpdatePlan.of(table, buckets, 0.05, List.of("*norm*", "*k_proj*", "lm_head.weight"));
+        UpdatePlan plan = plan(List.of("*norm*", "*k_proj*", "lm_head.weight"));
         for (Bucket bucket : buckets.buckets()) {
             List<Integer> boundaries = new ArrayList<>();
             int next = 0;
@@ -70,6 +75,6 @@ class UpdatePlanTest {
         "*, anything, true"
     })
     void matchesParameterNamesByGlob(String glob, String name, boolean matches) {
-        assertThat(UpdatePlan.matches(glob, name)).isEqualTo(matches);
+        assertThat(NamePattern.matches(glob, name)).isEqualTo(matches);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -28,7 +29,8 @@ class DevicePlanTest {
 
         OnDevice.run(Placement.HOST_APART, library -> {
             try (SteelDecoder decoder = new SteelDecoder(library, table, precision);
-                    DeviceVectors weights = decoder.bind(new RunMemory(table, precision).computeWeights());
+                    DeviceVectors weights =
+                            decoder.bind(new RunMemory(table, BucketPlan.of(table), precision).computeWeights());
                     DeviceVectors gradient = decoder.deviceOnlyGradient()) {
                 assertThat(plan.weights()).isEqualTo(weights.bytes());
                 // With 4 leaves, the worker needs three gradient buffers: the current leaf and one partial sum for each

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.TinyModels;
 
@@ -15,7 +16,8 @@ class RunMemoryTest {
     @ParameterizedTest
     @EnumSource(TrainSpec.Precision.class)
     void shouldReleaseTheStateOfUnownedBucketsOnceAndKeepComputeWeights(TrainSpec.Precision precision) {
-        RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), precision);
+        RunMemory memory = new RunMemory(
+                TinyModels.table("raw_raw_gqa2"), BucketPlan.of(TinyModels.table("raw_raw_gqa2")), precision);
         int buckets = memory.buckets().size();
         for (int bucket = 0; bucket < buckets; bucket++) {
             memory.weight(bucket).putInt(0, bucket);

@@ -11,13 +11,17 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.gpu.fixture.TinyModels;
 
 @Timeout(60)
 class SnapshotPinsTest {
-    private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
+    private final RunMemory memory = new RunMemory(
+            TinyModels.table("raw_raw_gqa2"),
+            BucketPlan.of(TinyModels.table("raw_raw_gqa2")),
+            TrainSpec.Precision.FP32);
     private final SnapshotPins pins = new SnapshotPins(memory, 0.01);
     private final int[] allBuckets = memory.buckets().buckets().stream()
             .mapToInt(bucket -> bucket.ordinal())

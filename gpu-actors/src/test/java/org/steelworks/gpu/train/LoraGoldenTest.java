@@ -321,7 +321,7 @@ class LoraGoldenTest {
             try (RunDevice device = new RunDevice(
                     library, library, setup, new InMemoryWeights(adapter, base), BufferSource.PRIVATE, null)) {
                 TrainStep trainer = new TrainStep(
-                        device, StepSpecs.of(setup, device.memory().buckets().size()));
+                        device, StepSpecs.of(setup, device.memory().buckets()));
                 trainer.load(Base.initial());
                 for (int step = 0; step < STEPS; step++) {
                     Decision decision = trainer.run(

@@ -77,8 +77,8 @@ record ReferenceRun(RunSetup setup, String variant, int[] tokens) {
     /** Trains all steps. Device thread only. */
     void train(KernelLibrary library, StepListener listener) throws InterruptedException, IOException {
         try (RunDevice device = RunDevice.open(library, setup, initialWeights(), BufferSource.PRIVATE, null)) {
-            TrainStep trainer = new TrainStep(
-                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            TrainStep trainer =
+                    new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
             trainer.load(Base.initial());
             int tokensPerLeaf = setup.train().leafSequences() * (setup.sequenceLength() + 1);
             int leaves = setup.train().leaves();

@@ -131,8 +131,8 @@ class SeparateDeviceMemoryTest {
         List<Object> observed = new ArrayList<>();
         try (RunDevice device =
                 new RunDevice(host, compute, setup, InMemoryWeights.of(setup), BufferSource.PRIVATE, null)) {
-            TrainStep trainer = new TrainStep(
-                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            TrainStep trainer =
+                    new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
             trainer.load(Base.initial());
             observed.add(device.validationLoss(randomTokenBlocks(setup, -1, 0, MICRO_BATCH), () -> false));
             for (int step = 0; step < STEPS; step++) {

@@ -118,14 +118,14 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this.folder = Files.createTempDirectory("steel-run");
         this.driver = MediaDriverOwner.start(aeron, "test", 64 << 20);
         this.feed = new TokenFeed(aeron, driver.driverFolder(), inbox(0), setup);
-        int[] elements = BucketPlan.of(ParameterTable.of(setup.model())).buckets().stream()
-                .mapToInt(Bucket::length)
-                .toArray();
+        BucketPlan buckets = BucketPlan.of(
+                ParameterTable.of(setup.model()), setup.train().optimizer().name());
         long last = setup.train().steps();
         this.machine = new CoordinatorMachine(
                 new RunPlanSettings(
                         setup.train().leaves(),
-                        elements,
+                        buckets.lengths(),
+                        buckets.units(),
                         workers,
                         workers,
                         replicas,

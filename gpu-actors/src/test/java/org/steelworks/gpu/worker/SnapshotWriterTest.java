@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -28,7 +29,10 @@ import org.steelworks.gpu.state.SnapshotSink;
 class SnapshotWriterTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private final RunMemory memory = new RunMemory(TinyModels.table("raw_raw_gqa2"), TrainSpec.Precision.FP32);
+    private final RunMemory memory = new RunMemory(
+            TinyModels.table("raw_raw_gqa2"),
+            BucketPlan.of(TinyModels.table("raw_raw_gqa2")),
+            TrainSpec.Precision.FP32);
     private final List<Bucket> buckets = memory.buckets().buckets();
     private final Semaphore writePermits = new Semaphore(0);
     private final Semaphore completedWrites = new Semaphore(0);

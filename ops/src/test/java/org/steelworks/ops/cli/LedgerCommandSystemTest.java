@@ -16,6 +16,7 @@ import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.spec.OptimizerName;
 
 /** Tests {@code ledger verify}, which recomputes a two-worker run on one device. */
 @Timeout(300)
@@ -157,7 +158,8 @@ class LedgerCommandSystemTest {
                 metadata.nextSample(),
                 metadata.model(),
                 metadata.tokenizerDigest(),
-                metadata.base());
+                metadata.base(),
+                OptimizerName.ADAMW);
         Files.write(file, ManifestCodec.write(Manifest.of(other, manifest.buckets())));
     }
 

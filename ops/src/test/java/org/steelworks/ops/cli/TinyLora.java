@@ -22,6 +22,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.run.files.RunTokenizer;
@@ -54,7 +55,8 @@ public final class TinyLora {
                 8,
                 model,
                 null,
-                AdaptedModel.identify(base, baseSpec));
+                AdaptedModel.identify(base, baseSpec),
+                OptimizerName.ADAMW);
         new CheckpointPublisher(store, 1).publish(metadata, List.of(group));
         RunTokenizer.copy(base, run);
         Files.writeString(run.resolve(StepLedgerFile.FILE), "");

@@ -6,7 +6,7 @@ package org.steelworks.core.bucket;
  *
  * @param ordinal the index in {@link BucketPlan#buckets()}
  * @param vector the index of the flat vector
- * @param offset the index of the first element in the vector, a multiple of 1,024
+ * @param offset the index of the first element in the vector
  * @param length the number of elements, at most 2^20
  */
 public record Bucket(int ordinal, int vector, long offset, int length) {}

@@ -119,6 +119,12 @@ public final class ParameterTable {
         return partLengths.getOrDefault(part, 0L);
     }
 
+    /** Whether a parameter is a matrix of a decoder layer. These are the parameters that Muon updates. */
+    public boolean isLayerMatrix(Parameter parameter) {
+        int section = vectors.get(parameter.vector()).section();
+        return parameter.shape().rank() == 2 && section >= 1 && section <= spec.layers();
+    }
+
     /** Number of trainable elements. */
     public long elements() {
         return vectors.stream().mapToLong(FlatVector::length).sum();

@@ -24,6 +24,8 @@ import static org.steelworks.core.recipe.RecipeKeys.key;
 
 import java.util.List;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.MuonSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 
 /** Declares the keys that pretraining and fine-tuning share. */
@@ -183,10 +185,10 @@ final class TrainingKeys {
     static void optimizer() {
         key(
                 "train.optimizer.name",
-                new ScalarTypes.Choice(List.of("adamw")),
+                choice(OptimizerName.values(), OptimizerName::key),
                 builtIn("adamw"),
                 TRAINING,
-                "The optimizer.");
+                "The optimizer. With muon, AdamW still updates embeddings, the head, gains and biases.");
         key("train.optimizer.lr", POSITIVE, builtIn(3.0e-4), TRAINING, "Peak learning rate.");
         key(
                 "train.optimizer.betas",
@@ -208,6 +210,36 @@ final class TrainingKeys {
                 TRAINING,
                 "Glob patterns of the parameters that are excluded from weight decay.");
         key("train.optimizer.grad_clip", POSITIVE, builtIn(1.0), TRAINING, "Gradient clipping: maximum global norm.");
+        key(
+                "train.optimizer.groups",
+                new ParameterGroupsType(),
+                builtIn(List.of()),
+                TRAINING,
+                "Factors on the learning rate, by glob patterns of parameter names. The first matching group applies.");
+        key(
+                "train.optimizer.momentum",
+                new ScalarTypes.Decimal(0, false, 1),
+                builtIn(MuonSpec.DEFAULT.momentum()),
+                TRAINING,
+                "Muon's momentum.");
+        key(
+                "train.optimizer.nesterov",
+                new ScalarTypes.BooleanType(),
+                builtIn(MuonSpec.DEFAULT.nesterov()),
+                TRAINING,
+                "Whether Muon uses Nesterov momentum.");
+        key(
+                "train.optimizer.ns_steps",
+                new ScalarTypes.IntegerType(1, 99),
+                builtIn((long) MuonSpec.DEFAULT.nsSteps()),
+                TRAINING,
+                "Muon's Newton-Schulz iterations per matrix and step.");
+        key(
+                "train.optimizer.adjust_lr_fn",
+                choice(MuonSpec.RateAdjustment.values(), MuonSpec.RateAdjustment::key),
+                builtIn(MuonSpec.DEFAULT.adjustment().key()),
+                TRAINING,
+                "How Muon scales a matrix's update. With match_rms_adamw, AdamW's rate and weight decay carry over.");
     }
 
     static void schedule() {

@@ -19,13 +19,15 @@ final class TrainingLimits {
     private TrainingLimits() {}
 
     /**
-     * Throws if a recipe exceeds a limit. Synchronized so that concurrent submissions build only one parameter table at
-     * a time.
+     * Throws if a recipe exceeds a limit, or its optimizer settings do not fit the model. Synchronized so that
+     * concurrent submissions build only one parameter table at a time.
      */
     static synchronized void check(RunKind kind, RecipeValues values, ModelSpec model) {
         checkBatchSize(kind, values);
         try {
-            BucketPlan.checkSize(ParameterTable.of(model));
+            ParameterTable table = ParameterTable.of(model);
+            BucketPlan.checkSize(table, OptimizerSpecs.name(values));
+            OptimizerSpecs.check(values, table);
         } catch (IllegalArgumentException e) {
             values.addContradiction(
                     kind.isFineTuning() ? "model.init" : "model.config",

@@ -206,7 +206,7 @@ final class TrainingSpecs {
                 values.getInt("train.global_batch"),
                 values.getInt("train.micro_batch"),
                 values.getInt("train.accumulate"),
-                optimizer(values),
+                OptimizerSpecs.build(values),
                 schedule(values),
                 values.choice("train.precision", TrainSpec.Precision.class),
                 values.getLong("train.seed"),
@@ -219,18 +219,6 @@ final class TrainingSpecs {
                 values.choice("train.device", TrainSpec.Device.class),
                 values.list("train.skip_samples", Long.class),
                 values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class));
-    }
-
-    private static TrainSpec.Optimizer optimizer(RecipeValues values) {
-        List<?> betas = (List<?>) values.get("train.optimizer.betas");
-        return new TrainSpec.Optimizer(
-                values.getDouble("train.optimizer.lr"),
-                (double) betas.get(0),
-                (double) betas.get(1),
-                values.getDouble("train.optimizer.eps"),
-                values.getDouble("train.optimizer.weight_decay"),
-                values.list("train.optimizer.no_decay", String.class),
-                values.getDouble("train.optimizer.grad_clip"));
     }
 
     private static TrainSpec.Schedule schedule(RecipeValues values) {

@@ -164,13 +164,23 @@ public final class SpecDigest {
 
     private static ObjectNode optimizer(TrainSpec.Optimizer o) {
         ObjectNode out = JSON.objectNode();
-        out.put("name", "adamw");
+        out.put("name", o.name().key());
         out.put("lr", exactDecimal(o.lr()));
         out.putArray("betas").add(exactDecimal(o.beta1())).add(exactDecimal(o.beta2()));
         out.put("eps", exactDecimal(o.eps()));
         out.put("weight_decay", exactDecimal(o.weightDecay()));
         o.noDecay().forEach(out.putArray("no_decay")::add);
         out.put("grad_clip", exactDecimal(o.gradClip()));
+        if (o.muon() != null) {
+            out.put("momentum", exactDecimal(o.muon().momentum()));
+            out.put("nesterov", o.muon().nesterov());
+            out.put("ns_steps", o.muon().nsSteps());
+            out.put("adjust_lr_fn", o.muon().adjustment().key());
+        }
+        for (ParameterGroup group : o.groups()) {
+            ObjectNode entry = out.withArray("/groups").addObject().put("lr_scale", exactDecimal(group.lrScale()));
+            group.patterns().forEach(entry.putArray("match")::add);
+        }
         return out;
     }
 

@@ -12,7 +12,7 @@ import org.steelworks.core.tensor.DType;
  * @param globalBatch sequences per step
  * @param microBatch sequences per forward pass
  * @param accumulate micro-batches per leaf, summed in order
- * @param optimizer the AdamW settings
+ * @param optimizer the optimizer settings
  * @param schedule the learning-rate schedule
  * @param precision the precision of the forward and backward passes
  * @param seed the seed for initial weights and sample order
@@ -45,7 +45,12 @@ public record TrainSpec(
         List<Long> skipSamples,
         ReduceDtype reduceDtype) {
 
-    /** AdamW with decoupled weight decay; {@code noDecay} holds globs of parameter names. */
+    /**
+     * The optimizer settings.
+     *
+     * @param noDecay patterns of the parameters without weight decay
+     * @param muon the settings for the layers' matrices, or null if AdamW updates all parameters
+     */
     public record Optimizer(
             double lr,
             double beta1,
@@ -53,9 +58,41 @@ public record TrainSpec(
             double eps,
             double weightDecay,
             List<String> noDecay,
-            double gradClip) {
+            double gradClip,
+            List<ParameterGroup> groups,
+            MuonSpec muon) {
         public Optimizer {
             noDecay = List.copyOf(noDecay);
+            groups = List.copyOf(groups);
+        }
+
+        /** Creates AdamW settings with one learning rate. */
+        public Optimizer(
+                double lr,
+                double beta1,
+                double beta2,
+                double eps,
+                double weightDecay,
+                List<String> noDecay,
+                double gradClip) {
+            this(lr, beta1, beta2, eps, weightDecay, noDecay, gradClip, List.of(), null);
+        }
+
+        public OptimizerName name() {
+            return muon == null ? OptimizerName.ADAMW : OptimizerName.MUON;
+        }
+
+        public double weightDecayOf(String parameter) {
+            return NamePattern.matchesAny(noDecay, parameter) ? 0 : weightDecay;
+        }
+
+        /** Returns the learning rate factor of the first group that matches a parameter, or 1. */
+        public double lrScaleOf(String parameter) {
+            return groups.stream()
+                    .filter(group -> group.matches(parameter))
+                    .mapToDouble(ParameterGroup::lrScale)
+                    .findFirst()
+                    .orElse(1);
         }
     }
 
@@ -119,7 +156,7 @@ public record TrainSpec(
         }
     }
 
-    /** The device for the forward and backward passes. Optimizer state and updates always stay on the host. */
+    /** The device for the forward and backward passes. Optimizer state always stays on the host. */
     public enum Device implements Keyed {
         CPU,
         CUDA

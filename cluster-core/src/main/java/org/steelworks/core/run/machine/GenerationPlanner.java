@@ -234,13 +234,13 @@ final class GenerationPlanner {
 
     private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
         if (stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
-            return HolderPlan.forCheckpointOnly(settings.bucketElements(), heldBuckets);
+            return HolderPlan.forCheckpointOnly(settings.units(), settings.bucketElements(), heldBuckets);
         }
         List<BitSet> previous = selectedMembers.stream()
                 .map(member -> placement.getOrDefault(member, new BitSet()))
                 .toList();
-        HolderPlan plan =
-                HolderPlan.of(settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
+        HolderPlan plan = HolderPlan.ofUnits(
+                settings.units(), settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
         placement.clear();
         for (int member = 0; member < selectedMembers.size(); member++) {
             placement.put(selectedMembers.get(member), plan.placement().get(member));

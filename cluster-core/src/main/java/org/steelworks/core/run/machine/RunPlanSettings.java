@@ -3,6 +3,7 @@ package org.steelworks.core.run.machine;
 import java.util.Arrays;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
+import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 
 /**
@@ -10,6 +11,7 @@ import org.steelworks.core.digest.Digest128;
  *
  * @param leaves the number of leaves per step
  * @param bucketElements the size of each bucket
+ * @param units the buckets that must have the same holders
  * @param minWorkers the number of workers needed to start the run
  * @param maxWorkers the maximum number of workers
  * @param replicas the target number of holders per bucket
@@ -23,6 +25,7 @@ import org.steelworks.core.digest.Digest128;
 public record RunPlanSettings(
         int leaves,
         int[] bucketElements,
+        UpdateUnits units,
         int minWorkers,
         int maxWorkers,
         int replicas,

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
@@ -132,6 +133,7 @@ class CoordinatorMachineTest {
         return new RunPlanSettings(
                 LEAVES,
                 new int[] {10},
+                UpdateUnits.single(1),
                 workers,
                 workers,
                 2,

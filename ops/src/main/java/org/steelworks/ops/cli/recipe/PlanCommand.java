@@ -284,7 +284,7 @@ public final class PlanCommand implements Callable<Integer> {
         return new PlanReport(
                 table.base().elements(),
                 lora ? table.elements() : null,
-                BucketPlan.of(table).buckets().size(),
+                BucketPlan.of(table, train.optimizer().name()).size(),
                 workers,
                 replicas,
                 train.leaves(),

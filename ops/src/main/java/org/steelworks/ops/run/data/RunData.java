@@ -8,6 +8,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.feed.RunShards;
 import org.steelworks.data.growth.DataRecord;
@@ -121,7 +122,7 @@ public final class RunData implements AutoCloseable {
 
     /** Returns the metadata for a checkpoint after the given step. */
     public CheckpointMetadata checkpointMetadata(
-            long step, long appliedSteps, ModelSpec model, Fingerprint fingerprint) {
+            long step, long appliedSteps, ModelSpec model, OptimizerName optimizer, Fingerprint fingerprint) {
         long nextSample = step * feed().globalBatch();
         return new CheckpointMetadata(
                 recipeDigest(),
@@ -132,7 +133,8 @@ public final class RunData implements AutoCloseable {
                 nextSample,
                 model,
                 state.tokenizerDigest(),
-                state.base());
+                state.base(),
+                optimizer);
     }
 
     /** Returns the values of consecutive samples, concatenated. */

@@ -260,7 +260,8 @@ public final class RunDataState {
                 RunFolder.Retention.of(spec),
                 fence,
                 spec.objective(),
-                digests.base());
+                digests.base(),
+                spec.train().optimizer().name());
     }
 
     static String digest(RunSpec.Training spec, RunDataFile record, ShardListing listing) throws IOException {

@@ -41,7 +41,7 @@ final class CheckpointSaves {
             ActorRef<CheckpointKeeper.Command> keeper,
             ActorRef<CheckpointKeeper.SaveResult> replyTo) {
         this.folder = folder;
-        this.buckets = BucketPlan.of(ParameterTable.of(folder.model()));
+        this.buckets = BucketPlan.of(ParameterTable.of(folder.model()), folder.optimizer());
         this.keeper = keeper;
         this.replyTo = replyTo;
     }
@@ -108,7 +108,8 @@ final class CheckpointSaves {
                 nextSample,
                 folder.model(),
                 folder.tokenizerDigest(),
-                folder.base());
+                folder.base(),
+                folder.optimizer());
         keeper.tell(new CheckpointKeeper.Begin(saveGeneration(), metadata, writers(), timeTriggered, replyTo));
     }
 

@@ -10,6 +10,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.plan.FeedPlan;
 
@@ -42,7 +43,8 @@ public record RunFolder(
         Retention retention,
         long fence,
         ObjectiveSpec objective,
-        BaseModel base) {
+        BaseModel base,
+        OptimizerName optimizer) {
     /**
      * The checkpoint retention policy.
      *

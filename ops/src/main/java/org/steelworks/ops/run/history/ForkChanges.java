@@ -41,6 +41,8 @@ final class ForkChanges {
                 parent.spec().checkpoint().mirror(),
                 recipe.training().checkpoint().mirror());
         Recipe parentSettings = parent.recipeOf(fork.step());
+        requireSameOptimizer(
+                parentSettings.training().train(), recipe.training().train());
         Map<String, String> parentValues = Setting.yamlValuesByKey(parentSettings.settings());
         List<Fork.Change> changes = new ArrayList<>();
         Setting.yamlValuesByKey(recipe.settings()).forEach((key, text) -> {
@@ -105,6 +107,16 @@ final class ForkChanges {
                         warnings.add("the fork does not inherit the chapter that its parent began after step "
                                 + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
         return warnings;
+    }
+
+    private static void requireSameOptimizer(TrainSpec parent, TrainSpec fork) {
+        if (parent.optimizer().name() != fork.optimizer().name()) {
+            throw new IllegalArgumentException("train.optimizer.name cannot change from "
+                    + parent.optimizer().name().key() + " to "
+                    + fork.optimizer().name().key()
+                    + " in a fork, which continues with its parent's optimizer state. Start a new run with"
+                    + " model.init: RUN@STEP");
+        }
     }
 
     private static void requireSeparateMirror(String parent, String fork) {

@@ -134,7 +134,8 @@ public final class RunOrigin {
                 old.nextSample(),
                 folder.model(),
                 folder.tokenizerDigest(),
-                folder.base());
+                folder.base(),
+                old.optimizer());
         new AtomicPublish(store)
                 .file(old.folder(), Manifest.FILE, ManifestCodec.write(Manifest.of(updated, manifest.buckets())));
     }

@@ -144,8 +144,8 @@ public final class ThroughputProbe {
                 .toArray();
         RepeatingWeights weights = new RepeatingWeights(ParameterTable.of(model), SEED);
         try (RunDevice device = RunDevice.open(library, setup, weights, BufferSource.PRIVATE, null)) {
-            TrainStep step = new TrainStep(
-                    device, StepSpecs.of(setup, device.memory().buckets().size()));
+            TrainStep step =
+                    new TrainStep(device, StepSpecs.of(setup, device.memory().buckets()));
             step.load(Base.initial());
             long[] durationsNs = new long[STEPS];
             for (int i = 0; i < STEPS; i++) {

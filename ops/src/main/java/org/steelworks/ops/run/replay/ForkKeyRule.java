@@ -11,7 +11,7 @@ public final class ForkKeyRule {
 
     /** Describes the changeable settings, for error messages. */
     public static final String ALLOWED =
-            "the learning rate and its schedule, the number of steps, the optimizer, the weights"
+            "the learning rate and its schedule, the number of steps, the optimizer's settings, the weights"
                     + " of data.train, the loss, validation, checkpoints and workers";
 
     private static final List<String> RECORDED_SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");

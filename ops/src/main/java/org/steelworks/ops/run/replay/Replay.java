@@ -143,7 +143,7 @@ public final class Replay implements AutoCloseable {
         RunDevice current = device();
         long stepNumber = step + 1;
         Decision decision = new TrainStep(
-                        current, StepSpecs.of(setup, current.memory().buckets().size()))
+                        current, StepSpecs.of(setup, current.memory().buckets()))
                 .run(stepNumber, appliedSteps, leaf -> tokens(stepNumber, leaf));
         step = stepNumber;
         appliedSteps = decision.appliedSteps();
@@ -173,7 +173,14 @@ public final class Replay implements AutoCloseable {
                                 memory.firstMoment(bucket.ordinal()),
                                 memory.secondMoment(bucket.ordinal())));
         new CheckpointPublisher(store, 1, earlier -> true)
-                .publish(data.checkpointMetadata(step, appliedSteps, setup.model(), fingerprint()), List.of(group));
+                .publish(
+                        data.checkpointMetadata(
+                                step,
+                                appliedSteps,
+                                setup.model(),
+                                setup.train().optimizer().name(),
+                                fingerprint()),
+                        List.of(group));
     }
 
     @Override

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.plan.FeedPlan;
 
@@ -47,7 +48,8 @@ class FolderRecipeTest {
                 new RunFolder.Retention(2, 0, 0),
                 1,
                 null,
-                null);
+                null,
+                OptimizerName.ADAMW);
     }
 
     private void writeExistingRun(String recipe, String digest, int steps) throws IOException {

@@ -62,6 +62,7 @@ import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
@@ -123,7 +124,8 @@ class RunFilesTest {
                 new RunFolder.Retention(2, 0, 0),
                 fencingToken,
                 null,
-                null);
+                null,
+                OptimizerName.ADAMW);
         RunFiles files = new RunFiles(
                 run,
                 new ShardIntegrityTracker.Setup(
