@@ -11,15 +11,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.spec.FieldRole;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.eval.fixture.TinyModel;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.score.ScoreReport;
+import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.reward.ExactMatch;
 
@@ -80,6 +86,52 @@ class CustomDataEvalTest {
         assertThat(Files.readAllLines(report.samples().get(0)))
                 .hasSize(5)
                 .allMatch(line -> line.contains("\"doc\":{\"question\":\"2+2?\",\"answer\":\"4\"}"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{'id': 7, 'text': 'Hi', 'category': 'greeting'} | Hi | greeting",
+                "{'question': 'Hi', 'label': false} | Hi | false",
+                "{'question': 'Hi', 'topic': 'x', 'ground_truth': '4'} | Hi | 4",
+                "{'passage': 'P', 'question': 'Q', 'answer': 'A'} | passage: P question: Q | A",
+                "{'prompt': 'Hi', 'chosen_response': 'Hello', 'rejected_response': 'No'} | Hi | Hello"
+            })
+    void shouldUseTheColumnRulesOfFineTuning(String row, String prompt, String answer) throws IOException {
+        CustomExamples.Question question = read(row, Map.of()).questions().get(0);
+
+        assertThat(question.messages().get(0).text()).isEqualToNormalizingWhitespace(prompt);
+        assertThat(question.expected()).isEqualTo(answer);
+    }
+
+    private CustomExamples read(String rows, Map<FieldRole, String> columns) throws IOException {
+        Path file = Files.writeString(temp.resolve("rows.jsonl"), rows.replace('\'', '"'));
+        return CustomExamples.read(file, columns, new ExactMatch(), EvalSpec.ALL, new SkippedFiles());
+    }
+
+    @Test
+    void shouldUseNamedColumnsAndRefuseUnknownOnes() throws IOException {
+        CustomExamples.Question question = read(
+                        "{'de': 'ja', 'fr': 'oui'}", Map.of(FieldRole.PROMPT, "Say {fr}", FieldRole.ANSWER, "de"))
+                .questions()
+                .get(0);
+
+        assertThat(question.messages().get(0).text()).isEqualTo("Say oui");
+        assertThat(question.expected()).isEqualTo("ja");
+        assertThatThrownBy(() -> read("{'question': 'a', 'answer': 'b'}", Map.of(FieldRole.ANSWER, "gold")))
+                .hasMessageContaining("no row has the column gold");
+        assertThatThrownBy(() -> read("{'text': 'a'}", Map.of())).hasMessageContaining("--tasks bpb");
+    }
+
+    @Test
+    void shouldWarnAboutAFewUnusableRows() throws IOException {
+        ScoreReport report = run(
+                EvalTask.EXAMPLES, "a.csv", "question,answer\n" + "x".repeat(300) + ",y\nwhy?,\n" + "a,b\n".repeat(9));
+
+        assertThat(report.tasks().get(0).samples()).isEqualTo(10);
+        assertThat(String.join("\n", report.notes()))
+                .contains("1 of 11 rows are not valid", "1 of 10 rows are too long");
     }
 
     @Test
