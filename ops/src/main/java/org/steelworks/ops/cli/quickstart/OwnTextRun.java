@@ -28,6 +28,8 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.tokenizer.TokenizerTraining;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.train.RunRecord;
+import org.steelworks.ops.cli.train.TimeRule;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
 import org.steelworks.ops.node.wiring.LocalNode;

@@ -28,6 +28,7 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.RunRecord;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;

@@ -31,6 +31,7 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.train.RunRecord;
 import org.steelworks.ops.examples.QuickstartCorpus;
 import org.steelworks.ops.node.wiring.LocalNode;
 

@@ -13,6 +13,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.cli.train.TimeRule;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.files.FolderRecipe;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.cli.quickstart;
+package org.steelworks.ops.cli.train;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -25,7 +25,7 @@ import org.steelworks.ops.run.files.ReasonJson;
  * @param seconds the total time of all steps
  * @param validationLosses the validation loss by step; step 0 is the untrained model
  */
-record RunRecord(
+public record RunRecord(
         long steps,
         double firstLoss,
         double lastLoss,
@@ -34,12 +34,12 @@ record RunRecord(
         double seconds,
         NavigableMap<Long, Double> validationLosses) {
 
-    RunRecord {
+    public RunRecord {
         recoverySeconds = List.copyOf(recoverySeconds);
     }
 
     /** Reads a run folder. Missing files count as empty. */
-    static RunRecord read(Path run) throws IOException {
+    public static RunRecord read(Path run) throws IOException {
         List<JsonNode> metrics = lines(run.resolve("metrics.jsonl"));
         int kills = 0;
         List<Double> recoverySeconds = new ArrayList<>();

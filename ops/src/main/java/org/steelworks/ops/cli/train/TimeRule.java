@@ -1,4 +1,4 @@
-package org.steelworks.ops.cli.quickstart;
+package org.steelworks.ops.cli.train;
 
 /**
  * Decides how many steps a run needs to end within 85 to 100 % of a time budget.
@@ -10,7 +10,7 @@ package org.steelworks.ops.cli.quickstart;
  * @param postTrainingSeconds estimated seconds for everything after training
  * @param maxSteps the maximum number of steps
  */
-record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps) {
+public record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps) {
     /** The bounds on the time reserved for post-training work, as fractions of the budget. */
     private static final double MIN_RESERVE = 0.03;
 
@@ -45,22 +45,22 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
      * @param stepSeconds the recent wall time per step; NaN if it is not known yet
      * @param elapsedSeconds the seconds of the budget used so far
      */
-    record Position(
+    public record Position(
             long step, long steps, long warmupSteps, double decayFraction, double stepSeconds, double elapsedSeconds) {}
 
     /** The time at which training stops, even if steps are left. */
-    double deadline() {
+    public double deadline() {
         return budgetSeconds
                 - Math.max(MIN_RESERVE * budgetSeconds, Math.min(MAX_RESERVE * budgetSeconds, postTrainingSeconds));
     }
 
     /** The time at which training should end. */
-    double target() {
+    public double target() {
         return deadline() - MARGIN * budgetSeconds;
     }
 
     /** Whether the run must stop now, because the step in progress would end after the deadline. */
-    boolean timeIsUp(Position position) {
+    public boolean timeIsUp(Position position) {
         return position.elapsedSeconds() + (Double.isNaN(position.stepSeconds()) ? 0 : position.stepSeconds())
                 >= deadline();
     }
@@ -69,7 +69,7 @@ record TimeRule(double budgetSeconds, double postTrainingSeconds, long maxSteps)
      * Returns the step count that the run should have. Keeps the recipe's count if it fits the time or can no longer
      * change.
      */
-    long steps(Position position) {
+    public long steps(Position position) {
         long minimum = minSteps(position);
         double projectedEnd = position.elapsedSeconds() + (position.steps() - position.step()) * position.stepSeconds();
         if (Double.isNaN(projectedEnd)

@@ -1,4 +1,4 @@
-package org.steelworks.ops.cli.quickstart;
+package org.steelworks.ops.cli.train;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
