@@ -125,6 +125,16 @@ public final class CheckpointPublisher {
         store.delete(CheckpointMetadata.temporaryFolder(step));
     }
 
+    /** Deletes the published checkpoints of all other steps. The run must not be training. */
+    public void deleteAllExcept(Set<Long> steps) throws IOException {
+        for (long step : catalog.publishedSteps()) {
+            if (!steps.contains(step)) {
+                delete(CheckpointMetadata.folder(step));
+            }
+        }
+        store.syncFolder("");
+    }
+
     public CheckpointCatalog catalog() {
         return catalog;
     }

@@ -14,6 +14,11 @@ public final class OverheadPlan {
 
     private OverheadPlan() {}
 
+    /** Returns the seconds for writing a checkpoint or an export. */
+    public static double writeSeconds(long bytes) {
+        return bytes / CHECKPOINT_BYTES_PER_SECOND;
+    }
+
     /**
      * Returns the seconds spent on startup and all checkpoints, including the final one.
      *

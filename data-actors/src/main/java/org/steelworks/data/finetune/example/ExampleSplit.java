@@ -72,9 +72,11 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
     /**
      * Writes {@link #TRAIN} and {@link #HELD_OUT} into a folder.
      *
+     * @param validation the user's held-out files, with the same columns; empty to hold out some of the examples
      * @throws IllegalArgumentException if a model cannot learn from the examples
      */
-    public static ExampleSplit write(DataLayout layout, RunKind kind, Path folder) throws IOException {
+    public static ExampleSplit write(DataLayout layout, List<Path> validation, RunKind kind, Path folder)
+            throws IOException {
         Path spool = folder.resolve("rows.tmp");
         try (FileChannel file = FileChannel.open(
                 spool,
@@ -84,12 +86,17 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.DELETE_ON_CLOSE)) {
             RowCollector collector = new RowCollector(layout.spec(), kind, file);
             collector.read();
-            HoldOutRule.Splits splits = HoldOutRule.split(collector.rows.values());
+            collector.requireValidRows(
+                    "rows are not valid examples: fix them, or name the columns with --prompt and --answer.");
+            List<String> report = collector.report();
+            HoldOutRule.Splits splits = validation.isEmpty()
+                    ? HoldOutRule.split(collector.rows.values())
+                    : collector.holdOut(new DataLayout(validation, layout.content(), layout.fields()), report);
             collector.check(splits);
             copy(file, splits.train(), folder.resolve(TRAIN));
             copy(file, splits.heldOut(), folder.resolve(HELD_OUT));
             return new ExampleSplit(
-                    collector.report(), splits.train().size(), splits.heldOut().size());
+                    report, splits.train().size(), splits.heldOut().size());
         }
     }
 
@@ -225,14 +232,39 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                             .collect(Collectors.joining());
         }
 
-        void check(HoldOutRule.Splits splits) {
+        /** Reads the user's held-out files, and adds their lines to the report. */
+        HoldOutRule.Splits holdOut(DataLayout validation, List<String> report) throws IOException {
+            RowCollector heldOut = new RowCollector(validation.spec(), kind, spool);
+            heldOut.read();
+            heldOut.requireValidRows("rows of --validation are not valid examples: give them the columns of --data.");
+            if (heldOut.rows.isEmpty()) {
+                throw new IllegalArgumentException("--validation has no examples: add some, or omit the option");
+            }
+            heldOut.report().forEach(line -> report.add("--validation: " + line));
+            HoldOutRule.Splits splits = HoldOutRule.withHeldOut(rows.values(), heldOut.rows.values());
+            int shared = rows.size() - splits.train().size();
+            if (shared > 0 && splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES) {
+                throw new IllegalArgumentException(shared + " of " + rows.size()
+                        + " examples have a prompt that is also in --validation, which leaves too few to train on:"
+                        + " give separate data, or omit --validation");
+            }
+            if (shared > 0) {
+                report.add("warning: " + shared + " left out of training: the prompt is also in --validation");
+            }
+            return splits;
+        }
+
+        void requireValidRows(String problem) {
             ExampleCounts counts = tally.counts();
             if (counts.invalidCount() > MAX_INVALID_FRACTION * counts.rows()) {
-                throw new IllegalArgumentException(counts.invalidCount() + " of " + counts.rows()
-                        + " rows are not valid examples: fix them, or name the columns with --prompt and --answer."
-                        + " The first: " + firstInvalid);
+                throw new IllegalArgumentException(
+                        counts.invalidCount() + " of " + counts.rows() + " " + problem + " The first: " + firstInvalid);
             }
-            String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
+        }
+
+        void check(HoldOutRule.Splits splits) {
+            String unknownColumnError = DatasetRejectionRule.unknownColumnError(
+                    spec.fields(), tally.counts().input());
             if (!unknownColumnError.isEmpty()) {
                 throw new IllegalArgumentException(unknownColumnError.replace(FieldRole.SECTION, "--"));
             }

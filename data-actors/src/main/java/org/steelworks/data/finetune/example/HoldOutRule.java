@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -53,6 +54,23 @@ final class HoldOutRule {
         }
         train.sort(Comparator.comparingLong(Row::contentHash));
         return new Splits(train, heldOut, groups.size());
+    }
+
+    /**
+     * Holds out the given rows, and leaves their prompts out of training. Both sets are shuffled, because a short
+     * validation reads only the first rows.
+     */
+    static Splits withHeldOut(Collection<Row> rows, Collection<Row> heldOut) {
+        Set<Long> prompts = grouped(heldOut, Row::promptHash).keySet();
+        Comparator<Row> shuffled = Comparator.comparingLong(Row::contentHash);
+        List<Row> train = rows.stream()
+                .filter(row -> !prompts.contains(row.promptHash()))
+                .sorted(shuffled)
+                .toList();
+        return new Splits(
+                train,
+                heldOut.stream().sorted(shuffled).toList(),
+                grouped(train, Row::promptHash).size());
     }
 
     private static Map<Long, List<Row>> grouped(Collection<Row> rows, Function<Row, Long> key) {

@@ -67,7 +67,7 @@ class ExampleSplitTest {
     void shouldKeepVariantsOfAQuestionInOneSplitAndDropDuplicates() throws IOException {
         DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,%\nIS  # EVEN?,maybe");
 
-        ExampleSplit split = ExampleSplit.write(layout, RunKind.SFT, folder);
+        ExampleSplit split = ExampleSplit.write(layout, List.of(), RunKind.SFT, folder);
 
         assertThat(split.report()).contains("30 left out: duplicate of another row");
         assertThat(digitsPerRow(ExampleSplit.HELD_OUT))
@@ -83,13 +83,25 @@ class ExampleSplitTest {
         String row = "{\"instruction\": \"Is 77 even?\", \"output\": \"no\", \"tools\": [{\"name\": \"%s\"}]}";
         Path few = RowsRequestBuilder.writeFile(folder, "few.jsonl", row.replace("%s", "f1"), row.replace("%s", "f2"));
 
-        ExampleSplit.write(DataLayout.of(List.of(many, few), Map.of(), false), RunKind.SFT, folder);
+        ExampleSplit.write(DataLayout.of(List.of(many, few), Map.of(), false), List.of(), RunKind.SFT, folder);
 
         assertThat(Stream.concat(
                         digitsPerRow(ExampleSplit.TRAIN).stream(), digitsPerRow(ExampleSplit.HELD_OUT).stream()))
                 .hasSize(32)
                 .doesNotHaveDuplicates()
                 .contains("771", "772");
+    }
+
+    @Test
+    void shouldHoldOutTheUsersFileAndNotTrainOnItsPrompts() throws IOException {
+        DataLayout layout = layout("rows.csv", "text,label", "Item #,%");
+        Path own = Files.writeString(folder.resolve("own.csv"), "label,text\nred,Item 77\nblue,ITEM 5\n");
+
+        ExampleSplit split = ExampleSplit.write(layout, List.of(own), RunKind.SFT, folder);
+
+        assertThat(digitsPerRow(ExampleSplit.HELD_OUT)).containsExactlyInAnyOrder("77", "5");
+        assertThat(digitsPerRow(ExampleSplit.TRAIN)).hasSize(29).doesNotContain("5");
+        assertThat(split.report()).anyMatch(line -> line.contains("1 left out of training"));
     }
 
     private List<String> digitsPerRow(String file) throws IOException {

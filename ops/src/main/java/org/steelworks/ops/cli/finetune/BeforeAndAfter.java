@@ -2,13 +2,8 @@ package org.steelworks.ops.cli.finetune;
 
 import static org.steelworks.core.json.Mappers.JSON;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +11,6 @@ import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.ops.cli.console.DisplayWidth;
-import org.steelworks.ops.run.curves.StepMetricsJson;
 
 /**
  * Compares the starting model with the fine-tuned one on the held-out data.
@@ -33,27 +27,14 @@ record BeforeAndAfter(
         HeldOutAnswers after) {
     private static final int TEXT_COLUMNS = 200;
 
-    /** Takes the scores from the run's first and last validation. */
+    /** Takes the scores from the validations before training and at the exported step. */
     static BeforeAndAfter of(
-            Path run,
+            BestStep best,
             boolean usesReward,
             List<ExampleSplit.Question> questions,
             HeldOutAnswers before,
-            HeldOutAnswers after)
-            throws IOException {
-        String beforeKey =
-                usesReward ? StepMetricsJson.VALIDATION_REWARD_BEFORE : StepMetricsJson.VALIDATION_LOSS_BEFORE;
-        String afterKey = usesReward ? StepMetricsJson.VALIDATION_REWARD : StepMetricsJson.VALIDATION_LOSS;
-        double scoreBefore = Double.NaN;
-        double scoreAfter = Double.NaN;
-        try (BufferedReader lines = Files.newBufferedReader(run.resolve("metrics.jsonl"))) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                JsonNode step = JSON.readTree(line);
-                scoreBefore = step.path(beforeKey).asDouble(scoreBefore);
-                scoreAfter = step.path(afterKey).asDouble(scoreAfter);
-            }
-        }
-        return new BeforeAndAfter(usesReward, scoreBefore, scoreAfter, questions, before, after);
+            HeldOutAnswers after) {
+        return new BeforeAndAfter(usesReward, best.scoreBefore(), best.score(), questions, before, after);
     }
 
     boolean isWorse() {

@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.steelworks.core.io.Disk;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.pack.PackRules;
@@ -45,13 +47,50 @@ record DocumentSplit(Path folder, long droppedCount) {
 
     private static final int MAX_PROMPT_CHARS = 80;
 
-    static DocumentSplit write(DataLayout layout, Path folder) throws IOException {
+    record Shards(ShardIndex train, ShardIndex heldOut) {}
+
+    /** @param validation the user's held-out documents, or empty to hold out passages of the training text */
+    static DocumentSplit write(DataLayout layout, List<Path> validation, Path folder) throws IOException {
         Path documentsFile = folder.resolve("documents.tmp");
         Set<UUID> seen = new HashSet<>();
+        // The held-out documents come first, so that their copies in the training text count as duplicates.
+        long dropped =
+                validation.isEmpty() ? 0 : copyValidation(validation, seen, folder.resolve(ExampleSplit.HELD_OUT));
+        dropped += copy(layout, seen, documentsFile);
+        if (Files.size(documentsFile) < MIN_CORPUS_BYTES) {
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "the data has no examples and only %,d bytes of text%s, which is too little to train on: give at least"
+                            + " %,d bytes of documents, or ten questions with answers",
+                    Files.size(documentsFile),
+                    validation.isEmpty() ? "" : " that is not in --validation",
+                    MIN_CORPUS_BYTES));
+        }
+        if (validation.isEmpty()) {
+            HeldOutText.split(
+                    List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
+            Files.delete(documentsFile);
+        } else {
+            Disk.rename(documentsFile, folder.resolve(ExampleSplit.TRAIN));
+        }
+        return new DocumentSplit(folder, dropped);
+    }
+
+    private static long copyValidation(List<Path> validation, Set<UUID> seen, Path to) throws IOException {
+        DataLayout layout = DataLayout.of(validation, Map.of(), false);
+        long dropped = layout.content() == DataLayout.Content.DOCUMENTS ? copy(layout, seen, to) : 0;
+        if (seen.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--data is plain text, but --validation has no documents: give held-out text, or omit --validation");
+        }
+        return dropped;
+    }
+
+    /** Copies the documents that were not seen before, and returns the number of those that it left out. */
+    private static long copy(DataLayout layout, Set<UUID> seen, Path to) throws IOException {
         AtomicLong duplicates = new AtomicLong();
-        long withoutText;
-        try (Writer out = Files.newBufferedWriter(documentsFile)) {
-            withoutText = layout.forEachDocument(text -> {
+        try (Writer out = Files.newBufferedWriter(to)) {
+            long withoutText = layout.forEachDocument(text -> {
                 if (!seen.add(UUID.nameUUIDFromBytes(text.strip().getBytes(StandardCharsets.UTF_8)))) {
                     duplicates.incrementAndGet();
                     return;
@@ -62,27 +101,16 @@ record DocumentSplit(Path folder, long droppedCount) {
                     throw new UncheckedIOException(e);
                 }
             });
+            return withoutText + duplicates.get();
         }
-        if (Files.size(documentsFile) < MIN_CORPUS_BYTES) {
-            throw new IllegalArgumentException(String.format(
-                    Locale.ROOT,
-                    "the data has no examples and only %,d bytes of text, which is too little to train on: give at least"
-                            + " %,d bytes of documents, or ten questions with answers",
-                    Files.size(documentsFile),
-                    MIN_CORPUS_BYTES));
-        }
-        HeldOutText.split(
-                List.of(documentsFile), folder.resolve(ExampleSplit.TRAIN), folder.resolve(ExampleSplit.HELD_OUT));
-        Files.delete(documentsFile);
-        return new DocumentSplit(folder, withoutText + duplicates.get());
     }
 
-    /** Packs both splits, and returns the index of the training shards. */
-    ShardIndex pack(Path tokenizer, int contextLength) throws IOException {
+    /** Packs both splits. */
+    Shards pack(Path tokenizer, int contextLength) throws IOException {
         boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_CORPUS_BYTES;
         int blockLength = Math.min(contextLength, small ? SHORT_SEQUENCE_LENGTH : SEQUENCE_LENGTH) + 1;
-        pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, blockLength);
-        return pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, blockLength);
+        ShardIndex heldOut = pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, blockLength);
+        return new Shards(pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, blockLength), heldOut);
     }
 
     private ShardIndex pack(String from, String to, Path tokenizer, int blockLength) throws IOException {

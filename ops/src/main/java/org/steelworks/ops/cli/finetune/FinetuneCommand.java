@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -42,6 +43,9 @@ import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
+import org.steelworks.ops.cli.train.RecipeSteps;
+import org.steelworks.ops.cli.train.RunRecord;
+import org.steelworks.ops.cli.train.TimedTraining;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -78,13 +82,20 @@ public final class FinetuneCommand implements Callable<Integer> {
             description = "Files or folders with examples (CSV, Excel, JSONL, Parquet) or documents.")
     private List<Path> data;
 
+    @Option(
+            names = "--validation",
+            arity = "1..*",
+            paramLabel = "FILE",
+            description = "Your own held-out data, with the columns of --data (default: a part of --data).")
+    private List<Path> validation = new ArrayList<>();
+
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
     private Path out;
 
     @Option(
             names = "--minutes",
             paramLabel = "N",
-            description = "Time budget, from which the number of steps is fixed once (default: 10).")
+            description = "Time budget of the whole command, which decides the number of steps (default: 10).")
     private double minutes = 10;
 
     @Option(names = "--lora", description = "Train a LoRA adapter (default: chosen from the model and the data).")
@@ -136,6 +147,7 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        DoubleSupplier clock = clockFrom(0);
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
         Optional<TrainSpec.Device> requestedDevice = device.requested(overrides);
         // a cluster that cannot be reached is reported before any work
@@ -160,7 +172,8 @@ public final class FinetuneCommand implements Callable<Integer> {
             plan(
                     folder,
                     request,
-                    new Planner(spec, request, folder, hardware, requestedDevice.isPresent(), training.overrides()));
+                    new Planner(
+                            spec, request, folder, hardware, requestedDevice.isPresent(), training.overrides(), clock));
         }
         return local ? train(folder, request) : submit(folder);
     }
@@ -188,6 +201,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         return new Request(
                 (onHub ? model : absolute(model)).toString(),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
+                validation.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 columns,
                 rewardCommand(),
                 full ? FinetuneRule.Method.FULL : method,
@@ -239,13 +253,18 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private void requireInputs(Request request) throws IOException {
-        for (Path path : data) {
+    private static void requireExisting(List<Path> paths, String option) throws IOException {
+        for (Path path : paths) {
             if (!Files.exists(path)) {
                 throw new NoSuchFileException(
-                        path + ": there is no such file or folder; check the path given with --data");
+                        path + ": there is no such file or folder; check the path given with " + option);
             }
         }
+    }
+
+    private void requireInputs(Request request) throws IOException {
+        requireExisting(data, "--data");
+        requireExisting(validation, "--validation");
         HubArguments.resolveToLocal(spec, model, HubPart.CONFIG);
         if (Path.of(request.model()).isAbsolute()) {
             ModelFolder.open(StepName.folderOf(model)).close();
@@ -265,30 +284,72 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     private int train(OutputFolder folder, Request request) throws Exception {
-        Recipe recipe = RecipeOptions.forResume(
-                RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
+        RecipeSteps steps = new RecipeSteps(folder.recipe(), folder.run());
+        steps.completeChange();
+        Recipe recipe = readRecipe(folder);
         HubRecipes.download(spec, recipe);
         RunSpec.Training run = recipe.training();
         HeldOutAnswers before = baselineAnswers(spec, folder, run, DeviceChoice.forInference(run), request.seconds());
         if (!Files.exists(folder.model())) {
-            int exitCode = training.run(spec, recipe, folder.recipe().toString(), folder.run());
+            int exitCode = training.run(
+                    spec,
+                    recipe,
+                    folder.recipe().toString(),
+                    folder.run(),
+                    timing(folder, steps, run.train(), request));
             if (!training.succeeded()) {
                 return exitCode;
             }
-            String name = folder.dir().getFileName().toString();
-            run(
-                    "export",
-                    new ExportCommand(),
-                    List.of(
-                            folder.run().toString(),
-                            "--out=" + folder.model(),
-                            "--name=" + name,
-                            "--dtype=" + (new OutputSize(run).exportsBf16() ? "bfloat16" : "float32")));
+        }
+        BestStep best = BestStep.of(folder.run(), run);
+        if (!Files.exists(folder.model())) {
+            export(folder, run, best);
+            if (!request.sets("checkpoint")) {
+                best.deleteOtherCheckpoints(folder.run(), run);
+            }
         }
         List<ExampleSplit.Question> questions = questions(folder, run);
         HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
-        report(folder, BeforeAndAfter.of(folder.run(), run.kind() == RunKind.GRPO, questions, before, after), run);
+        report(folder, BeforeAndAfter.of(best, run.kind() == RunKind.GRPO, questions, before, after), run, best);
         return 0;
+    }
+
+    private Recipe readRecipe(OutputFolder folder) throws IOException {
+        return RecipeOptions.forResume(
+                RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
+    }
+
+    /** Returns the correction of the step count, or empty if the count is fixed. */
+    private Optional<TimedTraining> timing(OutputFolder folder, RecipeSteps steps, TrainSpec train, Request request)
+            throws IOException {
+        if (!Files.exists(folder.timePlan()) || !steps.canChange(train)) {
+            return Optional.empty();
+        }
+        TimePlan plan = JSON.readValue(folder.timePlan().toFile(), TimePlan.class);
+        // a resumed run counts the time of its earlier steps
+        double usedSeconds =
+                plan.planningSeconds() + RunRecord.read(folder.run()).seconds();
+        return Optional.of(new TimedTraining(
+                steps, () -> readRecipe(folder), plan.rule(request.seconds()), clockFrom(usedSeconds)));
+    }
+
+    private static DoubleSupplier clockFrom(double seconds) {
+        long startNs = System.nanoTime();
+        return () -> seconds + (System.nanoTime() - startNs) / 1e9;
+    }
+
+    private void export(OutputFolder folder, RunSpec.Training run, BestStep best) throws Exception {
+        Path checkpoint = best.step() == best.lastStep()
+                ? folder.run()
+                : StepArguments.resolveToLocal(spec, best.name(folder.run()));
+        run(
+                "export",
+                new ExportCommand(),
+                List.of(
+                        checkpoint.toString(),
+                        "--out=" + folder.model(),
+                        "--name=" + folder.dir().getFileName(),
+                        "--dtype=" + (new OutputSize(run).exportsBf16() ? "bfloat16" : "float32")));
     }
 
     /** Returns the starting model's answers. They are generated once and cached in the output folder. */
@@ -314,9 +375,14 @@ public final class FinetuneCommand implements Callable<Integer> {
                 : ExampleSplit.questions(run.examples(), run.kind());
     }
 
-    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run) throws IOException {
+    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run, BestStep best)
+            throws IOException {
         TaskReport task = TaskReport.of(run, result.questions(), result.before(), result.after());
-        OutputFolder.publish(folder.summary(), task.json().setAll(result.json()).toPrettyString() + "\n");
+        JsonNode summary = task.json()
+                .put("step", best.step())
+                .put("steps", best.lastStep())
+                .setAll(result.json());
+        OutputFolder.publish(folder.summary(), summary.toPrettyString() + "\n");
         PrintWriter stdout = spec.commandLine().getOut();
         stdout.println();
         result.lines().forEach(stdout::println);
@@ -324,6 +390,9 @@ public final class FinetuneCommand implements Callable<Integer> {
         stdout.println();
         stdout.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
                 + out.resolve("summary.json") + ".");
+        stdout.println("It is step " + best.step() + " of " + best.lastStep()
+                + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
+                + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
         if (run.train().device() == TrainSpec.Device.CUDA) {
             stdout.println("To use it on the GPU, add --device cuda --precision "
                     + run.train().precision().key() + " to steel chat, generate, serve or eval.");

@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
 
 /**
  * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
@@ -16,29 +17,16 @@ import org.steelworks.core.spec.RunKind;
  * @param method the method that the user requested
  */
 record FinetuneRule(Model model, Data data, Method method) {
-    static final int RANK = 16;
-    static final int ALPHA = 32;
-
-    /**
-     * The fraction of the time budget for one validation pass, and likewise for generating answers to the held-out
-     * prompts once. Each runs twice.
-     */
+    /** The fraction of the time budget for answering held-out prompts, once before and once after training. */
     static final double EVAL_TIME_FRACTION = 0.03;
+
+    private static final double USABLE_FRACTION = TimePlan.TARGET_FRACTION - ValidationPlan.TIME_FRACTION;
 
     /** Models with fewer parameters are too weak to benefit from LoRA, and need higher learning rates. */
     private static final long TINY_MODEL_PARAMETERS = 10_000_000;
 
     /** Above this token count, an adapter's capacity limits learning. */
     private static final double MAX_LORA_TOKENS = 20e6;
-
-    /**
-     * The step count that the batch size is chosen for. In a short run, many small batches train better than a few
-     * large ones.
-     */
-    private static final int TARGET_STEPS = 200;
-
-    private static final int MIN_STEPS = 40;
-    private static final int MAX_BATCH = 32;
 
     /** The target length of a packed sequence. Longer sequences waste compute on masked attention between examples. */
     private static final int PACKED_TOKENS = 512;
@@ -61,9 +49,6 @@ record FinetuneRule(Model model, Data data, Method method) {
      * Answers up to this mean length, such as class labels, give little signal per example, so SFT runs more epochs.
      */
     private static final int SHORT_ANSWER_TOKENS = 16;
-
-    /** The hidden size to which the base learning rates refer. */
-    private static final double BASE_HIDDEN_SIZE = 576;
 
     /** If the greedy completion has at least this probability, most GRPO groups have identical rewards. */
     private static final double HIGH_CONFIDENCE = 0.9;
@@ -88,13 +73,15 @@ record FinetuneRule(Model model, Data data, Method method) {
 
     /**
      * @param examples the number of training examples, or of blocks for documents
+     * @param heldOut the same for the held-out data
      * @param lengths the token counts of a sample of the examples, ascending
      * @param answerTokens the mean answer length
      * @param sharedPrefix the number of leading tokens that all examples have in common
      */
-    record Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens, int sharedPrefix) {
-        Data(RunKind kind, long examples, List<Integer> lengths, double answerTokens) {
-            this(kind, examples, lengths, answerTokens, 0);
+    record Data(
+            RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens, int sharedPrefix) {
+        Data(RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens) {
+            this(kind, examples, heldOut, lengths, answerTokens, 0);
         }
 
         int lengthQuantile(double quantile) {
@@ -108,7 +95,18 @@ record FinetuneRule(Model model, Data data, Method method) {
      * @param rows sequences per step
      */
     record StepConfig(
-            boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {}
+            boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
+        /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
+        StepConfig withBatchOf(RunSpec.Training run) {
+            return new StepConfig(
+                    lora,
+                    run.data().sequenceLength(),
+                    run.train().globalBatch(),
+                    run.train().microBatch(),
+                    packed,
+                    activationCheckpointing);
+        }
+    }
 
     /** Speed and memory estimates for the training hardware. */
     interface Machine {
@@ -121,14 +119,11 @@ record FinetuneRule(Model model, Data data, Method method) {
         int gpus();
     }
 
-    /** @param reasons explanations for the user, one line each */
-    record Choice(
-            StepConfig shape,
-            long steps,
-            double learningRate,
-            long warmupSteps,
-            int validationBatches,
-            List<String> reasons) {}
+    /**
+     * @param reasons explanations for the user, one line each
+     * @param timeWarnings warnings about the time budget, which do not apply if the user sets the steps
+     */
+    record Choice(StepConfig shape, long steps, double learningRate, List<String> reasons, List<String> timeWarnings) {}
 
     private record MethodChoice(boolean lora, String reason) {}
 
@@ -141,11 +136,14 @@ record FinetuneRule(Model model, Data data, Method method) {
      *     one step exceeds the time limit
      */
     Choice choose(Machine machine, double budgetSeconds, double overheadSeconds) {
-        // training gets at least half of the budget, even if start-up then makes the command exceed it
-        double seconds = Math.max(budgetSeconds / 2, budgetSeconds * (1 - 2 * EVAL_TIME_FRACTION) - overheadSeconds);
+        double seconds = Math.max(
+                TimePlan.MIN_TRAINING_FRACTION * budgetSeconds, USABLE_FRACTION * budgetSeconds - overheadSeconds);
         int batchSize = batchSize(maxEpochs() * (double) data.examples());
         MethodChoice methodChoice = method(machine);
-        StepConfig shape = fitShape(machine, methodChoice.lora(), Math.min(batchSize, batchSize(MIN_STEPS * 4)));
+        StepConfig shape = fitShape(
+                machine,
+                methodChoice.lora(),
+                Math.min(batchSize, batchSize(FinetuneDefaults.MIN_STEPS * FinetuneDefaults.MIN_BATCH)));
         double totalExamples = Math.min(
                 maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
         if (method == Method.AUTO
@@ -156,25 +154,58 @@ record FinetuneRule(Model model, Data data, Method method) {
         }
         shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
         double secondsPerStep = machine.stepSeconds(shape);
-        if (secondsPerStep > seconds) {
+        long maxSteps = maxSteps(shape);
+        long usefulSteps = Math.min(FinetuneDefaults.MIN_STEPS, maxSteps);
+        // A larger budget also spends more on answers.
+        long usefulMinutes = (long) Math.ceil(
+                (usefulSteps * secondsPerStep + overheadSeconds) / (USABLE_FRACTION - 2 * EVAL_TIME_FRACTION) / 60);
+        if (secondsPerStep > Math.max(seconds, budgetSeconds / 2)) {
             throw new IllegalArgumentException(format(
                     "one step takes about %.1f s, which does not fit into the time: give --minutes %d or"
                             + " more, or use a smaller model",
-                    secondsPerStep, (long) Math.ceil((10 * secondsPerStep + overheadSeconds) / 60)));
+                    secondsPerStep, usefulMinutes));
         }
-        long maxSteps = (long) Math.ceil(maxEpochs() * (double) data.examples() / examples(shape));
-        long steps = Math.min(maxSteps, (long) (seconds / secondsPerStep));
-        double learningRate = learningRate(shape.lora());
-        double validationCostRatio = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
-        double validationBatchSeconds = validationCostRatio * secondsPerStep * shape.microBatch() / shape.rows();
-        int batches = (int) Math.max(2, Math.min(200, EVAL_TIME_FRACTION * budgetSeconds / validationBatchSeconds));
+        long steps = Math.max(1, Math.min(maxSteps, (long) (seconds / secondsPerStep)));
+        List<String> warnings = new ArrayList<>();
+        if (steps < usefulSteps) {
+            warnings.add(format(
+                    "warning: the time allows only %d of the %d steps that a model needs to learn anything. For that,"
+                            + " give --minutes %d or more, or use a smaller model",
+                    steps, usefulSteps, usefulMinutes));
+        }
+        if (overheadSeconds + steps * secondsPerStep > budgetSeconds) {
+            warnings.add(format(
+                    "warning: downloading, loading and scoring the model take about %.0f s, so the command may take"
+                            + " %.1f minutes in all",
+                    overheadSeconds, (overheadSeconds + steps * secondsPerStep) / 60));
+        }
         return new Choice(
                 shape,
                 steps,
-                learningRate,
-                steps / 20,
-                batches,
-                reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep));
+                learningRate(shape.lora()),
+                reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep),
+                warnings);
+    }
+
+    /** Returns the step count at the epoch limit. */
+    long maxSteps(StepConfig shape) {
+        return steps(shape, maxEpochs());
+    }
+
+    long steps(StepConfig shape, double epochs) {
+        return (long) Math.ceil(epochs * data.examples() / examples(shape));
+    }
+
+    ValidationPlan validation(StepConfig shape, double stepSeconds, double checkpointSeconds, double budgetSeconds) {
+        // The time of validating on an example, relative to training on it.
+        double costRatio = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
+        double batchShare = (double) shape.microBatch() / shape.rows();
+        return ValidationPlan.of(
+                budgetSeconds,
+                data.heldOut(),
+                batchShare * examples(shape),
+                costRatio * batchShare * stepSeconds,
+                checkpointSeconds);
     }
 
     /**
@@ -237,9 +268,13 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** Limits the epochs, so that the model does not memorize the examples. */
     private int maxEpochs() {
         return switch (data.kind()) {
-            case SFT -> data.answerTokens() <= SHORT_ANSWER_TOKENS ? 5 : 3;
-            case GRPO -> 10;
-            default -> 2;
+            case SFT ->
+                data.answerTokens() <= SHORT_ANSWER_TOKENS
+                        ? FinetuneDefaults.SHORT_ANSWER_EPOCHS
+                        : FinetuneDefaults.SFT_EPOCHS;
+            case DPO -> FinetuneDefaults.DPO_EPOCHS;
+            case GRPO -> FinetuneDefaults.GRPO_EPOCHS;
+            default -> FinetuneDefaults.DOCUMENT_EPOCHS;
         };
     }
 
@@ -249,9 +284,13 @@ record FinetuneRule(Model model, Data data, Method method) {
                 switch (data.kind()) {
                     case PRETRAIN -> 1;
                     case GRPO -> 2;
-                    default -> totalExamples < 4 * MIN_STEPS ? 2 : 4;
+                    default ->
+                        totalExamples < FinetuneDefaults.MIN_BATCH * FinetuneDefaults.MIN_STEPS
+                                ? FinetuneDefaults.MIN_BATCH / 2
+                                : FinetuneDefaults.MIN_BATCH;
                 };
-        return Math.max(minBatch, Integer.highestOneBit((int) Math.min(MAX_BATCH, totalExamples / TARGET_STEPS)));
+        return Math.max(minBatch, Integer.highestOneBit((int)
+                Math.min(FinetuneDefaults.MAX_BATCH, totalExamples / FinetuneDefaults.TARGET_STEPS)));
     }
 
     private StepConfig shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
@@ -362,15 +401,18 @@ record FinetuneRule(Model model, Data data, Method method) {
      * supervised training.
      */
     private double learningRate(boolean lora) {
-        double widthScale = Math.min(2, BASE_HIDDEN_SIZE / model.hiddenSize());
-        double supervisedRate = lora ? 6e-4 * Math.sqrt(widthScale) : 1e-4 * widthScale;
+        double widthScale = Math.min(2, FinetuneDefaults.BASE_HIDDEN_SIZE / model.hiddenSize());
+        double supervisedRate =
+                lora ? FinetuneDefaults.LORA_RATE * Math.sqrt(widthScale) : FinetuneDefaults.FULL_RATE * widthScale;
         if (model.isTiny()) {
-            supervisedRate = 2e-3;
+            supervisedRate = FinetuneDefaults.TINY_MODEL_RATE;
         }
         boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
-        // In a short GRPO run, few groups have a non-zero advantage, so LoRA needs a higher learning rate than for DPO.
-        double loraLrFactor = data.kind() == RunKind.GRPO ? 1.0 / 2 : 1.0 / 6;
-        double learningRate = supervisedRate * (supervised ? 1 : lora ? loraLrFactor : 1.0 / 10);
+        double loraLrFactor = data.kind() == RunKind.GRPO
+                ? FinetuneDefaults.GRPO_LORA_RATE_FACTOR
+                : FinetuneDefaults.DPO_LORA_RATE_FACTOR;
+        double learningRate = supervisedRate
+                * (supervised ? 1 : lora ? loraLrFactor : FinetuneDefaults.DPO_AND_GRPO_FULL_RATE_FACTOR);
         return new BigDecimal(learningRate).round(new MathContext(2)).doubleValue();
     }
 
@@ -378,8 +420,8 @@ record FinetuneRule(Model model, Data data, Method method) {
             MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
         double epochs = steps * examples(shape) / data.examples();
         List<String> lines = new ArrayList<>();
-        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + RANK : "full training") + ", because "
-                + methodChoice.reason());
+        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + FinetuneDefaults.RANK : "full training")
+                + ", because " + methodChoice.reason());
         lines.add(format(
                 "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),
@@ -395,7 +437,7 @@ record FinetuneRule(Model model, Data data, Method method) {
                 epochs,
                 endsEarly
                         ? "the run ends early, because more would memorize the data"
-                        : "more do not fit into the time"));
+                        : "an estimate of what fits into the time"));
         long tooLong = data.lengths().stream()
                 .filter(length -> length > shape.length())
                 .count();

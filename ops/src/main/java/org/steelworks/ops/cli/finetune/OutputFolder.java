@@ -43,6 +43,11 @@ record OutputFolder(Path dir) {
         return split().resolve("before.json");
     }
 
+    /** The stored {@link TimePlan}. Without this file, the step count is not corrected. */
+    Path timePlan() {
+        return split().resolve("time.json");
+    }
+
     /** The stored request. Its presence also shows that this command created the split folder. */
     private Path request() {
         return split().resolve("request.txt");
@@ -61,16 +66,16 @@ record OutputFolder(Path dir) {
      * exists.
      */
     void begin(Request request) throws IOException {
-        boolean reusable =
-                Files.exists(request()) && request.data().stream().noneMatch(path -> path.startsWith(split()));
+        boolean reusable = Files.exists(request()) && request.inputs().noneMatch(path -> path.startsWith(split()));
         for (Path path : List.of(recipe(), run(), model(), summary(), split())) {
             if (Files.exists(path) && !(reusable && path.equals(split()))) {
                 throw new FileAlreadyExistsException(path + ": already exists; name another folder with --out");
             }
         }
-        if (request.data().stream().anyMatch(dir::startsWith)) {
-            throw new IllegalArgumentException("--out " + dir + " is inside --data, so its files would be read as data:"
-                    + " name a folder outside it");
+        if (request.inputs().anyMatch(dir::startsWith)) {
+            throw new IllegalArgumentException(
+                    "--out " + dir + " is inside --data or --validation, so its files would be"
+                            + " read as data: name a folder outside it");
         }
         Files.createDirectories(dir);
         new DirectoryStore(dir).delete(SPLIT);

@@ -24,14 +24,26 @@ record OutputSize(RunSpec.Training run) {
 
     /** @throws IllegalArgumentException if the last checkpoint and the export need more than {@code freeBytes} bytes */
     void requireFreeSpace(long freeBytes) {
-        long needed = table().elements() * CHECKPOINT_BYTES_PER_PARAMETER
-                + table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);
+        long needed = checkpointBytes() + exportBytes();
         if (needed > freeBytes) {
             throw new IllegalArgumentException(
                     "a checkpoint and the exported model need " + GpuBudget.formatSize(needed)
                             + ", and the disk of --out has " + GpuBudget.formatSize(freeBytes)
                             + " free: make room, or name a folder on another disk");
         }
+    }
+
+    /** Returns how many checkpoints fit into half of the space that the export leaves, and at least 1. */
+    long affordableCheckpoints(long freeBytes) {
+        return Math.max(1, (freeBytes - exportBytes()) / 2 / checkpointBytes());
+    }
+
+    long checkpointBytes() {
+        return table().elements() * CHECKPOINT_BYTES_PER_PARAMETER;
+    }
+
+    long exportBytes() {
+        return table().base().elements() * (exportsBf16() ? Short.BYTES : Float.BYTES);
     }
 
     private ParameterTable table() {

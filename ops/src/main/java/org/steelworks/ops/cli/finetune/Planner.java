@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.model.ParameterTable;
@@ -79,6 +80,12 @@ final class Planner implements FinetuneRule.Machine {
 
     private static final int COMPLETIONS = 8;
 
+    /** Corrections and interruptions save checkpoints too, which must not evict the best one. */
+    private static final int SPARE_CHECKPOINTS = 20;
+
+    /** The fixed cost of restarting a job, and likewise of stopping the node. */
+    private static final double JOB_SECONDS = 2;
+
     private final CommandSpec command;
     private final Request request;
     private final OutputFolder folder;
@@ -86,12 +93,15 @@ final class Planner implements FinetuneRule.Machine {
     private final boolean deviceRequested;
     private final List<String> overrides;
     private final Consumer<String> log;
-    private final long startNs = System.nanoTime();
+    private final DoubleSupplier clock;
     private final Map<FinetuneRule.StepConfig, Double> stepSecondsCache = new HashMap<>();
     private RecipeDraft draft = new RecipeDraft();
     private Hardware hardware;
     private RunKind kind;
     private int layers;
+
+    /** The time that the starting model took to answer. The exported model will take about as long. */
+    private double answerSeconds;
 
     /** Recipe overrides that apply only while measuring. */
     private List<String> probeOverrides = List.of();
@@ -99,6 +109,7 @@ final class Planner implements FinetuneRule.Machine {
     /**
      * @param deviceRequested whether the user specified the device
      * @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads}
+     * @param clock supplies the seconds since the command started
      */
     Planner(
             CommandSpec command,
@@ -106,7 +117,9 @@ final class Planner implements FinetuneRule.Machine {
             OutputFolder folder,
             Hardware hardware,
             boolean deviceRequested,
-            List<String> workerSettings) {
+            List<String> workerSettings,
+            DoubleSupplier clock) {
+        this.clock = clock;
         this.command = command;
         this.request = request;
         this.folder = folder;
@@ -132,17 +145,10 @@ final class Planner implements FinetuneRule.Machine {
         requireDisk(initialRecipe.training());
         HubRecipes.download(command, initialRecipe);
         if (local) {
-            // All input is validated by now. The exported model will take about as long to answer, so this time counts
-            // twice.
-            double answersStart = elapsedSeconds();
+            // All input is validated by now.
             Invocation.of(command).note("Answering held-out questions with the starting model");
-            FinetuneCommand.baselineAnswers(
-                    command,
-                    folder,
-                    initialRecipe.training(),
-                    DeviceChoice.forInference(initialRecipe.training()),
-                    request.seconds());
-            choice = rule.choose(this, request.seconds(), startupSeconds + 2 * elapsedSeconds() - answersStart);
+            initialAnswers(initialRecipe.training(), DeviceChoice.forInference(initialRecipe.training()));
+            choice = rule.choose(this, request.seconds(), startupSeconds + elapsedSeconds() + answerSeconds);
         }
         requireDisk(read(draftForShape(choice.shape())).training());
         describeGpus(choice.shape());
@@ -155,19 +161,71 @@ final class Planner implements FinetuneRule.Machine {
         if (!request.settings().isEmpty()) {
             log.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
         }
+        if (!request.setsLength()) {
+            choice.timeWarnings().forEach(log);
+        }
+        writeRecipe(rule, choice, startupSeconds);
+    }
+
+    private HeldOutAnswers initialAnswers(RunSpec.Training run, ModelDevice device)
+            throws IOException, InterruptedException {
+        double start = elapsedSeconds();
+        HeldOutAnswers answers = FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
+        answerSeconds += elapsedSeconds() - start;
+        return answers;
+    }
+
+    /** Adds the schedule, validation and checkpoints. They follow the steps, rate and batch that the user may have set. */
+    private void writeRecipe(FinetuneRule rule, FinetuneRule.Choice choice, double startupSeconds) throws IOException {
         RecipeDraft chosen = draftForShape(choice.shape())
-                .with("train.steps", choice.steps())
+                .with("train.steps", request.sets("train.epochs") ? 0 : choice.steps())
                 .with("train.optimizer.lr", String.format(Locale.ROOT, "%.1e", choice.learningRate()))
-                .with("train.optimizer.weight_decay", 0.0)
-                .with("train.optimizer.grad_clip", 1.0)
-                .with("train.schedule.name", "linear")
-                .with("train.schedule.warmup_steps", choice.warmupSteps())
-                .with("train.schedule.min_lr", String.format(Locale.ROOT, "%.1e", choice.learningRate() / 10))
+                .with("train.optimizer.weight_decay", FinetuneDefaults.WEIGHT_DECAY)
+                .with("train.optimizer.grad_clip", FinetuneDefaults.GRAD_CLIP);
+        RunSpec.Training run = read(chosen).training();
+        FinetuneRule.StepConfig shape = choice.shape().withBatchOf(run);
+        long steps = run.train().steps() > 0
+                ? run.train().steps()
+                : rule.steps(shape, run.examples().epochs());
+        OutputSize size = new OutputSize(run);
+        double checkpointSeconds = OverheadPlan.writeSeconds(size.checkpointBytes());
+        ValidationPlan validation =
+                rule.validation(shape, stepSeconds(choice.shape()), checkpointSeconds, request.seconds());
+        long interval = request.sets("train.validate_every") && run.train().validateEvery() > 0
+                ? run.train().validateEvery()
+                : validation.interval(steps);
+        // A keep_every that the user set must be a multiple of the checkpoint interval.
+        long keepEvery = run.checkpoint().keepEvery();
+        boolean corrected = local && !request.setsLength() && !request.sets("train.schedule");
+        long maxSteps = corrected ? Math.max(steps, rule.maxSteps(shape)) : steps;
+        chosen = chosen.with("train.schedule.name", "wsd")
+                .with("train.schedule.warmup_steps", (long) (FinetuneDefaults.WARMUP_FRACTION * steps))
+                .with("train.schedule.decay_fraction", FinetuneDefaults.DECAY_FRACTION)
+                .with("train.schedule.decay_steps", 0)
+                .with(
+                        "train.schedule.min_lr",
+                        String.format(
+                                Locale.ROOT,
+                                "%.1e",
+                                FinetuneDefaults.FINAL_RATE_FACTOR
+                                        * run.train().optimizer().lr()))
                 .with("train.seed", 3407)
-                .with("train.validate_every", choice.steps())
-                .with("train.validate_batches", choice.validationBatches())
-                .with("checkpoint.every_minutes", choice.shape().lora() ? 2 : 10)
-                .with("checkpoint.keep", 1);
+                .with("train.validate_every", interval)
+                .with("train.validate_batches", validation.batches())
+                .with("checkpoint.every_minutes", shape.lora() ? 2 : 10)
+                .with(
+                        "checkpoint.keep",
+                        checkpointsToKeep(size, (steps + interval - 1) / interval, maxSteps / interval))
+                .with("checkpoint.every_steps", keepEvery % interval == 0 ? interval : keepEvery);
+        if (corrected) {
+            double modelSeconds = OverheadPlan.writeSeconds(size.exportBytes());
+            double restartSeconds = JOB_SECONDS + modelSeconds + 2 * checkpointSeconds;
+            double finishSeconds = validation.seconds() + JOB_SECONDS + 2 * modelSeconds + answerSeconds;
+            OutputFolder.publish(
+                    folder.timePlan(),
+                    JSON.writeValueAsString(
+                            new TimePlan(elapsedSeconds(), startupSeconds, restartSeconds, finishSeconds, maxSteps)));
+        }
         // Validate the user's overrides before writing the recipe, which marks the folder as resumable.
         read(chosen);
         Files.deleteIfExists(folder.split().resolve(SAMPLE));
@@ -176,6 +234,22 @@ final class Planner implements FinetuneRule.Machine {
                 "# Written by steel finetune. Paths are relative to this file. To train with changes:\n"
                         + "#   steel train recipe.yaml --dir another-run\n"
                         + chosen.withAll(overrides).yaml());
+    }
+
+    /** Keeps the checkpoint of every validation if the disk allows it, because any of them may be the best. */
+    private long checkpointsToKeep(OutputSize size, long plannedValidations, long maxValidations) throws IOException {
+        long wanted = maxValidations + SPARE_CHECKPOINTS;
+        if (!local) {
+            // The cluster's free space is unknown, but an adapter is small.
+            return size.run().model().spec().hasLora() ? wanted : 1;
+        }
+        FileStore disk = Files.getFileStore(folder.dir());
+        long affordable = disk.getTotalSpace() > 0 ? size.affordableCheckpoints(disk.getUsableSpace()) : wanted;
+        if (affordable < plannedValidations) {
+            log.accept("warning: the disk of --out has room for only the newest " + affordable + " of "
+                    + plannedValidations + " checkpoints, so an earlier step cannot be exported even if it is better");
+        }
+        return Math.min(wanted, affordable);
     }
 
     private void requireDisk(RunSpec.Training run) throws IOException {
@@ -197,7 +271,7 @@ final class Planner implements FinetuneRule.Machine {
     }
 
     private double elapsedSeconds() {
-        return (System.nanoTime() - startNs) / 1e9;
+        return clock.getAsDouble();
     }
 
     private RunKind kind(DataLayout.Content content) {
@@ -220,7 +294,7 @@ final class Planner implements FinetuneRule.Machine {
             throw new IllegalArgumentException(
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
-        DocumentSplit split = DocumentSplit.write(layout, folder.split());
+        DocumentSplit split = DocumentSplit.write(layout, request.validation(), folder.split());
         Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
         if (!Files.exists(modelDir.resolve("config.json"))) {
             throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and "
@@ -238,21 +312,26 @@ final class Planner implements FinetuneRule.Machine {
         ModelSpec model =
                 read(draft.with("data.sequence_length", 1)).training().model().spec();
         chooseDevice(model);
-        ShardIndex index = split.pack(modelDir, model.maxPositions());
+        DocumentSplit.Shards shards = split.pack(modelDir, model.maxPositions());
+        ShardIndex index = shards.train();
         draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
         log.accept(String.format(
                 Locale.ROOT,
-                "Data:   plain text with %,d tokens, so continued pretraining; some passages are held out%s",
+                "Data:   plain text with %,d tokens, so continued pretraining; %s held out%s",
                 index.tokens(),
+                request.validation().isEmpty() ? "some passages are" : "the text of --validation is",
                 split.droppedCount() == 0
                         ? ""
                         : ", and " + split.droppedCount() + " duplicate or unreadable documents are left out"));
         int length = index.blockLength() - 1;
-        return rule(model, true, new FinetuneRule.Data(kind, index.blocks(), List.of(length), length));
+        return rule(
+                model,
+                true,
+                new FinetuneRule.Data(kind, index.blocks(), shards.heldOut().blocks(), List.of(length), length));
     }
 
     private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
-        ExampleSplit split = ExampleSplit.write(layout, kind, folder.split());
+        ExampleSplit split = ExampleSplit.write(layout, request.validation(), kind, folder.split());
         split.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,
@@ -299,6 +378,7 @@ final class Planner implements FinetuneRule.Machine {
                 new FinetuneRule.Data(
                         kind,
                         split.train(),
+                        split.heldOut(),
                         lengths.sortedLengths(),
                         lengths.meanTargetTokens(),
                         lengths.sharedPrefix()));
@@ -334,7 +414,9 @@ final class Planner implements FinetuneRule.Machine {
     private void addObjective() {
         if (kind == RunKind.DPO) {
             // precomputing the reference would score all pairs, including those that the run has no time for
-            draft = draft.with("dpo.beta", 0.1).with("dpo.sft_weight", 0.5).with("dpo.keep_reference", false);
+            draft = draft.with("dpo.beta", FinetuneDefaults.DPO_BETA)
+                    .with("dpo.sft_weight", FinetuneDefaults.DPO_SFT_WEIGHT)
+                    .with("dpo.keep_reference", false);
         } else if (kind == RunKind.GRPO) {
             boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
             // A short run stays close to the initial policy without a KL penalty. If all rewards of a step were equal,
@@ -411,8 +493,7 @@ final class Planner implements FinetuneRule.Machine {
         ModelDevice device = local
                 ? DeviceChoice.forInference(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
-        HeldOutAnswers initialAnswers =
-                FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
+        HeldOutAnswers initialAnswers = initialAnswers(run, device);
         double temperature = FinetuneRule.temperature(initialAnswers.confidence());
         if (temperature > 1) {
             log.accept(String.format(
@@ -458,7 +539,7 @@ final class Planner implements FinetuneRule.Machine {
         }
         RecipeDraft savedDraft = draft;
         draft = kind == RunKind.GRPO ? draft.with("grpo.new_tokens", 1) : draft;
-        rule(model, true, new FinetuneRule.Data(kind, 1, List.of(1), 1)).requireMemory(this);
+        rule(model, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(this);
         draft = savedDraft;
     }
 
@@ -510,8 +591,8 @@ final class Planner implements FinetuneRule.Machine {
         }
         if (shape.lora()) {
             draftForShape = draftForShape
-                    .with("lora.rank", FinetuneRule.RANK)
-                    .with("lora.alpha", FinetuneRule.ALPHA)
+                    .with("lora.rank", FinetuneDefaults.RANK)
+                    .with("lora.alpha", FinetuneDefaults.ALPHA)
                     .with("lora.targets", "all-linear");
         }
         int microBatches = shape.rows() / shape.microBatch();
@@ -588,7 +669,7 @@ final class Planner implements FinetuneRule.Machine {
      */
     private Recipe read(RecipeDraft candidate) {
         RecipeDraft complete = candidate
-                .withDefault("train.steps", 1)
+                .withDefault("train.steps", request.sets("train.epochs") ? 0 : 1)
                 .withDefault("train.global_batch", 1)
                 .withDefault("train.micro_batch", 1)
                 .withAll(overrides);

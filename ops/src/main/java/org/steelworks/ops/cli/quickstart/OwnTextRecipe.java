@@ -4,13 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.ops.cli.train.RecipeSteps;
 
 /** Writes the recipe of a quickstart on the user's text. It is an ordinary recipe with relative paths. */
 final class OwnTextRecipe {
@@ -27,8 +26,6 @@ final class OwnTextRecipe {
 
     private static final int PRETRAINED_BATCH = 4;
     private static final int VALIDATIONS = 12;
-    private static final Pattern STEPS = Pattern.compile("(?m)^  steps: \\d+");
-    private static final Pattern DECAY = Pattern.compile("decay_steps: \\d+");
 
     private static final int SHORT_SEQUENCE = 64;
     private static final int DEFAULT_SEQUENCE = 256;
@@ -70,20 +67,8 @@ final class OwnTextRecipe {
         return Disk.replace(dir.resolve("recipe.yaml"), text(model, choice, workers, seed, hasValidationSet, device));
     }
 
-    /** Whether the recipe's step count may be adjusted. False for the cosine schedule that an earlier release wrote. */
-    static boolean canUpdateSteps(Path dir, TrainSpec train) throws IOException {
-        String text = Files.readString(dir.resolve("recipe.yaml"));
-        return train.schedule().name() == TrainSpec.Schedule.Shape.WSD
-                && train.schedule().decaySteps() == train.steps()
-                && STEPS.matcher(text).find()
-                && DECAY.matcher(text).find();
-    }
-
-    /** Rewrites the step count and decay steps in the folder's recipe, and returns the recipe's path. */
-    static Path updateSteps(Path dir, long steps, long decaySteps) throws IOException {
-        Path recipe = dir.resolve("recipe.yaml");
-        String text = STEPS.matcher(Files.readString(recipe)).replaceFirst("  steps: " + steps);
-        return Disk.replace(recipe, DECAY.matcher(text).replaceFirst("decay_steps: " + decaySteps));
+    static RecipeSteps steps(Path dir) {
+        return new RecipeSteps(dir.resolve("recipe.yaml"), dir.resolve("run"));
     }
 
     /** Writes {@code pretrained.yaml}, which continues the pretraining of a published model, unless it exists. */

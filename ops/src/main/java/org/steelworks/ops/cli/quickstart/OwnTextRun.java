@@ -28,8 +28,10 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.tokenizer.TokenizerTraining;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.train.RecipeSteps;
 import org.steelworks.ops.cli.train.RunRecord;
 import org.steelworks.ops.cli.train.TimeRule;
+import org.steelworks.ops.cli.train.TimedTraining;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
 import org.steelworks.ops.jobs.prepare.InputNames;
 import org.steelworks.ops.node.wiring.LocalNode;
@@ -116,8 +118,8 @@ public final class OwnTextRun {
                 TEMPERATURE, TOP_K, 1, 1, initialRecipe.training().train().seed());
         ModelCard card = new ModelCard(dir.getFileName().toString(), List.of("text of its maker"), List.of());
         String prompt = demoPrompts.prompts().get(0);
-        QuickstartPipeline.Trained trained = run.trainAndExport(
-                initialRecipe, prompt, sampling, card, () -> train(node, initialRecipe, index, finishSeconds));
+        QuickstartPipeline.Trained trained =
+                run.trainAndExport(initialRecipe, prompt, sampling, card, () -> train(node, index, finishSeconds));
         List<String> samples = run.samples(trained, demoPrompts.prompts(), sampling);
 
         ObjectNode summary = run.summary(
@@ -141,10 +143,13 @@ public final class OwnTextRun {
     }
 
     /** Trains, and returns the step to export. */
-    private long train(LocalNode node, Recipe recipe, ShardIndex index, double finishSeconds) throws Exception {
+    private long train(LocalNode node, ShardIndex index, double finishSeconds) throws Exception {
+        RecipeSteps files = OwnTextRecipe.steps(dir);
+        files.completeChange();
+        Recipe recipe = QuickstartPipeline.readRecipe(files.recipe());
         TrainSpec train = recipe.training().train();
         RunRecord history = RunRecord.read(dir.resolve("run"));
-        if (history.steps() < train.steps() && OwnTextRecipe.canUpdateSteps(dir, train)) {
+        if (history.steps() < train.steps() && files.canChange(train)) {
             long tokensPerStep =
                     (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
@@ -155,7 +160,10 @@ public final class OwnTextRun {
                 console.println(
                         "  The time given by --minutes is nearly used up, so this run will take a little longer.");
             }
-            new TimedTraining(dir, run, console, rule, clock).train(node, recipe);
+            run.trainTimed(
+                    node,
+                    recipe,
+                    new TimedTraining(files, () -> QuickstartPipeline.readRecipe(files.recipe()), rule, clock));
         } else {
             run.train(node, recipe, 0);
         }
@@ -164,9 +172,9 @@ public final class OwnTextRun {
     }
 
     private TimeRule timeRule(double now, double finishSeconds, long maxSteps) {
-        TimeRule requested = new TimeRule((double) spec.time().toSeconds(), finishSeconds, maxSteps);
+        TimeRule requested = TimeRule.within((double) spec.time().toSeconds(), finishSeconds, maxSteps);
         double extraSeconds = Math.max(0, now + MIN_TRAINING_SECONDS - requested.target());
-        return new TimeRule(requested.budgetSeconds() + extraSeconds, finishSeconds, maxSteps);
+        return TimeRule.within(requested.budgetSeconds() + extraSeconds, finishSeconds, maxSteps);
     }
 
     private Optional<HeldOutLoss> heldOutLoss() throws IOException {

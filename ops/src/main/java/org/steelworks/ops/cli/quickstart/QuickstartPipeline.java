@@ -29,6 +29,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.RunRecord;
+import org.steelworks.ops.cli.train.TimedTraining;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;
@@ -169,7 +170,7 @@ final class QuickstartPipeline {
     }
 
     /** Submits or resumes the recipe's job, and follows it until it ends. */
-    JobView runJob(LocalNode node, Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
+    private JobView runJob(LocalNode node, Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
         return new TrainJob(
                         node,
                         recipe.resolvedYaml(),
@@ -180,7 +181,29 @@ final class QuickstartPipeline {
                 .runUntilSignal(listener, console::println);
     }
 
-    void requireSuccess(JobView finalStatus) {
+    /** Trains while {@code timing} corrects the step count. */
+    void trainTimed(LocalNode node, Recipe initialRecipe, TimedTraining timing)
+            throws IOException, InterruptedException {
+        requireSuccess(timing.train(node, initialRecipe, new TimedTraining.Jobs() {
+            @Override
+            public JobView run(Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
+                return runJob(node, recipe, listener);
+            }
+
+            @Override
+            public JobFollower.Listener display(Recipe recipe) {
+                return new TrainingStage(
+                        node::killWorker, console, recipe.training().train().steps(), new KillPlan(List.of()));
+            }
+
+            @Override
+            public void println(String line) {
+                console.println(line);
+            }
+        }));
+    }
+
+    private void requireSuccess(JobView finalStatus) {
         if (finalStatus.state() != JobState.SUCCEEDED) {
             throw new NodeFailure("training ended as " + finalStatus.state() + " at step " + finalStatus.step() + ": "
                     + finalStatus.reason() + "; logs are in " + dir.resolve("node/logs"));

@@ -54,9 +54,17 @@ final class ConsoleProgress implements JobFollower.Listener {
     private JsonNode lastMetrics;
     private boolean started;
     private boolean hadEvents;
+    private boolean laterJob;
 
     ConsoleProgress(StatusLine status) {
         this.status = status;
+    }
+
+    /** Prepares for the run's next job, which replays the history and announces its workers and examples again. */
+    void beginJob() {
+        laterJob = hadEvents;
+        started = false;
+        curve.clear();
     }
 
     @Override
@@ -112,7 +120,9 @@ final class ConsoleProgress implements JobFollower.Listener {
     public void event(JsonNode event) {
         hadEvents = true;
         String type = event.path("type").asText();
-        if (!SHOWN_EVENTS.contains(type) || (type.equals("joined") && !started)) {
+        if (!SHOWN_EVENTS.contains(type)
+                || (type.equals("joined") && !started)
+                || (laterJob && !started && (type.equals("examples") || type.equals("restored")))) {
             return;
         }
         String seconds = type.equals("recovered")

@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.FixedRecipeKeys;
@@ -24,6 +25,7 @@ import org.steelworks.ops.cli.recipe.RecipeAdvice;
 import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.jobs.train.TrainingSettings;
+import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.node.wiring.TrainJob;
@@ -91,6 +93,12 @@ public final class LocalTraining {
      * @throws DeviceMissingException if this machine lacks the recipe's device
      */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder) throws Exception {
+        return run(command, recipe, name, folder, Optional.empty());
+    }
+
+    /** Trains until the run ends, while {@code timing} corrects its step count. */
+    public int run(CommandSpec command, Recipe recipe, String name, Path folder, Optional<TimedTraining> timing)
+            throws Exception {
         // A command with --device has already printed which device it uses.
         if (!announcedCpu
                 && recipe.training().train().device() == TrainSpec.Device.CPU
@@ -114,10 +122,6 @@ public final class LocalTraining {
         if (mismatchError != null) {
             throw new CommandFailure(CommandFailure.USAGE, mismatchError);
         }
-        // the recorded recipe keeps the initial thread count; the chapters record the current one
-        String recipeText = existingThreads == null
-                ? recipe.resolvedYaml()
-                : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), maxLocalWorkers(recipe));
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
@@ -159,10 +163,10 @@ public final class LocalTraining {
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
-            TrainJob job =
-                    new TrainJob(node, recipeText, recipe.training().train().steps(), name, folder, slots);
             ConsoleProgress progress = new ConsoleProgress(status);
-            JobView finalStatus = job.runUntilSignal(progress, status::println);
+            ConsoleJobs jobs = new ConsoleJobs(node, name, folder, slots, existingThreads, progress, status);
+            JobView finalStatus =
+                    timing.isPresent() ? timing.get().train(node, recipe, jobs) : jobs.run(recipe, progress);
             String mirror = recipe.training().checkpoint().mirror();
             if (mirror != null && finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
                 new ConsoleMirror(command).syncFinished(folder, mirror);
@@ -171,6 +175,38 @@ public final class LocalTraining {
         } catch (ShutdownSignals.ShutdownRequested interruption) {
             command.commandLine().getErr().println("Interrupted; continue with --resume");
             return interruption.exitCode();
+        }
+    }
+
+    /** @param existingThreads null for a new run */
+    private record ConsoleJobs(
+            LocalNode node,
+            String name,
+            Path folder,
+            int slots,
+            RunThreads existingThreads,
+            ConsoleProgress progress,
+            StatusLine status)
+            implements TimedTraining.Jobs {
+        @Override
+        public JobView run(Recipe recipe, JobFollower.Listener listener) throws InterruptedException {
+            // the recorded recipe keeps the initial thread count; the chapters record the current one
+            String text = existingThreads == null
+                    ? recipe.resolvedYaml()
+                    : RunThreads.withThreads(recipe.resolvedYaml(), existingThreads.recorded());
+            return new TrainJob(node, text, recipe.training().train().steps(), name, folder, slots)
+                    .runUntilSignal(listener, status::println);
+        }
+
+        @Override
+        public JobFollower.Listener display(Recipe recipe) {
+            progress.beginJob();
+            return progress;
+        }
+
+        @Override
+        public void println(String line) {
+            status.println(line);
         }
     }
 

@@ -24,6 +24,7 @@ import org.steelworks.ops.run.files.ReasonJson;
  * @param recoverySeconds the seconds from each loss of a worker to the next decided step
  * @param seconds the total time of all steps
  * @param validationLosses the validation loss by step; step 0 is the untrained model
+ * @param validationRewards the same for the held-out reward of GRPO
  */
 public record RunRecord(
         long steps,
@@ -32,7 +33,8 @@ public record RunRecord(
         int kills,
         List<Double> recoverySeconds,
         double seconds,
-        NavigableMap<Long, Double> validationLosses) {
+        NavigableMap<Long, Double> validationLosses,
+        NavigableMap<Long, Double> validationRewards) {
 
     public RunRecord {
         recoverySeconds = List.copyOf(recoverySeconds);
@@ -51,22 +53,16 @@ public record RunRecord(
                 kills++;
             }
         }
-        double seconds = 0;
-        NavigableMap<Long, Double> validationLosses = new TreeMap<>();
-        for (JsonNode step : metrics) {
-            seconds += step.path("seconds").asDouble();
-            if (step.has(StepMetricsJson.VALIDATION_LOSS_BEFORE)) {
-                validationLosses.put(
-                        0L, step.get(StepMetricsJson.VALIDATION_LOSS_BEFORE).asDouble());
-            }
-            if (step.has(StepMetricsJson.VALIDATION_LOSS)) {
-                validationLosses.put(
-                        step.path("step").asLong(),
-                        step.get(StepMetricsJson.VALIDATION_LOSS).asDouble());
-            }
-        }
+        double seconds = metrics.stream()
+                .mapToDouble(step -> step.path("seconds").asDouble())
+                .sum();
+        NavigableMap<Long, Double> validationLosses =
+                scores(metrics, StepMetricsJson.VALIDATION_LOSS_BEFORE, StepMetricsJson.VALIDATION_LOSS);
+        NavigableMap<Long, Double> validationRewards =
+                scores(metrics, StepMetricsJson.VALIDATION_REWARD_BEFORE, StepMetricsJson.VALIDATION_REWARD);
         if (metrics.isEmpty()) {
-            return new RunRecord(0, Double.NaN, Double.NaN, kills, recoverySeconds, seconds, validationLosses);
+            return new RunRecord(
+                    0, Double.NaN, Double.NaN, kills, recoverySeconds, seconds, validationLosses, validationRewards);
         }
         JsonNode last = metrics.get(metrics.size() - 1);
         return new RunRecord(
@@ -76,7 +72,21 @@ public record RunRecord(
                 kills,
                 recoverySeconds,
                 seconds,
-                validationLosses);
+                validationLosses,
+                validationRewards);
+    }
+
+    private static NavigableMap<Long, Double> scores(List<JsonNode> metrics, String beforeKey, String afterKey) {
+        NavigableMap<Long, Double> scores = new TreeMap<>();
+        for (JsonNode step : metrics) {
+            if (step.has(beforeKey)) {
+                scores.put(0L, step.get(beforeKey).asDouble(Double.NaN));
+            }
+            if (step.has(afterKey)) {
+                scores.put(step.path("step").asLong(), step.get(afterKey).asDouble(Double.NaN));
+            }
+        }
+        return scores;
     }
 
     /** Reads only complete lines, because a killed process may have left a partial one. */

@@ -131,11 +131,12 @@ class ClusterPlanTest {
                 IntStream.range(0, 50)
                         .mapToObj(i -> "x".repeat(tokens) + i + "," + i)
                         .collect(Collectors.joining("\n", "question,answer\n", "\n")));
-        Request request = new Request(model.toString(), List.of(data), Map.of(), List.of(), method, 10, List.of());
+        Request request =
+                new Request(model.toString(), List.of(data), List.of(), Map.of(), List.of(), method, 10, List.of());
         OutputFolder out = new OutputFolder(dir.resolve("out"));
         out.begin(request);
         CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(output, true));
-        new Planner(command.getCommandSpec(), request, out, hardware(null), false, List.of()).plan();
+        new Planner(command.getCommandSpec(), request, out, hardware(null), false, List.of(), () -> 0).plan();
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
                 .training();
     }

@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -71,6 +73,20 @@ class FinetuneCommandTest {
     void shouldRejectThinkingModeIfTheChatTemplateLacksIt() throws IOException {
         assertThat(finetune(20, "Say #,#", "--thinking", "on").err()).contains("no thinking to turn on");
         assertThat(folder.resolve("out")).doesNotExist();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "rows.csv | | leaves too few to train on",
+                "own.csv | de,fr~Haus,maison | rows of --validation are not valid",
+                "own.csv | question,answer | --validation has no examples"
+            })
+    void shouldRefuseUnusableValidationData(String name, String text, String cause) throws IOException {
+        Path file = Files.writeString(folder.resolve(name), text == null ? "" : text.replace('~', '\n') + "\n");
+
+        assertRefused(finetune(20, "Say #,#", "--validation", file), cause);
     }
 
     @Test

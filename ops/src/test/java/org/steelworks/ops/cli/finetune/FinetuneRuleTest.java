@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,7 +39,7 @@ class FinetuneRuleTest {
 
     private static FinetuneRule rule(FinetuneRule.Model model, long examples, List<Integer> lengths) {
         return new FinetuneRule(
-                model, new FinetuneRule.Data(RunKind.SFT, examples, lengths, 30), FinetuneRule.Method.AUTO);
+                model, new FinetuneRule.Data(RunKind.SFT, examples, 200, lengths, 30), FinetuneRule.Method.AUTO);
     }
 
     @ParameterizedTest
@@ -73,7 +74,7 @@ class FinetuneRuleTest {
     @CsvSource({"32, 0, 16, false", "2, 0, 8, true", "32, 2, 8, false"})
     void shouldPutManyExamplesWithALongSystemPromptIntoOneMicroBatch(
             int rowLimit, int gpus, int microBatch, boolean checkpointing) {
-        FinetuneRule.Data data = new FinetuneRule.Data(RunKind.SFT, 5000, Collections.nCopies(5000, 630), 5, 600);
+        FinetuneRule.Data data = new FinetuneRule.Data(RunKind.SFT, 5000, 200, Collections.nCopies(5000, 630), 5, 600);
 
         FinetuneRule.Choice choice =
                 new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA).choose(new RowLimit(rowLimit, gpus), 600, 20);
@@ -124,6 +125,41 @@ class FinetuneRuleTest {
                 .mapToObj(probability -> new HeldOutAnswers.Answer(0, "", 1, probability))
                 .toList();
         return FinetuneRule.temperature(new HeldOutAnswers(false, 1, answers, List.of(), null, Map.of()).confidence());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 300, 20", "2000, 300, 250", "150, 60, 30"})
+    void shouldWarnOfTooFewStepsAndNameATimeThatIsEnough(int length, double budgetSeconds, double overheadSeconds) {
+        FinetuneRule rule = rule(SMALL, 1000, List.of(length));
+        Laptop laptop = new Laptop(16 * GIB);
+
+        String warning = rule.choose(laptop, budgetSeconds, overheadSeconds)
+                .timeWarnings()
+                .get(0);
+
+        int minutes = Integer.parseInt(warning.replaceAll(".*--minutes (\\d+).*", "$1"));
+        assertThat(rule.choose(laptop, 60.0 * minutes, overheadSeconds).timeWarnings())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, 0.25, 0.1", "100000, 0.01, 0.1", "9, 0.25, 0.1", "200, 3, 0.1", "200, 0.25, 3"})
+    void shouldValidateSeveralTimesInAFewPercentOfTheTime(int heldOut, double batchSeconds, double checkpointSeconds) {
+        ValidationPlan plan = ValidationPlan.of(600, heldOut, 4, batchSeconds, checkpointSeconds);
+
+        assertThat(plan.count()).isBetween(3, 10);
+        assertThat((plan.count() + 1) * plan.seconds()).isLessThanOrEqualTo(0.06 * 600);
+    }
+
+    @Test
+    void shouldExportTheBestSavedStep() {
+        TreeMap<Long, Double> scores =
+                new TreeMap<>(Map.of(0L, 0.1, 1L, 0.2, 2L, 0.3, 3L, 0.9, 4L, 0.9, 5L, Double.NaN));
+        List<Long> saved = List.of(0L, 2L, 3L, 4L, 5L);
+
+        assertThat(BestStep.choose(scores, false, saved, 5)).isEqualTo(new BestStep(2, 5, 0.1, 0.3));
+        assertThat(BestStep.choose(scores, true, saved, 5).step()).isEqualTo(4);
+        assertThat(BestStep.choose(new TreeMap<>(), false, saved, 5).step()).isEqualTo(5);
     }
 
     @Test

@@ -5,14 +5,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.cli.train.RecipeSteps;
+import org.steelworks.ops.cli.train.RunRecord;
 
 class FinetuneSystemTest {
     @TempDir
@@ -48,5 +61,84 @@ class FinetuneSystemTest {
         assertThat(CliRun.of("finetune", model, "--data", data, "--out", out, "--resume")
                         .out())
                 .isEqualTo(first.out());
+    }
+
+    /** The held-out answers have other letters than the trained ones, so their loss rises as training goes on. */
+    @Test
+    void shouldKeepAndExportTheBestStepOnTheUsersValidationData() throws IOException {
+        Path own =
+                Files.writeString(folder.resolve("own.csv"), "question,answer\nBox 1,XYZXYZXYZXYZ\nBox 2,QWQWQWQWQW\n");
+        Path out = folder.resolve("out");
+
+        CliRun run = CliRun.of(
+                "finetune",
+                TinyModel.write(folder.resolve("start")),
+                "--data",
+                parcels(60),
+                "--validation",
+                own,
+                "--out",
+                out,
+                "--set=train.steps=40");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.err()).contains("60 to train on and 2 held out");
+        Map<Long, Double> losses =
+                RunRecord.read(out.resolve("run")).validationLosses().tailMap(1L);
+        long best =
+                Collections.min(losses.entrySet(), Map.Entry.comparingByValue()).getKey();
+        assertThat(best).isLessThan(40);
+        assertThat(run.out()).contains(out.resolve("run@" + best).toString());
+        assertThat(new CheckpointCatalog(new DirectoryStore(out.resolve("run/checkpoints"))).publishedSteps())
+                .containsExactly(best, 40L);
+        CliRun.of("export", out.resolve("run@" + best), "--out", folder.resolve("best"));
+        assertThat(out.resolve("model/model.safetensors"))
+                .hasSameBinaryContentAs(folder.resolve("best/model.safetensors"));
+        assertThat(new OutputFolder(out).timePlan()).doesNotExist();
+    }
+
+    /** The run is resumed with far too many steps. In the second case, its time is already used up. */
+    @ParameterizedTest
+    @CsvSource({"0, steps fit the time", "-1000, the time is up"})
+    @Tag("long")
+    void shouldReproduceARunWhoseStepsWereCorrected(double startSeconds, String message) throws IOException {
+        OutputFolder out = new OutputFolder(folder.resolve("out"));
+        List<Object> command = new ArrayList<>(List.of(
+                "finetune",
+                TinyModel.write(folder.resolve("start")),
+                "--data",
+                parcels(400),
+                "--out",
+                out.dir(),
+                "--minutes=1",
+                "--resume"));
+        // An occupied port ends the command after planning.
+        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            command.add("--port=" + occupied.getLocalPort());
+            assertThat(CliRun.of(command.toArray()).exitCode()).isNotZero();
+            command.remove(command.size() - 1);
+        }
+        new RecipeSteps(out.recipe(), out.run()).change(1_000_000, 1_000_000);
+        new ObjectMapper().writeValue(out.timePlan().toFile(), new TimePlan(0, startSeconds, 1, -startSeconds, 1));
+
+        CliRun resumed = CliRun.of(command.toArray());
+
+        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
+        assertThat(resumed.err()).contains(message);
+        RunRecord history = RunRecord.read(out.run());
+        assertThat(history.validationLosses()).containsKey(history.steps());
+        Path again = folder.resolve("again");
+        assertThat(CliRun.of("train", out.recipe(), "--dir", again).exitCode()).isZero();
+        assertThat(CliRun.of("checkpoint", "hash", again).out())
+                .contains("sha256")
+                .isEqualTo(CliRun.of("checkpoint", "hash", out.run()).out());
+    }
+
+    private Path parcels(int count) throws IOException {
+        return Files.writeString(
+                folder.resolve("parcels.csv"),
+                IntStream.range(0, count)
+                        .mapToObj(i -> "Parcel " + i + (i % 2 == 0 ? " came,good" : " broke,bad"))
+                        .collect(Collectors.joining("\n", "question,answer\n", "\n")));
     }
 }

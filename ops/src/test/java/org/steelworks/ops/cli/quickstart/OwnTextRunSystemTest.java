@@ -134,7 +134,7 @@ class OwnTextRunSystemTest {
                 new OwnTextSpec(List.of(in), TextFileOptions.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new CancelAfterPlanningConsole()).run())
                 .isInstanceOf(CancellationException.class);
-        OwnTextRecipe.updateSteps(runDir, 150, 150);
+        OwnTextRecipe.steps(runDir).change(150, 150);
 
         long startNs = System.nanoTime();
         List<String> output = new ArrayList<>();
