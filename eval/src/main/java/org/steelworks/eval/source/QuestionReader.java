@@ -23,6 +23,7 @@ import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.InvalidConversation;
+import org.steelworks.text.chat.NormalizedKeys;
 import org.steelworks.text.chat.ParsedConversation;
 
 /** Parses rows of fine-tuning data into prompts with reference answers. Not thread-safe. */
@@ -83,7 +84,10 @@ final class QuestionReader {
 
     /** Reads the reference as GRPO does. It is the answer that SFT trains on for preference pairs, for exact matches with a mapped column, and if GRPO finds none. */
     private Example.Prompt prompt(JsonNode row) {
-        Optional<Example> supervised = tryRead(RunKind.SFT, row);
+        // For an invalid pair, only the SFT reader names the cause.
+        Optional<Example> supervised = NormalizedKeys.of(row).hasAny(List.of("chosen"))
+                ? Optional.of(readAs(RunKind.SFT, row))
+                : tryRead(RunKind.SFT, row);
         if (supervised.isPresent()
                 && (supervised.get().format() == ExampleFormat.PREFERENCE
                         || (mapsAnswer && reward instanceof ExactMatch))) {
