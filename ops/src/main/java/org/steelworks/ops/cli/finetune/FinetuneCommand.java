@@ -11,10 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -24,7 +22,6 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
@@ -36,7 +33,9 @@ import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.ShellArgument;
 import org.steelworks.ops.cli.console.StepArguments;
+import org.steelworks.ops.cli.model.ColumnOptions;
 import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.recipe.HubRecipes;
@@ -104,17 +103,8 @@ public final class FinetuneCommand implements Callable<Integer> {
     @Option(names = "--full", description = "Train all parameters.")
     private boolean full;
 
-    @Option(
-            names = "--prompt",
-            paramLabel = "COLUMN",
-            description = "Column with the prompt, or a template that combines {columns} (default: detected).")
-    private String prompt;
-
-    @Option(
-            names = "--answer",
-            paramLabel = "COLUMN",
-            description = "Column or template with the answer (default: detected).")
-    private String answer;
+    @Mixin
+    private ColumnOptions columns;
 
     @Option(
             names = "--reward",
@@ -185,9 +175,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         if (!(minutes > 0) || Double.isInfinite(minutes)) {
             throw new IllegalArgumentException("--minutes is " + minutes + ": give a number above 0");
         }
-        Map<FieldRole, String> columns = new EnumMap<>(FieldRole.class);
-        Optional.ofNullable(prompt).ifPresent(column -> columns.put(FieldRole.PROMPT, column));
-        Optional.ofNullable(answer).ifPresent(column -> columns.put(FieldRole.ANSWER, column));
+
         boolean onHub = HubName.parseUnlessLocal(model.toString(), Path.of("")).isPresent();
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
         List<String> settings = new ArrayList<>(overrides);
@@ -202,7 +190,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 (onHub ? model : absolute(model)).toString(),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 validation.stream().map(FinetuneCommand::absolute).distinct().toList(),
-                columns,
+                columns.byRole(),
                 rewardCommand(),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
@@ -393,6 +381,9 @@ public final class FinetuneCommand implements Callable<Integer> {
         stdout.println("It is step " + best.step() + " of " + best.lastStep()
                 + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
                 + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
+        if (!result.after().classes().isEmpty()) {
+            printClassHints(stdout);
+        }
         if (run.train().device() == TrainSpec.Device.CUDA) {
             stdout.println("To use it on the GPU, add --device cuda --precision "
                     + run.train().precision().key() + " to steel chat, generate, serve or eval.");
@@ -407,6 +398,17 @@ public final class FinetuneCommand implements Callable<Integer> {
                                     + " add examples, or train again with --set train.optimizer.lr=%.0e",
                             run.train().optimizer().lr() / 3));
         }
+    }
+
+    private void printClassHints(PrintWriter stdout) {
+        String arguments = ShellArgument.of(out.resolve("model").toString()) + " --classes";
+        Path trainingData = out.resolve(OutputFolder.SPLIT).resolve(ExampleSplit.TRAIN);
+        stdout.println("With --classes, it answers only with the classes of your data:");
+        stdout.println("  steel chat " + arguments);
+        stdout.println("  steel serve " + arguments);
+        stdout.println("  steel eval --model " + arguments + " --tasks examples --data TEST_FILE"
+                + columns.asArguments() + " --baseline " + ShellArgument.of(trainingData.toString()) + " --out "
+                + ShellArgument.of(out.resolve("scores").toString()));
     }
 
     private int submit(OutputFolder folder) throws Exception {

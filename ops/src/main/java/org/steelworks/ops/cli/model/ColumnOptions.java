@@ -4,6 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.FieldRole;
+import org.steelworks.ops.cli.console.ShellArgument;
 import picocli.CommandLine.Option;
 
 /** The options that name the columns of a table of examples. */
@@ -26,5 +27,11 @@ public final class ColumnOptions {
         Optional.ofNullable(prompt).ifPresent(column -> columns.put(FieldRole.PROMPT, column));
         Optional.ofNullable(answer).ifPresent(column -> columns.put(FieldRole.ANSWER, column));
         return columns;
+    }
+
+    /** Repeats the options for a suggested command, each after a space. */
+    public String asArguments() {
+        return (prompt == null ? "" : " --prompt " + ShellArgument.of(prompt))
+                + (answer == null ? "" : " --answer " + ShellArgument.of(answer));
     }
 }

@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.console.ReplayProgress;
 import org.steelworks.ops.cli.console.SampleText;
+import org.steelworks.ops.cli.console.ShellArgument;
 import org.steelworks.ops.run.curves.RunSeries;
 import org.steelworks.ops.run.history.Blame;
 import org.steelworks.ops.run.history.SpikeRule;
@@ -194,8 +195,6 @@ public final class BlameCommand implements Callable<Integer> {
 
     /** Quotes text as one shell argument. */
     private static String shellQuote(String text) {
-        return text.matches("[\\w./@+-]+")
-                ? text
-                : "'" + InputReport.escapeControlCharacters(text).replace("'", "'\\''") + "'";
+        return ShellArgument.of(InputReport.escapeControlCharacters(text));
     }
 }

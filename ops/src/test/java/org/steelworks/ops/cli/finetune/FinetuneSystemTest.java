@@ -44,13 +44,32 @@ class FinetuneSystemTest {
 
         assertThat(first.exitCode()).as(first.err()).isZero();
         assertThat(first.err()).contains("used remark as prompt", "51 to train on and 9 held out");
-        assertThat(first.out()).contains("exact matches", "0 of 9", "  after:");
+        assertThat(first.out())
+                .contains(
+                        "exact matches",
+                        "% of 9",
+                        "  after:",
+                        "constrained to 2 classes",
+                        "Baseline: 100.0 %",
+                        "steel chat " + out.resolve("model") + " --classes");
         JsonNode summary =
                 new ObjectMapper().readTree(out.resolve("summary.json").toFile());
         assertThat(summary.path("loss_after").asDouble())
                 .isPositive()
                 .isLessThan(summary.path("loss_before").asDouble() / 2);
         assertThat(out.resolve("model/model.safetensors")).exists();
+        assertThat(summary.path("answers").findValuesAsText("before"))
+                .hasSize(9)
+                .isSubsetOf("good", "bad");
+        CliRun eval = CliRun.of(
+                "eval",
+                "--model=" + out.resolve("model"),
+                "--tasks=examples",
+                "--classes",
+                "--data=" + out.resolve("split/held-out.jsonl"),
+                "--out=" + out.resolve("scores"));
+        assertThat(eval.err().lines())
+                .anyMatch(line -> line.startsWith("Accuracy:") && first.out().contains(line));
         assertThat(CliRun.of("data", "show", out.resolve("recipe.yaml")).out()).contains("60 of 60 rows used");
 
         assertThat(CliRun.of("finetune", model, "--data", data, "--out", out).err())
