@@ -45,7 +45,7 @@ final class SimValues {
 
     SimValues(
             int leaves,
-            int buckets,
+            int unitCount,
             long steps,
             int digestEvery,
             long snapshotEvery,
@@ -54,7 +54,7 @@ final class SimValues {
         this(
                 new StepSpec(
                         leaves,
-                        units(buckets, steps),
+                        units(unitCount, steps),
                         false,
                         1.0,
                         step -> 1.0 / step,
@@ -70,12 +70,11 @@ final class SimValues {
                 List.of());
     }
 
-    /** In runs with an odd number of steps, up to three buckets form a unit, like a large matrix with Muon. */
-    private static UpdateUnits units(int buckets, long steps) {
+    /** In runs with an odd number of steps, the last unit has three buckets, like a large matrix with Muon. */
+    private static UpdateUnits units(int count, long steps) {
+        int buckets = steps % 2 == 1 ? count + 2 : count;
         BitSet continuing = new BitSet();
-        for (int b = 0; b < buckets; b++) {
-            continuing.set(b, steps % 2 == 1 && b % 3 > 0);
-        }
+        continuing.set(count, buckets);
         return new UpdateUnits(buckets, continuing);
     }
 

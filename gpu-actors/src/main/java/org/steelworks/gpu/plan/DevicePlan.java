@@ -9,7 +9,7 @@ import org.steelworks.core.spec.TrainSpec;
  *
  * @param weights the compute weights, plus the reference or frozen base model if there is one
  * @param gradients the current leaf, plus the partial sums of the leaf tree unless they are on the host
- * @param activations the peak activations of one micro-batch or the KV caches of the rollouts, whichever is larger
+ * @param activations the largest of a micro-batch's activations, the rollouts' KV caches and Muon's temporary memory
  * @param sumsOnHost whether each leaf is copied to the host and summed there. It does not affect the results.
  */
 public record DevicePlan(long weights, long gradients, long activations, boolean sumsOnHost) {
@@ -40,6 +40,7 @@ public record DevicePlan(long weights, long gradients, long activations, boolean
         long activations = Math.max(
                 new ActivationPlan(table.spec(), train, shape, headChunkRows, false).peakBytes(),
                 shape.rolloutBytes(table.spec(), train));
+        activations = Math.max(activations, MuonPlan.of(table, train).deviceBytes());
         int elementBytes = train.reduceDtype().dtype().bytes();
         // Casting a leaf's gradient to bf16 on the device needs a buffer for one flat vector.
         long leafGradientBytes =

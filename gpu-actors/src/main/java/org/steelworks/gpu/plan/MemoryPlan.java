@@ -22,8 +22,8 @@ import org.steelworks.core.spec.TrainSpec;
  * @param reference the reference model or LoRA's frozen base, or 0 if it is on a device
  * @param moments both AdamW moments of the held buckets
  * @param snapshots the bucket copies that let training continue while a checkpoint is written
- * @param activations the peak activations of one micro-batch or the KV caches of the rollouts, whichever is larger. 0
- *     if they are on a device.
+ * @param activations the largest of a micro-batch's activations, the rollouts' KV caches and Muon's temporary memory,
+ *     as far as they are on the host
  * @param fragmentation the memory lost to allocator fragmentation
  * @param processOverhead the JVM, libtorch and their code
  */
@@ -91,6 +91,8 @@ public record MemoryPlan(
                         new ActivationPlan(table.spec(), train, shape, headChunkRows, upcastsMatmuls).peakBytes(),
                         shape.rolloutBytes(table.spec(), train))
                 : 0;
+        MuonPlan muon = MuonPlan.of(table, train);
+        activations = Math.max(activations, isCpu ? muon.deviceBytes() : muon.hostBytes());
         int elementBytes = train.reduceDtype().dtype().bytes();
         long gradients;
         if (!isCpu) {
@@ -108,7 +110,7 @@ public record MemoryPlan(
                 elements / workers * (workers - 1 + replicas - 1) * elementBytes,
                 isCpu ? shape.referenceBytes(table, train) : 0,
                 heldElements * FP32 * 2,
-                snapshots(table),
+                snapshots(table, train),
                 activations,
                 (long) (activations * FRAGMENTATION),
                 PROCESS_BYTES);
@@ -159,8 +161,8 @@ public record MemoryPlan(
                 .orElseThrow();
     }
 
-    private static long snapshots(ParameterTable table) {
-        int buckets = BucketPlan.of(table).size();
+    private static long snapshots(ParameterTable table, TrainSpec train) {
+        int buckets = BucketPlan.of(table, train.optimizer().name()).size();
         long bucket = Math.min(table.elements(), BucketPlan.MAX_ELEMENTS);
         return (long) Math.max(1, (int) (buckets * SNAPSHOT_POOL_FRACTION)) * bucket * 3 * FP32;
     }

@@ -25,6 +25,14 @@ public record ThroughputPlan(
     private static final double PCIE_BYTES_PER_SECOND = 25e9;
 
     /**
+     * The assumed matmul operations in the time that reducing and updating one parameter takes. These ratios only divide a
+     * measured update time between Muon's iterations and the rest.
+     */
+    private static final double CPU_FLOPS_PER_UPDATE = 150;
+
+    private static final double GPU_FLOPS_PER_UPDATE = 1e5;
+
+    /**
      * The dimensions of the measurements, which use the run's model with fewer layers and a different vocabulary.
      *
      * @param sequences the sequences per leaf, in one micro-batch
@@ -100,16 +108,16 @@ public record ThroughputPlan(
             int replicas,
             double coreFraction,
             Validation validationSize) {
-        double baselineParameters = parameters(model, 1, shape.smallVocab());
+        double baselineWork = updateWork(model, train, 1, shape.smallVocab());
         // on a busy machine two leaves may be measured as faster than one
         double leafSeconds = Math.max(times.baseline() / 100, times.twoLeaves() - times.baseline());
-        double secondsPerParameter = Math.max(0, times.baseline() - leafSeconds) / baselineParameters;
+        double secondsPerParameter = Math.max(0, times.baseline() - leafSeconds) / baselineWork;
         double layerSeconds = withoutUpdate(
                 times.twoLayers() - times.baseline(),
-                secondsPerParameter * (parameters(model, 2, shape.smallVocab()) - baselineParameters));
+                secondsPerParameter * (updateWork(model, train, 2, shape.smallVocab()) - baselineWork));
         double vocabularySeconds = withoutUpdate(
                 times.largeVocab() - times.baseline(),
-                secondsPerParameter * (parameters(model, 1, shape.largeVocab()) - baselineParameters));
+                secondsPerParameter * (updateWork(model, train, 1, shape.largeVocab()) - baselineWork));
         int vocabDifference = Math.max(1, shape.largeVocab() - shape.smallVocab());
         double secondsPerVocabRow = vocabularySeconds / vocabDifference;
         double fixedSeconds = Math.max(0, leafSeconds - layerSeconds - secondsPerVocabRow * shape.smallVocab());
@@ -129,7 +137,8 @@ public record ThroughputPlan(
         double copySecondsPerParameter =
                 train.device() == TrainSpec.Device.CUDA ? (1 - updateFraction) * bytes / PCIE_BYTES_PER_SECOND : 0;
         double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter)
-                * parameters(model, model.layers(), model.vocabSize());
+                        * parameters(model, model.layers(), model.vocabSize())
+                + secondsPerParameter * iterationWork(model, train) * replicas / workers;
         double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds) / coreFraction;
 
         long batches = (validationSize.batches() + (long) workers - 1) / workers;
@@ -173,6 +182,16 @@ public record ThroughputPlan(
     private static double flops(ModelSpec model, int length) {
         double withLayer = FlopCount.ofSequence(model.withSize(2, 1), length);
         return (withLayer - FlopCount.ofSequence(model.withSize(1, 1), length)) / length;
+    }
+
+    /** The cost of an update, as the number of parameters that AdamW updates in the same time. */
+    private static double updateWork(ModelSpec model, TrainSpec train, int layers, int vocab) {
+        return parameters(model, layers, vocab) + iterationWork(model.withSize(layers, vocab), train);
+    }
+
+    private static double iterationWork(ModelSpec model, TrainSpec train) {
+        return MuonPlan.of(ParameterTable.of(model), train).flops()
+                / (train.device() == TrainSpec.Device.CUDA ? GPU_FLOPS_PER_UPDATE : CPU_FLOPS_PER_UPDATE);
     }
 
     private static double parameters(ModelSpec model, int layers, int vocab) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -11,8 +12,10 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.NamePattern;
+import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
+import org.steelworks.gpu.fixture.MuonSetups;
 
 class UpdatePlanTest {
     private final ParameterTable table = ParameterTable.of(GoldenFiles.spec("raw_raw"));
@@ -20,6 +23,19 @@ class UpdatePlanTest {
 
     private UpdatePlan plan(List<String> noDecay) {
         return UpdatePlan.of(table, buckets, new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, noDecay, 1));
+    }
+
+    /** Stored Muon runs depend on these cuts. */
+    @Test
+    void muonCutsBucketsAtMatrixBorders() {
+        BucketPlan cut = BucketPlan.of(ParameterTable.of(MuonSetups.LARGE), OptimizerName.MUON);
+        int full = 1 << 20;
+        int rest = 72_001 * 16 - full;
+        int attention = 48 * 16 + 32;
+        assertThat(cut.lengths())
+                .containsExactly(61 * 16, attention, full, rest, full, rest, full, rest, 32, 61 * 16, 16);
+        assertThat(IntStream.range(0, cut.size()).map(cut.units()::unitOf))
+                .containsExactly(0, 1, 2, 2, 3, 3, 4, 4, 5, 6, 7);
     }
 
     @Test

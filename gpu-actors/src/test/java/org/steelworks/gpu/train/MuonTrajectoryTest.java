@@ -22,6 +22,20 @@ class MuonTrajectoryTest {
         assertFollowsPyTorchInFp32(TrainSpec.Device.CPU);
     }
 
+    @Test
+    void shouldKeepTheWeightsIfTheGradientIsNotFinite() {
+        TrainSpec overflowing =
+                MuonSetups.train(MuonSpec.DEFAULT, TrainSpec.Precision.FP32, TrainSpec.Device.CPU, 1e60);
+        String name = "model.layers.0.mlp.up_proj.weight";
+        float[] initial = GoldenFiles.floats(
+                GoldenFiles.tensors("raw_raw/model.safetensors").get(name));
+        train(overflowing.withSteps(1), (step, decision, memory) -> {
+            assertThat(decision.apply()).isFalse();
+            assertThat(GoldenFiles.floats(memory.computeWeights().tensors().get(name)))
+                    .isEqualTo(initial);
+        });
+    }
+
     static void assertFollowsPyTorchInFp32(TrainSpec.Device device) {
         double[] losses = losses(device, TrainSpec.Precision.FP32);
         assertWithinBf16Rounding(losses);
@@ -40,15 +54,19 @@ class MuonTrajectoryTest {
     }
 
     static double[] losses(TrainSpec.Device device, TrainSpec.Precision precision) {
-        TrainSpec train = MuonSetups.train(MuonSpec.DEFAULT, precision, device);
+        double[] losses = new double[MuonSetups.STEPS];
+        train(
+                MuonSetups.train(MuonSpec.DEFAULT, precision, device),
+                (step, decision, memory) -> losses[step] = decision.loss());
+        return losses;
+    }
+
+    private static void train(TrainSpec train, ReferenceRun.StepListener listener) {
         RunSetup setup = new RunSetup(new RunId("muon"), GoldenFiles.spec("raw_raw"), train, LENGTH, "", "", 1000, 0);
         int batch = train.globalBatch() * (LENGTH + 1);
         int[] tokens = IntStream.range(0, MuonSetups.STEPS * batch)
                 .map(i -> (i % batch) * (i % batch) % 499)
                 .toArray();
-        double[] losses = new double[MuonSetups.STEPS];
-        OnDevice.run(library -> new ReferenceRun(setup, "raw_raw", tokens)
-                .train(library, (step, decision, memory) -> losses[step] = decision.loss()));
-        return losses;
+        OnDevice.run(library -> new ReferenceRun(setup, "raw_raw", tokens).train(library, listener));
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.FloatBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -252,7 +253,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     int buckets() {
-        return BucketPlan.of(ParameterTable.of(setup.model())).size();
+        return BucketPlan.of(
+                        ParameterTable.of(setup.model()),
+                        setup.train().optimizer().name())
+                .size();
     }
 
     private WorkerEngine engine(Member member) {
@@ -398,11 +402,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             return (base, bucket, weights, firstMoment, secondMoment) -> {
                 bucketLoadCount.incrementAndGet();
                 for (Parameter parameter : table.parameters()) {
-                    if (parameter.vector() == bucket.vector()) {
-                        ByteBuffer range = weights.slice((int) (parameter.offset() * Float.BYTES), (int)
-                                        (parameter.length() * Float.BYTES))
-                                .order(weights.order());
-                        ParameterInit.fill(parameter, runSetup.train().seed(), 0, range.asFloatBuffer());
+                    long from = Math.max(parameter.offset(), bucket.offset());
+                    long to = Math.min(parameter.offset() + parameter.length(), bucket.offset() + bucket.length());
+                    if (parameter.vector() == bucket.vector() && from < to) {
+                        FloatBuffer range =
+                                weights.asFloatBuffer().slice((int) (from - bucket.offset()), (int) (to - from));
+                        ParameterInit.fill(parameter, runSetup.train().seed(), from - parameter.offset(), range);
                     }
                 }
                 if (flipBit && bucket.ordinal() == 0) {

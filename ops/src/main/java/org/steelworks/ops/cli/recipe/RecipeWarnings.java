@@ -96,6 +96,8 @@ public final class RecipeWarnings {
         long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
                         warmupWarning(run),
+                        SettingsRule.checkNoDecay(
+                                train, ParameterTable.of(run.model().spec())),
                         SettingsRule.checkLearningRate(
                                 run.kind(),
                                 train.optimizer().lr(),

@@ -1,7 +1,11 @@
 package org.steelworks.ops.run.files;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.steelworks.core.model.Parameter;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.NamePattern;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
@@ -33,6 +37,20 @@ public final class SettingsRule {
      * @param hint the remedy
      */
     public record Warning(String key, String problem, String hint) {}
+
+    /** Warns of {@code no_decay} patterns without effect. Recipes share such lists between models, so they are valid. */
+    public static Optional<Warning> checkNoDecay(TrainSpec train, ParameterTable table) {
+        List<String> names = table.parameters().stream().map(Parameter::name).toList();
+        List<String> unused = train.optimizer().noDecay().stream()
+                .filter(pattern -> names.stream().noneMatch(name -> NamePattern.matches(pattern, name)))
+                .toList();
+        return unused.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Warning(
+                        "train.optimizer.no_decay",
+                        "no trained parameter matches " + String.join(" or ", unused),
+                        "Match a whole name, such as " + names.get(0) + ", with * for any text"));
+    }
 
     /**
      * The CPUs available to a run.

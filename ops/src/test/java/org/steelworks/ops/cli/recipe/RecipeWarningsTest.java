@@ -87,6 +87,12 @@ class RecipeWarningsTest {
     }
 
     @Test
+    void shouldWarnOfANoDecayPatternWithoutEffect() {
+        assertThat(warnings(new Cpus(1, 1, 1), NO_WARMUP, "train.optimizer.no_decay=['*norm*', bias]"))
+                .contains("no trained parameter matches bias.");
+    }
+
+    @Test
     void shouldWarnOfAWarmupThatIsLongerThanTheRun() {
         Cpus busy = new Cpus(1, 1, 1);
 

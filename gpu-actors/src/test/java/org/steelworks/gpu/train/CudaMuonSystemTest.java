@@ -1,0 +1,31 @@
+package org.steelworks.gpu.train;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.MuonSetups;
+import org.steelworks.gpu.fixture.StandIn;
+
+/** Compares Muon on the stand-in for a GPU with {@code torch.optim.Muon}. */
+@Tag("cuda")
+class CudaMuonSystemTest {
+    /** The fp32 size of the matrices in three layers of width 64, with a feed-forward width of 18. */
+    private static final double MATRIX_BYTES = 3 * (4 * 64 * 64 + 3 * 18 * 64) * Float.BYTES;
+
+    @Test
+    void shouldFollowPyTorchInFp32() {
+        MuonTrajectoryTest.assertFollowsPyTorchInFp32(TrainSpec.Device.CUDA);
+    }
+
+    @Test
+    void shouldIterateOnTheDeviceInBf16() {
+        StandIn.resetCounters();
+        MuonTrajectoryTest.assertWithinBf16Rounding(
+                MuonTrajectoryTest.losses(TrainSpec.Device.CUDA, TrainSpec.Precision.BF16_MIXED));
+        assertThat(StandIn.stats().get("pageable bytes down"))
+                .as("each update comes from the device")
+                .isGreaterThanOrEqualTo(MuonSetups.STEPS * MATRIX_BYTES);
+    }
+}

@@ -1,0 +1,79 @@
+package org.steelworks.gpu.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.MuonSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.fixture.MuonSetups;
+
+/** Tests bit-exact Muon runs with real kernels, Aeron and state machines. The model has matrices of two buckets. */
+@Timeout(300)
+class MuonWorkersTest {
+    private record Result(List<Decision> decisions, Digest128 state) {}
+
+    @Test
+    void shouldBeBitIdenticalForAnyWorkersAndReplicas() throws Exception {
+        RunSetup setup = setup(3, TrainSpec.Precision.FP32, TrainSpec.ReduceDtype.FP32);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        for (int[] layout : new int[][] {{2, 1}, {2, 2}, {3, 1}, {3, 2}, {3, ClusterSpec.ALL}}) {
+            assertThat(run(setup, layout[0], layout[1]))
+                    .as("%d workers, %d replicas", layout[0], layout[1])
+                    .isEqualTo(baseline);
+        }
+    }
+
+    @Test
+    void shouldBeBitIdenticalUnderKills() throws Exception {
+        assertSurvivesKills(2, TrainSpec.Precision.FP32, TrainSpec.ReduceDtype.FP32);
+    }
+
+    @Tag("long")
+    @Test
+    void shouldBeBitIdenticalUnderKillsInBf16() throws Exception {
+        assertSurvivesKills(ClusterSpec.ALL, TrainSpec.Precision.BF16_MIXED, TrainSpec.ReduceDtype.BF16);
+    }
+
+    private static void assertSurvivesKills(
+            int replicas, TrainSpec.Precision precision, TrainSpec.ReduceDtype reduceDtype) throws Exception {
+        RunSetup setup = setup(20, precision, reduceDtype);
+        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        try (LocalRun run = new LocalRun(setup, 3, replicas)) {
+            run.runUntil(2);
+            run.kill(1, 1);
+            run.runUntil(7);
+            run.start(1, 2);
+            run.runUntil(16);
+            run.kill(0, 1);
+            assertThat(finish(run)).isEqualTo(baseline);
+            assertThat(run.events)
+                    .anyMatch(event -> event.contains("the new workers have received the training state"));
+        }
+    }
+
+    private static Result run(RunSetup setup, int workers, int replicas) throws Exception {
+        try (LocalRun run = new LocalRun(setup, workers, replicas)) {
+            return finish(run);
+        }
+    }
+
+    private static Result finish(LocalRun run) throws InterruptedException {
+        run.runToEnd();
+        return new Result(run.decisions, run.stateDigest());
+    }
+
+    private static RunSetup setup(int steps, TrainSpec.Precision precision, TrainSpec.ReduceDtype reduceDtype) {
+        TrainSpec train = MuonSetups.train(MuonSpec.DEFAULT, precision, TrainSpec.Device.CPU)
+                .withSteps(steps)
+                .withReduceDtype(reduceDtype);
+        return new RunSetup(new RunId("muon"), MuonSetups.LARGE, train, 2, "", "", 1000, 0);
+    }
+}
