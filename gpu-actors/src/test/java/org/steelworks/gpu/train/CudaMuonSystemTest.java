@@ -11,8 +11,8 @@ import org.steelworks.gpu.fixture.StandIn;
 /** Compares Muon on the stand-in for a GPU with {@code torch.optim.Muon}. */
 @Tag("cuda")
 class CudaMuonSystemTest {
-    /** The fp32 size of the matrices in three layers of width 64, with a feed-forward width of 18. */
-    private static final double MATRIX_BYTES = 3 * (4 * 64 * 64 + 3 * 18 * 64) * Float.BYTES;
+    /** The bf16 size of the matrices in three layers of width 64, with a feed-forward width of 18. */
+    private static final double MATRIX_BYTES = 3 * (4 * 64 * 64 + 3 * 18 * 64) * Short.BYTES;
 
     @Test
     void shouldFollowPyTorchInFp32() {

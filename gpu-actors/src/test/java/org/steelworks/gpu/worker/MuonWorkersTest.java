@@ -31,6 +31,7 @@ class MuonWorkersTest {
         }
     }
 
+    @Tag("long")
     @Test
     void shouldBeBitIdenticalUnderKills() throws Exception {
         assertSurvivesKills(2, TrainSpec.Precision.FP32, TrainSpec.ReduceDtype.FP32);
