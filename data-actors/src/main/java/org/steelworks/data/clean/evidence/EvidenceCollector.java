@@ -5,15 +5,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.Verdict;
 import org.steelworks.data.document.Document;
+import org.steelworks.data.read.input.DisplayName;
 
 /** Collects examples and statistics while a recipe processes a batch of documents. Not thread-safe. */
 public final class EvidenceCollector implements OperatorRecipe.Observer {
+    private static final Logger LOG = LoggerFactory.getLogger(EvidenceCollector.class);
+
     /** An upper bound at or above this value means unbounded. */
     private static final double NO_BOUND = 9e18;
 
@@ -52,7 +57,7 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     public void evaluated(int operator, Document document, String text, Verdict verdict) {
         if (!verdict.keep()) {
             droppedBytes[operator] += outputBytes(text);
-            firstDroppedBy.computeIfAbsent(operator, firstFilter -> droppedBy(firstFilter, text));
+            firstDroppedBy.computeIfAbsent(operator, firstFilter -> droppedBy(firstFilter, document, text));
         }
         if (!verdict.keep() && examples.get(operator).size() < OperatorEvidence.MAX_EXAMPLES) {
             examples.get(operator)
@@ -80,10 +85,10 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
         return bytes;
     }
 
-    private List<String> droppedBy(int firstFilter, String text) {
+    private List<String> droppedBy(int firstFilter, Document document, String text) {
         List<String> names = new ArrayList<>(List.of(operators.get(firstFilter).name()));
         for (Operator later : operators.subList(firstFilter + 1, operators.size())) {
-            if (later instanceof Filter filter && !names.contains(filter.name()) && !keeps(filter, text)) {
+            if (later instanceof Filter filter && !names.contains(filter.name()) && !keeps(filter, document, text)) {
                 names.add(filter.name());
             }
         }
@@ -91,13 +96,20 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     }
 
     /**
-     * Whether the filter keeps the text. An exception counts as a drop and is not propagated. Only a batch's first
+     * Whether the filter keeps the text. An exception is logged and counts as a drop. Only a batch's first
      * dropped document is checked, so quarantining it would make the output depend on batching.
      */
-    private static boolean keeps(Filter filter, String text) {
+    private static boolean keeps(Filter filter, Document document, String text) {
         try {
             return filter.evaluateUncounted(text).keep();
         } catch (RuntimeException e) {
+            LOG.warn(
+                    "{} failed on {}, document {}: {}. An earlier filter had dropped this document, so the output is"
+                            + " unaffected. To keep the document, skip both filters.",
+                    filter.name(),
+                    DisplayName.of(document.source()),
+                    document.index() + 1,
+                    e.toString());
             return false;
         }
     }

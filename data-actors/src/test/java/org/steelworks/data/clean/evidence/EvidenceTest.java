@@ -2,6 +2,9 @@ package org.steelworks.data.clean.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.List;
 import java.util.Random;
@@ -9,7 +12,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.OperatorRecipe;
+import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.filter.TextLengthFilter;
 import org.steelworks.data.clean.map.CleanEmailMapper;
 import org.steelworks.data.document.Document;
@@ -50,6 +56,35 @@ final class EvidenceTest {
         ObjectMapper json = new ObjectMapper();
         assertThat(json.readValue(json.writeValueAsString(singleBatch), Evidence.class))
                 .isEqualTo(singleBatch);
+    }
+
+    private record FailingFilter(String name, StatisticRange range) implements Filter {
+        @Override
+        public double measure(String text) {
+            throw new IllegalStateException("no score");
+        }
+    }
+
+    @Test
+    void shouldReportALaterFilterThatFailsOnADroppedDocument() {
+        Filter length = new TextLengthFilter(10, 20);
+        OperatorRecipe failing = new OperatorRecipe("r", List.of(length, new FailingFilter("broken", length.range())));
+        EvidenceCollector collector = new EvidenceCollector(failing);
+        Logger logger = (Logger) LoggerFactory.getLogger(EvidenceCollector.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            failing.run(new Document("notes.jsonl", 2, "short"), collector, false);
+        } finally {
+            logger.detachAppender(log);
+        }
+
+        assertThat(collector.evidence().operators().get(0).firstDroppedBy()).containsExactly(length.name(), "broken");
+        assertThat(log.list)
+                .singleElement()
+                .asString()
+                .contains("broken failed on notes.jsonl, document 3", "no score");
     }
 
     @Test
