@@ -68,7 +68,7 @@ public record JobSettings(
 
         /** Returns the URL without credentials or options, which may contain a password. */
         public String redactedUrl() {
-            return url.replaceFirst("[;?].*", "").replaceFirst("//[^/@]*@", "//");
+            return DatabaseErrorText.redact(url);
         }
 
         @Override

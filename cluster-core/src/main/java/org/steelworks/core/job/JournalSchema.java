@@ -56,10 +56,12 @@ public final class JournalSchema {
         } catch (SQLException e) {
             String message = "The job journal " + database + " cannot be opened: " + DatabaseErrorText.of(e)
                     + ". Check steel.jobs.database, and that no other node uses the same H2 file";
+            // A logged stack trace would show the password of a URL that the driver quotes.
+            SQLException cause = String.valueOf(e.getMessage()).contains(database.url()) ? null : e;
             if (isTransient(e)) {
-                throw new Unavailable(message, e);
+                throw new Unavailable(message, cause);
             }
-            throw new IllegalStateException(message, e);
+            throw new IllegalStateException(message, cause);
         }
     }
 
