@@ -14,7 +14,6 @@ import org.apache.arrow.flatbuf.BodyCompression;
 import org.apache.arrow.flatbuf.Buffer;
 import org.apache.arrow.flatbuf.CompressionType;
 import org.apache.arrow.flatbuf.Message;
-import org.apache.commons.compress.compressors.lz4.FramedLZ4CompressorInputStream;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.ExpansionLimit;
 
@@ -104,12 +103,20 @@ final class ArrowMessages implements Closeable {
         batchMemoryBudget -= length;
         byte[] compressed = new byte[stored.remaining()];
         stored.get(compressed);
-        try (InputStream in = compression.codec() == CompressionType.ZSTD
-                ? new ZstdInputStream(new ByteArrayInputStream(compressed))
-                : new FramedLZ4CompressorInputStream(new ByteArrayInputStream(compressed))) {
-            return ByteBuffer.wrap(in.readNBytes((int) length)).order(ByteOrder.LITTLE_ENDIAN);
+        try {
+            return ByteBuffer.wrap(decompress(compressed, compression, (int) length))
+                    .order(ByteOrder.LITTLE_ENDIAN);
         } catch (IOException e) {
             throw damaged();
+        }
+    }
+
+    private static byte[] decompress(byte[] compressed, BodyCompression compression, int length) throws IOException {
+        if (compression.codec() != CompressionType.ZSTD) {
+            return Lz4Frame.decompress(compressed, length);
+        }
+        try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(compressed))) {
+            return in.readNBytes(length);
         }
     }
 
