@@ -3,18 +3,12 @@ package org.steelworks.gpu.kernel;
 import ai.djl.pytorch.jni.JniUtils;
 import ai.djl.pytorch.jni.LibUtils;
 import ai.djl.util.cuda.CudaUtils;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
@@ -27,8 +21,6 @@ public final class DeviceFingerprint {
     /** The key of the item that holds the number of intra-op threads. */
     public static final String THREADS = "threads";
 
-    private static final Path CPU_INFO = Path.of("/proc/cpuinfo");
-
     /** Environment variables that change kernel dispatch in libtorch or its libraries. */
     private static final List<String> KERNEL_VARIABLES = List.of(
             "ATEN_CPU_CAPABILITY",
@@ -39,6 +31,13 @@ public final class DeviceFingerprint {
             "DNNL_MAX_CPU_ISA",
             "ONEDNN_DEFAULT_FPMATH_MODE",
             "TORCH_ALLOW_TF32_CUBLAS_OVERRIDE");
+
+    /** Further variables on ARM, where libtorch uses OpenBLAS and the Arm Compute Library instead of MKL. */
+    private static final List<String> ARM_VARIABLES = List.of(
+            "OPENBLAS_CORETYPE",
+            "DNNL_DEFAULT_FPMATH_MODE",
+            "TORCH_MKLDNN_MATMUL_MIN_DIM",
+            "TORCH_MKLDNN_MATMUL_MIN_SIZE");
 
     private static final List<String> CUDA_VARIABLES = List.of("NVIDIA_TF32_OVERRIDE", "CUBLAS_WORKSPACE_CONFIG");
 
@@ -60,12 +59,12 @@ public final class DeviceFingerprint {
             putVariables(items, CUDA_VARIABLES);
         }
         items.put("cpu.capability", cpuCapability(library));
-        List<String> lines = cpuInfo();
-        items.put("cpu.vendor", field(lines, "vendor_id"));
-        items.put("cpu.family", field(lines, "cpu family"));
-        items.put("cpu.model", field(lines, "model"));
-        items.put("cpu.vector", vectorFlags(field(lines, "flags")));
+        CpuInfo cpu = CpuInfo.read();
+        items.putAll(cpu.fingerprintItems());
         putVariables(items, KERNEL_VARIABLES);
+        if (cpu.isArm()) {
+            putVariables(items, ARM_VARIABLES);
+        }
         items.put(THREADS, Integer.toString(library.threads()));
         items.put("kernels", library.source().digest());
         return items;
@@ -79,11 +78,7 @@ public final class DeviceFingerprint {
 
     /** Whether the device has native bf16 multiplication. */
     public static boolean hasNativeBf16(Placement placement) {
-        if (placement == Placement.CUDA) {
-            return true;
-        }
-        String flags = " " + field(cpuInfo(), "flags") + " ";
-        return flags.contains(" avx512_bf16 ") || flags.contains(" amx_bf16 ");
+        return placement == Placement.CUDA || CpuInfo.read().hasBf16();
     }
 
     private static String cpuCapability(KernelLibrary library) {
@@ -95,35 +90,5 @@ public final class DeviceFingerprint {
             }
             return name.toString();
         }
-    }
-
-    private static List<String> cpuInfo() {
-        if (!Files.isReadable(CPU_INFO)) {
-            return List.of();
-        }
-        try {
-            return Files.readAllLines(CPU_INFO);
-        } catch (IOException e) {
-            throw new UncheckedIOException(CPU_INFO + " cannot be read: the CPU model is part of the fingerprint", e);
-        }
-    }
-
-    private static String field(List<String> lines, String name) {
-        return lines.stream()
-                .map(line -> line.split(":", 2))
-                .filter(parts -> parts.length == 2 && parts[0].strip().equals(name))
-                .map(parts -> parts[1].strip())
-                .findFirst()
-                .orElse("unknown");
-    }
-
-    private static String vectorFlags(String flags) {
-        return Arrays.stream(flags.split(" "))
-                .filter(flag -> flag.startsWith("avx")
-                        || flag.startsWith("amx")
-                        || flag.startsWith("sse")
-                        || flag.startsWith("fma"))
-                .sorted()
-                .collect(Collectors.joining(" "));
     }
 }

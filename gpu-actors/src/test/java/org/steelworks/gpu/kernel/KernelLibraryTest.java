@@ -81,12 +81,12 @@ class KernelLibraryTest {
         OnDevice.run(library -> {
             Map<String, String> items = DeviceFingerprint.items(library);
             assertThat(items.get("libtorch")).startsWith("2.7.1");
-            assertThat(items.get("cpu.capability")).isIn("AVX512", "AVX2", "DEFAULT", "NO AVX");
+            assertThat(items.get("cpu.capability")).isIn("AVX512", "AVX2", "SVE256", "DEFAULT", "NO AVX");
             assertThat(items.get("threads")).isEqualTo("1");
             assertThat(items.get("kernels"))
                     .isEqualTo(library.source().digest())
                     .matches("[0-9a-f]{64}");
-            assertThat(items.get("cpu.vector")).contains("sse");
+            assertThat(items.get("cpu.vector")).contains(CpuInfo.read().isArm() ? "asimd" : "sse");
         });
     }
 }

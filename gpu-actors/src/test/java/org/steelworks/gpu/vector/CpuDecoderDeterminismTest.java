@@ -152,9 +152,12 @@ class CpuDecoderDeterminismTest {
         for (Path jdk : jdks) {
             assertThat(runInChildProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + EXPECTED_DIGEST + "]");
             assertThat(runInChildProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + EXPECTED_DIGEST + "]");
-            assertThat(runInChildProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + EXPECTED_DIGEST + "]");
+            boolean x86 = System.getProperty("os.arch").equals("amd64");
+            if (x86) {
+                assertThat(runInChildProcess(jdk, "-XX:UseAVX=2")).endsWith("[8] [" + EXPECTED_DIGEST + "]");
+            }
             assertThat(runInChildProcess(jdk, "-XX:+TieredCompilation"))
-                    .containsPattern("\\[(8|16)] \\[" + EXPECTED_DIGEST + "]$");
+                    .containsPattern("\\[(" + (x86 ? "8|16" : "4|8|16") + ")] \\[" + EXPECTED_DIGEST + "]$");
         }
     }
 

@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.gpu.kernel.CpuInfo;
 import org.steelworks.ops.platform.machine.MachineFacts;
 
 /**
@@ -21,8 +21,8 @@ import org.steelworks.ops.platform.machine.MachineFacts;
  * @param commit the checkout's commit, or {@code unknown} outside a Git checkout
  */
 record BenchMachine(String cpu, int cores, long memoryBytes, String commit) {
-    private static final List<String> INSTRUCTIONS =
-            List.of("avx2", "avx512f", "avx512_bf16", "amx_bf16", "avx512_vnni");
+    private static final List<String> INSTRUCTIONS = List.of(
+            "avx2", "avx512f", "avx512_bf16", "amx_bf16", "avx512_vnni", "asimd", "sve", "sve2", "bf16", "i8mm");
     private static final long GIT_SECONDS = 10;
 
     static BenchMachine read(Path home) throws IOException {
@@ -39,23 +39,11 @@ record BenchMachine(String cpu, int cores, long memoryBytes, String commit) {
                 .put("commit", commit);
     }
 
-    private static String cpuName() throws IOException {
-        Path file = Path.of("/proc/cpuinfo");
-        if (!Files.isReadable(file)) {
-            return System.getProperty("os.arch");
-        }
-        String name = System.getProperty("os.arch");
-        TreeSet<String> flags = new TreeSet<>();
-        for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
-            int colon = line.indexOf(':');
-            if (line.startsWith("model name")) {
-                name = line.substring(colon + 1).strip();
-            } else if (line.startsWith("flags")) {
-                flags.addAll(List.of(line.substring(colon + 1).strip().split(" ")));
-            }
-        }
+    private static String cpuName() {
+        CpuInfo cpu = CpuInfo.read();
+        TreeSet<String> flags = new TreeSet<>(cpu.features());
         flags.retainAll(INSTRUCTIONS);
-        return name + " (" + String.join(" ", flags) + ")";
+        return cpu.name() + " (" + String.join(" ", flags) + ")";
     }
 
     private static String commit(Path home) {
