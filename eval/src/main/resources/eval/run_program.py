@@ -24,41 +24,47 @@ LIMITS = {
     resource.RLIMIT_CORE: 0,
 }
 
-# Numbers of Linux on x86-64. One process alone, and no memory but its own, or the limit of memory would not be one.
+# Each pair below has Linux's numbers for these machines. None means that the system call does not exist there.
+MACHINES = ("x86_64", "aarch64")
+AUDIT_ARCH = (0xC000003E, 0xC00000B7)
+
+# One process alone, and no memory but its own, or the limit of memory would not be one.
 REFUSED = {
-    "socket": 41,
-    "fork": 57,
-    "vfork": 58,
-    "shmget": 29,
-    "msgget": 68,
-    "mq_open": 240,
-    "memfd_create": 319,
-    "memfd_secret": 447,
-    "add_key": 248,
-    "request_key": 249,
-    "keyctl": 250,
-    "unshare": 272,
-    "perf_event_open": 298,
-    "bpf": 321,
-    "userfaultfd": 323,
-    "io_uring_setup": 425,
+    "socket": (41, 198),
+    "fork": (57, None),
+    "vfork": (58, None),
+    "shmget": (29, 194),
+    "msgget": (68, 186),
+    "mq_open": (240, 180),
+    "memfd_create": (319, 279),
+    "memfd_secret": (447, 447),
+    "add_key": (248, 217),
+    "request_key": (249, 218),
+    "keyctl": (250, 219),
+    "unshare": (272, 97),
+    "perf_event_open": (298, 241),
+    "bpf": (321, 280),
+    "userfaultfd": (323, 282),
+    "io_uring_setup": (425, 425),
 }
-CLONE, CLONE3, THREAD = 56, 435, 0x10000
+CLONE, CLONE3, THREAD = (56, 220), 435, 0x10000
 
 PRINTED_CHARACTERS = 1 << 16
 
 
 def refuse_calls():
     """A filter in the kernel's own little language: load, compare and skip, return."""
+    column = MACHINES.index(os.uname().machine)
     load, equal, at_least, has_bit, answer = 0x20, 0x15, 0x35, 0x45, 0x06
     allow, kill, not_permitted, not_there = 0x7FFF0000, 0x80000000, 0x50001, 0x50026
-    steps = [(load, 0, 0, 4), (equal, 1, 0, 0xC000003E), (answer, 0, 0, kill)]
+    steps = [(load, 0, 0, 4), (equal, 1, 0, AUDIT_ARCH[column]), (answer, 0, 0, kill)]
     steps += [(load, 0, 0, 0), (at_least, 0, 1, 0x40000000), (answer, 0, 0, not_permitted)]
-    for number in REFUSED.values():
-        steps += [(equal, 0, 1, number), (answer, 0, 0, not_permitted)]
+    for numbers in REFUSED.values():
+        if numbers[column] is not None:
+            steps += [(equal, 0, 1, numbers[column]), (answer, 0, 0, not_permitted)]
     # without the newer call the library takes the older one, whose flags a filter can read: threads may begin
     steps += [(equal, 0, 1, CLONE3), (answer, 0, 0, not_there)]
-    steps += [(equal, 0, 3, CLONE), (load, 0, 0, 16), (has_bit, 1, 0, THREAD), (answer, 0, 0, not_permitted)]
+    steps += [(equal, 0, 3, CLONE[column]), (load, 0, 0, 16), (has_bit, 1, 0, THREAD), (answer, 0, 0, not_permitted)]
     steps += [(answer, 0, 0, allow)]
     code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *step) for step in steps))
     filter_program = struct.pack("HP", len(steps), ctypes.addressof(code))
@@ -112,6 +118,8 @@ def outcome(program):
         return f"failed: {type(failure).__name__}: {failure}"
 
 
+if os.uname().machine not in MACHINES:
+    sys.exit(f"the sandbox supports only x86_64 and aarch64, not {os.uname().machine}")
 source = sys.stdin.buffer.read().decode()
 told = os.dup(1)
 nothing = os.open("/dev/null", os.O_RDWR)
