@@ -43,6 +43,7 @@
     <conscrypt.version>2.9.0</conscrypt.version>
     <djl.version>0.35.1</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
+    <pytorch.classifier>linux-x86_64</pytorch.classifier>
     <jackson.version>2.18.12</jackson.version>
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
@@ -102,7 +103,7 @@
 
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-engine</artifactId><version>${djl.version}</version></dependency>
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-jni</artifactId><version>${pytorch.version}-${djl.version}</version></dependency>
-      <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-native-cpu</artifactId><version>${pytorch.version}</version><classifier>linux-x86_64</classifier></dependency>
+      <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-native-cpu</artifactId><version>${pytorch.version}</version><classifier>${pytorch.classifier}</classifier></dependency>
       <!-- as DJL has it -->
       <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId><version>5.17.0</version></dependency>
       <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><version>${djl.version}</version></dependency>
@@ -279,6 +280,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- libtorch is the only library with a separate jar for each architecture. -->
+      <id>aarch64</id>
+      <activation><os><arch>aarch64</arch></os></activation>
+      <properties><pytorch.classifier>linux-aarch64</pytorch.classifier></properties>
+    </profile>
     <profile>
       <!-- A test that is asked for by name runs even where it is tagged long. -->
       <id>named-tests</id>

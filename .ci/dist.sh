@@ -4,10 +4,21 @@
 
 make_dist() {
     out=$home/target
-    usage='usage: steel dist [--out DIR]
-Makes steelworks-VERSION-linux-x86_64.tar.gz with its sha256 in DIR (default: target of the checkout).'
+    arch=$build_arch
+    usage='usage: steel dist [--arch x86_64|aarch64] [--out DIR]
+Makes steelworks-VERSION-linux-ARCH.tar.gz with its sha256 in DIR (default: target of the checkout).
+The default architecture is that of this machine.'
     while [ $# -gt 0 ]; do
         case $1 in
+            --arch)
+                [ $# -ge 2 ] || fail "--arch needs x86_64 or aarch64" 2
+                arch=$2
+                shift 2
+                ;;
+            --arch=*)
+                arch=${1#--arch=}
+                shift
+                ;;
             --out)
                 [ $# -ge 2 ] || fail "--out needs a folder" 2
                 out=$2
@@ -25,10 +36,15 @@ Makes steelworks-VERSION-linux-x86_64.tar.gz with its sha256 in DIR (default: ta
 $usage" 2 ;;
         esac
     done
+    case $arch in
+        x86_64 | amd64) arch=x86_64 ;;
+        aarch64 | arm64) arch=aarch64 ;;
+        *) fail "--arch must be x86_64 or aarch64, not '$arch'" 2 ;;
+    esac
     mkdir -p "$out" || fail "cannot write to $out"
     out=$(cd "$out" && pwd -P)
     version=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$home/pom.xml" | head -1)
-    name=steelworks-$version-linux-x86_64
+    name=steelworks-$version-linux-$arch
     work=$(mktemp -d "$out/dist.XXXXXX") || fail "cannot write to $out"
     trap 'rm -rf "$work"' EXIT
     trap 'exit 130' INT TERM
@@ -57,9 +73,21 @@ copy_jars() {
     rest=$class_path:
     while [ -n "$rest" ]; do
         jar=${rest%%:*}
+        case ${jar##*/} in pytorch-native-cpu-*) [ "$arch" = "$build_arch" ] || fetch_libtorch ;; esac
         cp -L "$jar" "$top/lib/" || fail "cannot copy $jar"
         listed=${listed:+$listed:}@/${jar##*/}
         rest=${rest#*:}
     done
     printf '%s' "$listed" >"$top/lib/classpath"
+}
+
+# Points $jar, which is libtorch for this machine, to the same version for $arch. The other jars hold both architectures.
+fetch_libtorch() {
+    need_maven
+    torch=${jar##*/pytorch-native-cpu-}
+    torch=${torch%-linux-*}
+    (cd "$home" && mvn -B -ntp -N dependency:copy "-DoutputDirectory=$work" \
+        "-Dartifact=ai.djl.pytorch:pytorch-native-cpu:$torch:jar:linux-$arch") >"$state/dist.log" 2>&1 \
+        || fail "Maven could not download libtorch $torch for $arch; its output is in $state/dist.log"
+    jar=$work/pytorch-native-cpu-$torch-linux-$arch.jar
 }

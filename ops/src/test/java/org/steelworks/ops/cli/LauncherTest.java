@@ -51,7 +51,7 @@ class LauncherTest {
                 .isTrue();
     }
 
-    private List<String> jvmFlags(int cores, String command) throws Exception {
+    private Process start(int cores, String command) throws Exception {
         // mimics coreutils' nproc, which honours OMP_NUM_THREADS
         writeExecutable("bin/nproc", "echo ${OMP_NUM_THREADS:-" + cores + "}");
         ProcessBuilder builder = new ProcessBuilder("sh", dir.resolve("steel").toString(), command);
@@ -60,11 +60,47 @@ class LauncherTest {
         builder.environment().put("PATH", dir.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("STEEL_JAVA_HOME", dir.resolve("jdk").toString());
         builder.environment().putAll(environment);
-        Process process = builder.start();
+        return builder.start();
+    }
+
+    private String refusal() throws Exception {
+        Process process = start(2, "version");
+        assertThat(process.getInputStream()).isEmpty();
+        String message = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).isEqualTo(1);
+        return message;
+    }
+
+    private List<String> jvmFlags(int cores, String command) throws Exception {
+        Process process = start(cores, command);
         String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.getErrorStream()).isEmpty();
         assertThat(process.waitFor()).isZero();
         return out.lines().toList();
+    }
+
+    @Test
+    void shouldNameAContainerOnMacOsAndWslOnWindows() throws Exception {
+        writeExecutable("bin/uname", "echo Darwin");
+        assertThat(refusal()).contains("this is macOS", "container").doesNotContain("WSL");
+        for (String system : List.of("MINGW64_NT-10.0-22631", "MSYS_NT-10.0", "CYGWIN_NT-10.0")) {
+            writeExecutable("bin/uname", "echo " + system);
+            assertThat(refusal()).contains("this is Windows", "WSL 2");
+        }
+    }
+
+    @Test
+    void shouldRefuseTheArchiveOfAnotherArchitectureUnlessLibtorchIsGiven() throws Exception {
+        Path jar = write("lib/pytorch-native-cpu-2.7.1-linux-aarch64.jar", "");
+        write("lib/classpath", "@/" + jar.getFileName());
+        write("jdk/release", "JAVA_VERSION=\"17.0.1\"\nOS_ARCH=\"aarch64\"\n");
+        assertThat(jvmFlags(2, "version")).contains(jar.toString());
+
+        write("jdk/release", "JAVA_VERSION=\"17.0.1\"\nOS_ARCH=\"x86_64\"\n");
+        assertThat(refusal()).contains("built for aarch64", "use the linux-x86_64 archive");
+
+        environment.put("PYTORCH_LIBRARY_PATH", "/opt/torch/lib");
+        assertThat(jvmFlags(2, "version")).contains(jar.toString());
     }
 
     @Test

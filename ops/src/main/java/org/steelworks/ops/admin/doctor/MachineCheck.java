@@ -33,7 +33,7 @@ public final class MachineCheck {
     static final String CUDA_ADVICE = "see \"Set up\" in docs/guides/gpu.md";
 
     static final String LIBTORCH_ADVICE =
-            "the bundled build is for Linux on x86-64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
+            "the bundled build is for Linux on x86-64 or ARM64 with glibc; elsewhere set PYTORCH_LIBRARY_PATH to the lib"
                     + " folder of PyTorch 2.7.1, and PYTORCH_FLAVOR=cpu";
 
     private MachineCheck() {}
