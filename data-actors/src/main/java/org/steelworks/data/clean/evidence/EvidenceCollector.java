@@ -5,19 +5,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.Verdict;
 import org.steelworks.data.document.Document;
-import org.steelworks.data.read.input.DisplayName;
 
 /** Collects examples and statistics while a recipe processes a batch of documents. Not thread-safe. */
 public final class EvidenceCollector implements OperatorRecipe.Observer {
-    private static final Logger LOG = LoggerFactory.getLogger(EvidenceCollector.class);
+    /** A filter's failure on a document that an earlier filter had dropped. */
+    public record FilterFailure(String filter, Document document, RuntimeException cause) {}
 
     /** An upper bound at or above this value means unbounded. */
     private static final double NO_BOUND = 9e18;
@@ -31,8 +30,10 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     private final List<Operator> operators;
     private final long[] droppedBytes;
     private final Map<Integer, List<String>> firstDroppedBy = new TreeMap<>();
+    private final Consumer<FilterFailure> onFailure;
 
-    public EvidenceCollector(OperatorRecipe recipe) {
+    public EvidenceCollector(OperatorRecipe recipe, Consumer<FilterFailure> onFailure) {
+        this.onFailure = onFailure;
         operators = recipe.operators();
         droppedBytes = new long[operators.size()];
         ranges = new StatisticRange[recipe.operators().size()];
@@ -96,20 +97,14 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     }
 
     /**
-     * Whether the filter keeps the text. An exception is logged and counts as a drop. Only a batch's first
+     * Whether the filter keeps the text. An exception is reported and counts as a drop. Only a batch's first
      * dropped document is checked, so quarantining it would make the output depend on batching.
      */
-    private static boolean keeps(Filter filter, Document document, String text) {
+    private boolean keeps(Filter filter, Document document, String text) {
         try {
             return filter.evaluateUncounted(text).keep();
         } catch (RuntimeException e) {
-            LOG.warn(
-                    "{} failed on {}, document {}: {}. An earlier filter had dropped this document, so the output is"
-                            + " unaffected. To keep the document, skip both filters.",
-                    filter.name(),
-                    DisplayName.of(document.source()),
-                    document.index() + 1,
-                    e.toString());
+            onFailure.accept(new FilterFailure(filter.name(), document, e));
             return false;
         }
     }

@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.duplicates.Signatures;
 import org.steelworks.data.clean.evidence.EvidenceCollector;
 import org.steelworks.data.document.Document;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
@@ -26,6 +29,8 @@ import org.steelworks.text.CharBuilder;
 
 /** Parses a batch of lines into documents and runs the recipe on them. Thread-safe. */
 final class BatchCleaner {
+    private static final Logger LOG = LoggerFactory.getLogger(BatchCleaner.class);
+
     /** The trace key of a document's index, which is relative to its unit until the units are merged. */
     static final String INDEX = "index";
 
@@ -99,10 +104,20 @@ final class BatchCleaner {
         }
     }
 
+    private static void warn(EvidenceCollector.FilterFailure failure) {
+        LOG.warn(
+                "{} failed on {}, document {}: {}. An earlier filter had dropped this document, so the output is"
+                        + " unaffected. To keep the document, skip both filters.",
+                failure.filter(),
+                DisplayName.of(failure.document().source()),
+                failure.document().index() + 1,
+                failure.cause().toString());
+    }
+
     /** Accumulates the result of one batch. */
     private final class BatchBuilder {
         private final InstrumentedRecipe measured = new InstrumentedRecipe(recipe, nanoClock);
-        private final EvidenceCollector evidence = new EvidenceCollector(recipe);
+        private final EvidenceCollector evidence = new EvidenceCollector(recipe, BatchCleaner::warn);
         private final CharBuilder documents = new CharBuilder(0);
         private final StringBuilder quarantine = new StringBuilder();
         private final List<CleanedBatch.TraceLine> traces = new ArrayList<>();

@@ -2,17 +2,14 @@ package org.steelworks.data.clean.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
@@ -21,11 +18,12 @@ import org.steelworks.data.clean.map.CleanEmailMapper;
 import org.steelworks.data.document.Document;
 
 final class EvidenceTest {
+    private final List<EvidenceCollector.FilterFailure> failures = new ArrayList<>();
     private final OperatorRecipe recipe = new OperatorRecipe(
             "r", List.of(new CleanEmailMapper("<email>"), new TextLengthFilter(10, 20), new TextLengthFilter(5, 15)));
 
     private Evidence collectEvidence(List<Document> documents) {
-        EvidenceCollector collector = new EvidenceCollector(recipe);
+        EvidenceCollector collector = new EvidenceCollector(recipe, failures::add);
         documents.forEach(document -> recipe.run(document, collector, false));
         return collector.evidence();
     }
@@ -69,22 +67,16 @@ final class EvidenceTest {
     void shouldReportALaterFilterThatFailsOnADroppedDocument() {
         Filter length = new TextLengthFilter(10, 20);
         OperatorRecipe failing = new OperatorRecipe("r", List.of(length, new FailingFilter("broken", length.range())));
-        EvidenceCollector collector = new EvidenceCollector(failing);
-        Logger logger = (Logger) LoggerFactory.getLogger(EvidenceCollector.class);
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        logger.addAppender(log);
-        try {
-            failing.run(new Document("notes.jsonl", 2, "short"), collector, false);
-        } finally {
-            logger.detachAppender(log);
-        }
+        EvidenceCollector collector = new EvidenceCollector(failing, failures::add);
+
+        failing.run(new Document("notes.jsonl", 2, "short"), collector, false);
 
         assertThat(collector.evidence().operators().get(0).firstDroppedBy()).containsExactly(length.name(), "broken");
-        assertThat(log.list)
-                .singleElement()
-                .asString()
-                .contains("broken failed on notes.jsonl, document 3", "no score");
+        assertThat(failures).singleElement().satisfies(failure -> {
+            assertThat(failure.filter()).isEqualTo("broken");
+            assertThat(failure.document().index()).isEqualTo(2);
+            assertThat(failure.cause()).hasMessage("no score");
+        });
     }
 
     @Test
