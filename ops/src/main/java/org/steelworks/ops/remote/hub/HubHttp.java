@@ -1,10 +1,11 @@
 package org.steelworks.ops.remote.hub;
 
+import static org.steelworks.ops.remote.hub.HttpConnections.cause;
+import static org.steelworks.ops.remote.hub.HttpConnections.host;
+
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Authenticator;
 import java.net.HttpURLConnection;
-import java.net.PasswordAuthentication;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -12,8 +13,6 @@ import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Optional;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLSocketFactory;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 
@@ -24,12 +23,6 @@ import org.steelworks.core.hub.HubException.Kind;
  */
 final class HubHttp {
     private static final int MAX_REDIRECTS = 10;
-    private static final int CONNECT_MS = 10_000;
-
-    static {
-        // by default Java does not send a proxy's password when it opens a tunnel; curl and Python do
-        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
-    }
 
     /** A failure that is worth retrying. */
     static final class RetryableException extends Exception {
@@ -64,13 +57,14 @@ final class HubHttp {
     private final HubSettings settings;
     private final URI endpoint;
     private final Origin origin;
-    private SSLSocketFactory socketFactory;
+    private final HttpConnections connections;
     private boolean hasResponded;
 
     HubHttp(HubSettings settings, Origin origin) {
         this.settings = settings;
         this.endpoint = origin.address();
         this.origin = origin;
+        this.connections = new HttpConnections(settings, settings.readTimeout());
     }
 
     static boolean isHttp(URI address) {
@@ -84,10 +78,6 @@ final class HubHttp {
     /** The hub's host and port, for messages. */
     String hostAndPort() {
         return host(endpoint);
-    }
-
-    private static String host(URI address) {
-        return address.getHost() + (address.getPort() < 0 ? "" : ":" + address.getPort());
     }
 
     Origin origin() {
@@ -161,7 +151,7 @@ final class HubHttp {
         ProxyChoice proxy = ProxyChoice.of(settings, address);
         boolean connected = false;
         try {
-            HttpURLConnection connection = open(address, proxy);
+            HttpURLConnection connection = open(address);
             connection.setRequestMethod(method);
             if (from > 0) {
                 connection.setRequestProperty("Range", "bytes=" + from + "-");
@@ -207,33 +197,8 @@ final class HubHttp {
                 "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
     }
 
-    /** A short description of a network error. */
-    static String cause(IOException e) {
-        if (e instanceof UnknownHostException) {
-            return "unknown host";
-        }
-        if (e instanceof SocketTimeoutException) {
-            return "timed out";
-        }
-        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
-    }
-
-    private HttpURLConnection open(URI address, ProxyChoice proxy) throws IOException {
-        HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection(proxy.proxy());
-        if (connection instanceof HttpsURLConnection secure) {
-            socketFactory = socketFactory == null ? TrustedCertificates.socketFactory(settings) : socketFactory;
-            secure.setSSLSocketFactory(socketFactory);
-        }
-        if (proxy.login() != null) {
-            connection.setAuthenticator(new ProxyLogin(proxy.login()));
-        }
-        int timeoutMs = (int) settings.readTimeout().toMillis();
-        connection.setInstanceFollowRedirects(false);
-        connection.setConnectTimeout(Math.min(CONNECT_MS, timeoutMs));
-        connection.setReadTimeout(timeoutMs);
-        connection.setRequestProperty("User-Agent", "steelworks");
-        connection.setRequestProperty("Accept", "*/*");
-        connection.setRequestProperty("Accept-Encoding", "identity");
+    private HttpURLConnection open(URI address) throws IOException {
+        HttpURLConnection connection = connections.open(address);
         boolean sameOrigin = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
                 && address.getHost().equalsIgnoreCase(endpoint.getHost())
                 && port(address) == port(endpoint);
@@ -264,25 +229,6 @@ final class HubHttp {
                                     host(address) + " is not available (HTTP " + status + ")",
                                     retryHint + ", or set " + origin.variable() + " to a mirror"),
                     wait);
-        }
-    }
-
-    /** Gives the credentials to a proxy only, and only once, so that a wrong password locks no account. */
-    private static final class ProxyLogin extends Authenticator {
-        private PasswordAuthentication login;
-
-        ProxyLogin(PasswordAuthentication login) {
-            this.login = login;
-        }
-
-        @Override
-        protected PasswordAuthentication getPasswordAuthentication() {
-            if (getRequestorType() != RequestorType.PROXY) {
-                return null;
-            }
-            PasswordAuthentication once = login;
-            login = null;
-            return once;
         }
     }
 }
