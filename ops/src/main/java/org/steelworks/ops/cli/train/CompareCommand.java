@@ -8,8 +8,10 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -18,8 +20,9 @@ import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.TextChart;
 import org.steelworks.ops.run.curves.LineChart;
-import org.steelworks.ops.run.curves.Metric;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.MetricsHistory;
+import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.history.RunComparison;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -48,8 +51,10 @@ public final class CompareCommand implements Callable<Integer> {
     @Option(
             names = "--metric",
             paramLabel = "M",
-            description = "The curve to plot: loss (the default), validation_loss, grad_norm or lr.")
-    private Metric metric = Metric.LOSS;
+            description =
+                    "The field of metrics.jsonl to plot. Default: reward for GRPO runs, reward_accuracy for DPO runs,"
+                            + " and otherwise loss.")
+    private String requestedMetric;
 
     @Option(names = "--out", paramLabel = "FILE", description = "Also write the chart to this SVG file.")
     private Path svg;
@@ -66,23 +71,75 @@ public final class CompareCommand implements Callable<Integer> {
         }
         RunComparison comparison = RunComparison.of(
                 runs.stream().map(run -> run.toAbsolutePath().normalize()).toList());
-        List<LineChart.Curve> curves = new ArrayList<>();
+        List<List<StepMetrics>> steps = new ArrayList<>();
         for (Path run : runs) {
             MetricsHistory history = new MetricsHistory(run.resolve("metrics.jsonl"));
             history.refresh();
-            curves.add(metric.curve(InputReport.escapeControlCharacters(run.toString()), history.points()));
+            steps.add(history.points());
         }
+        List<String> names = MetricNames.ofAll(steps);
+        String metric = chooseMetric(names);
+        List<LineChart.Curve> curves = IntStream.range(0, runs.size())
+                .mapToObj(i -> new LineChart.Curve(
+                        InputReport.escapeControlCharacters(runs.get(i).toString()),
+                        StepMetrics.series(steps.get(i), metric)))
+                .toList();
+        Map<String, List<Double>> lastValues = new LinkedHashMap<>();
+        names.forEach(name -> lastValues.put(
+                name, steps.stream().map(run -> lastValue(run, name)).toList()));
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
-            out.println(json(comparison).toPrettyString());
+            ObjectNode result = json(comparison).put("metric", metric);
+            ObjectNode last = result.putObject("last");
+            lastValues.forEach((name, values) -> values.forEach(last.putArray(name)::add));
+            out.println(result.toPrettyString());
         } else {
-            print(out, comparison, curves);
+            print(out, comparison, metric, curves);
+            printLastValues(out, lastValues);
         }
         if (svg != null) {
-            Files.writeString(svg, new LineChart(metric.key() + " over steps", curves, List.of()).standalone());
+            Files.writeString(svg, new LineChart(metric + " over steps", curves, List.of()).standalone());
             spec.commandLine().getErr().println("wrote " + svg);
         }
         return 0;
+    }
+
+    private String chooseMetric(List<String> names) {
+        String metric = requestedMetric == null ? names.get(0) : requestedMetric.toLowerCase(Locale.ROOT);
+        if (!names.contains(metric)) {
+            String message = "--metric: no run has '" + InputReport.escapeControlCharacters(metric)
+                    + "'; choose one of " + String.join(", ", names);
+            // A run may not have reached its first step or validation yet.
+            if (!MetricNames.isMain(metric)) {
+                throw new CommandFailure(CommandFailure.USAGE, message);
+            }
+            spec.commandLine().getErr().println("warning: " + message);
+        }
+        return metric;
+    }
+
+    /** Returns null if the run lacks the metric, or if its last value is not finite. */
+    private static Double lastValue(List<StepMetrics> run, String name) {
+        return StepMetrics.series(run, name).stream()
+                .map(LineChart.Point::value)
+                .reduce((earlier, later) -> later)
+                .filter(Double::isFinite)
+                .orElse(null);
+    }
+
+    private void printLastValues(PrintWriter out, Map<String, List<Double>> lastValues) {
+        out.printf("%n%-20s", "Last value");
+        IntStream.range(0, runs.size()).forEach(i -> out.printf(" %12s", TextChart.letter(i)));
+        out.println();
+        lastValues.forEach((name, values) -> {
+            out.printf("%-20s", name);
+            values.forEach(value -> out.printf(
+                    " %12s",
+                    value == null
+                            ? "–"
+                            : String.format(Locale.ROOT, value == Math.rint(value) ? "%.0f" : "%.5g", value)));
+            out.println();
+        });
     }
 
     private ObjectNode json(RunComparison comparison) {
@@ -101,15 +158,14 @@ public final class CompareCommand implements Callable<Integer> {
         return result;
     }
 
-    private void print(PrintWriter out, RunComparison comparison, List<LineChart.Curve> curves) {
+    private void print(PrintWriter out, RunComparison comparison, String metric, List<LineChart.Curve> curves) {
         for (int i = 0; i < runs.size(); i++) {
             List<LineChart.Point> points = curves.get(i).points();
             LineChart.Point last = points.isEmpty() ? null : points.get(points.size() - 1);
             out.println(TextChart.letter(i) + "  " + curves.get(i).title()
                     + (last == null
                             ? ""
-                            : String.format(
-                                    Locale.ROOT, ": %s %.5g at step %d", metric.key(), last.value(), last.step())));
+                            : String.format(Locale.ROOT, ": %s %.5g at step %d", metric, last.value(), last.step())));
         }
         out.println(comparison.keys().isEmpty() ? "\nNo recipe key differs." : "");
         int width = comparison.keys().keySet().stream()

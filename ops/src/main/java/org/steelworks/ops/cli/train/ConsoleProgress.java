@@ -9,6 +9,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.node.wiring.JobFollower;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.Eta;
 
@@ -43,10 +44,8 @@ final class ConsoleProgress implements JobFollower.Listener {
             "validated",
             "failed");
 
-    private static final String REWARD = "reward";
-
     private final StatusLine status;
-    /** The sparkline's values: losses, or rewards if the run has them, because its loss is then uninformative. */
+    /** The sparkline's values: those of the run's leading metric. */
     private final List<Double> curve = new ArrayList<>();
 
     private final Eta eta = new Eta();
@@ -95,7 +94,7 @@ final class ConsoleProgress implements JobFollower.Listener {
     }
 
     private static double curveValue(JsonNode metrics) {
-        return metrics.path(metrics.has(REWARD) ? REWARD : "loss").asDouble();
+        return metrics.path(MetricNames.leading(metrics::has)).asDouble();
     }
 
     private void printReward(long step, JsonNode reward) {
@@ -180,19 +179,22 @@ final class ConsoleProgress implements JobFollower.Listener {
                 .add("left " + Eta.format(eta.secondsLeft(Math.max(0, totalSteps - step))));
     }
 
-    /** Adds the metrics of the training objective: the reward or the loss. */
+    /** Adds the metrics of the training objective, the leading one first. */
     private FittedLine addObjectiveMetrics(FittedLine line) {
-        if (lastMetrics.has(REWARD)) {
-            return line.add(formatMetric("reward %.3f", REWARD))
-                    .addSparkline(curve, 2)
-                    .add(formatMetric("kl %.4f", "kl"))
-                    .add(formatMetric("length %.0f", "completion_tokens"));
-        }
-        line.add(formatMetric("loss %.3f", "loss")).addSparkline(curve, 2);
-        return lastMetrics.has("reward_margin")
-                ? line.add(formatMetric("margin %.3f", "reward_margin"))
-                        .add(formatMetric("accuracy %.2f", "reward_accuracy"))
-                : line;
+        String leading = MetricNames.leading(lastMetrics::has);
+        return switch (leading) {
+            case MetricNames.REWARD ->
+                line.add(formatMetric("reward %.3f", leading))
+                        .addSparkline(curve, 2)
+                        .add(formatMetric("kl %.4f", "kl"))
+                        .add(formatMetric("length %.0f", "completion_tokens"));
+            case MetricNames.REWARD_ACCURACY ->
+                line.add(formatMetric("accuracy %.2f", leading))
+                        .addSparkline(curve, 2)
+                        .add(formatMetric("margin %.3f", "reward_margin"))
+                        .add(formatMetric("loss %.3f", MetricNames.LOSS));
+            default -> line.add(formatMetric("loss %.3f", leading)).addSparkline(curve, 2);
+        };
     }
 
     private String formatMetric(String format, String key) {

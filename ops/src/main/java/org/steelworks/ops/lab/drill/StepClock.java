@@ -35,8 +35,7 @@ public final class StepClock {
     /** Reads new metrics lines. A step that is recomputed after a rollback counts only once. */
     public void poll(double nowSeconds) throws IOException {
         for (MetricsTail metrics : metricsFiles) {
-            metrics.readLines(
-                    () -> {}, (bytes, from, length) -> addLine(JSON.readTree(bytes, from, length), nowSeconds));
+            metrics.readLines(() -> {}, line -> addLine(JSON.readTree(line), nowSeconds));
         }
     }
 

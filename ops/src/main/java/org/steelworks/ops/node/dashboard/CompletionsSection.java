@@ -46,8 +46,14 @@ final class CompletionsSection {
         this.textRenderer = new ComparisonSections(html, words);
     }
 
-    /** Renders nothing if the run has no completions. */
+    /** Renders nothing if the run has no completions, and a note if they are null because the caller may not read them. */
     void of(JobId job, Options options, Completions completions) {
+        if (completions == null) {
+            html.open("section", "id", "answers", "data-section", "");
+            html.element("p", words.translate("answers.forbidden"), "class", "panel nothing")
+                    .close("section");
+            return;
+        }
         if (completions.step() == 0) {
             return;
         }

@@ -188,11 +188,27 @@ public final class Dashboard {
     }
 
     private CompletionStage<HttpResponse> run(Call call) {
-        return state.snapshot().thenApplyAsync(snapshot -> page(call, 200, runPage(call, snapshot)), blockingExecutor);
+        return state.snapshot()
+                .thenComposeAsync(
+                        snapshot -> {
+                            JobView job = findJob(snapshot, call);
+                            return visibleCompletions(call, job)
+                                    .thenApplyAsync(
+                                            completions -> page(call, 200, runPage(call, snapshot, job, completions)),
+                                            blockingExecutor);
+                        },
+                        blockingExecutor);
     }
 
-    private String runPage(Call call, ClusterSnapshot snapshot) {
-        JobView job = findJob(snapshot, call);
+    /** Completes with null if the run has completions that the caller may not read. They contain its prompts. */
+    private CompletionStage<Completions> visibleCompletions(Call call, JobView job) {
+        Completions completions = completions(job, CompletionsSection.Options.of(call.query()));
+        return completions.step() == 0
+                ? CompletableFuture.completedFuture(completions)
+                : history.mayReadCompletions(call, job).thenApply(allowed -> allowed ? completions : null);
+    }
+
+    private String runPage(Call call, ClusterSnapshot snapshot, JobView job, Completions completions) {
         Language language = Language.of(call);
         List<RunEvent> events = RunEvents.of(job, snapshot);
         PageRequest request = new PageRequest(call.query());
@@ -209,7 +225,7 @@ public final class Dashboard {
                         job.trains() ? List.of() : operators.of(job.id(), Path.of(job.dir())),
                         scoreCurves(job),
                         request,
-                        completions(job, CompletionsSection.Options.of(call.query())),
+                        completions,
                         families.tree(job, snapshot));
         };
     }

@@ -83,6 +83,10 @@ enum Language {
                 code -> reasonTemplates.getProperty(code.key(), code.english()), translate("reason.separator"));
     }
 
+    boolean has(String key) {
+        return translations.containsKey(key);
+    }
+
     Set<String> keys() {
         return translations.stringPropertyNames();
     }

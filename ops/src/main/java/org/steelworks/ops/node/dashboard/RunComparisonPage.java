@@ -1,9 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -11,7 +9,7 @@ import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.run.curves.LineChart;
-import org.steelworks.ops.run.curves.Metric;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.history.RunComparison;
 
@@ -23,12 +21,6 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
 
     /** The query parameter with the IDs of the other jobs, separated by commas. */
     static final String WITH_PARAMETER = "with";
-
-    private static final Map<Metric, String> TITLES = new EnumMap<>(Map.of(
-            Metric.LOSS, "chart.loss",
-            Metric.VALIDATION_LOSS, "chart.validation",
-            Metric.GRAD_NORM, "chart.grad_norm",
-            Metric.LR, "chart.lr"));
 
     static String path(JobView job, List<JobView> others) {
         return "/ui/runs/" + job.id() + "/compare?" + WITH_PARAMETER + "="
@@ -85,19 +77,19 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
     }
 
     private void renderCharts(List<List<StepMetrics>> points) {
-        html.open("div", "class", "charts");
-        TITLES.forEach((metric, key) -> {
-            List<LineChart.Curve> curves = IntStream.range(0, jobs.size())
-                    .mapToObj(i -> metric.curve(label(jobs.get(i)), points.get(i)))
-                    .toList();
-            if (curves.stream().anyMatch(curve -> !curve.points().isEmpty())) {
-                html.open("section", "id", "chart-" + metric.key(), "data-section", "", "class", "panel");
-                html.element("h2", words.translate(key)).open("figure");
-                html.raw(new LineChart(words.translate(key), curves, List.of()).svg());
-                html.close("figure").close("section");
-            }
-        });
-        html.close("div");
+        new MetricCharts(html, words).render(MetricNames.ofAll(points), name -> renderChart(name, points), () -> {});
+    }
+
+    private void renderChart(String name, List<List<StepMetrics>> points) {
+        List<LineChart.Curve> curves = IntStream.range(0, jobs.size())
+                .mapToObj(i -> MetricCharts.curve(label(jobs.get(i)), points.get(i), name))
+                .toList();
+        if (curves.stream().anyMatch(curve -> !curve.points().isEmpty())) {
+            html.open("section", "id", "chart-" + name, "data-section", "", "class", "panel");
+            html.element("h2", words.metric(name)).open("figure");
+            html.raw(new LineChart(words.metric(name), curves, List.of()).svg());
+            html.close("figure").close("section");
+        }
     }
 
     private void renderRecipeDiff(RunComparison comparison) {

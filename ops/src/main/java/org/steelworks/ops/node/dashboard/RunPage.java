@@ -3,8 +3,8 @@ package org.steelworks.ops.node.dashboard;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.ToDoubleFunction;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -14,6 +14,7 @@ import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.files.Completions;
 import org.steelworks.ops.run.files.Eta;
@@ -73,7 +74,8 @@ final class RunPage {
      * @param events the run's events, newest first
      * @param operators the operator counts of a preprocessing job
      * @param scores the evaluation scores of the run's checkpoints
-     * @param completions the GRPO completions, filtered as {@code request} specifies
+     * @param completions the GRPO completions, filtered as {@code request} specifies, or null if the caller may not
+     *     read them
      */
     static String render(
             Language language,
@@ -295,11 +297,11 @@ final class RunPage {
     }
 
     private void renderTiles() {
-        StepMetrics last = points.isEmpty() ? null : points.get(points.size() - 1);
-        Double loss = job.loss() != null ? job.loss() : last == null ? null : (Double) last.loss();
-        Double tokensPerSecond = job.tokensPerSecond() != null
-                ? job.tokensPerSecond()
-                : last == null ? null : (Double) last.tokensPerSecond();
+        StepMetrics last = points.isEmpty() ? new StepMetrics(0, Map.of()) : points.get(points.size() - 1);
+        String leading = MetricNames.leading(last::has);
+        double leadingValue = leading.equals(MetricNames.LOSS) && job.loss() != null ? job.loss() : last.value(leading);
+        double tokensPerSecond =
+                Objects.requireNonNullElse(job.tokensPerSecond(), last.value(MetricNames.TOKENS_PER_SECOND));
         List<RunEvent> recoveries =
                 events.stream().filter(event -> event.recoverySeconds() != null).toList();
         html.open("section", "id", "tiles", "data-section", "");
@@ -310,7 +312,7 @@ final class RunPage {
                 words.translate("tile.step.under", Words.count(job.steps())));
         sections.tile(
                 words.translate("tile.left"), Sections.timeLeft(snapshot, job), words.translate("tile.left.under"));
-        sections.tile(words.translate("tile.loss"), Words.number(loss, 4), words.translate("tile.loss.under"));
+        sections.tile(words.metric(leading), Words.number(leadingValue, 4), words.translate("tile.metric.under"));
         sections.tile(
                 words.translate("tile.rate"), Words.number(tokensPerSecond, 0), words.translate("tile.rate.under"));
         sections.tile(
@@ -392,15 +394,11 @@ final class RunPage {
     }
 
     private void renderCharts(List<ScoreCurve> scores) {
-        html.open("div", "class", "charts");
-        chart("loss", words.translate("chart.loss"), points, StepMetrics::loss, 4);
-        List<StepMetrics> validated = StepMetrics.validations(points);
-        if (!validated.isEmpty()) {
-            chart("validation_loss", words.translate("chart.validation"), validated, StepMetrics::validationLoss, 4);
-        }
-        chart("tokens_per_second", words.translate("chart.rate"), points, StepMetrics::tokensPerSecond, 0);
-        chart("lr", words.translate("chart.lr"), points, StepMetrics::lr, 7);
-        chart("grad_norm", words.translate("chart.grad_norm"), points, StepMetrics::gradNorm, 4);
+        new MetricCharts(html, words)
+                .render(MetricNames.ofAll(List.of(points)), this::metricChart, () -> scoreCharts(scores));
+    }
+
+    private void scoreCharts(List<ScoreCurve> scores) {
         for (ScoreCurve score : scores) {
             chart(
                     "eval-" + score.task(),
@@ -408,12 +406,13 @@ final class RunPage {
                     4,
                     false);
         }
-        html.close("div");
     }
 
-    private void chart(
-            String field, String title, List<StepMetrics> points, ToDoubleFunction<StepMetrics> value, int decimals) {
-        chart(field, new LineChart.Curve(title, points, value), decimals, true);
+    private void metricChart(String name) {
+        LineChart.Curve curve = MetricCharts.curve(words.metric(name), points, name);
+        boolean whole = name.equals(MetricNames.TOKENS_PER_SECOND)
+                || curve.points().stream().allMatch(point -> point.value() == Math.rint(point.value()));
+        chart(name, curve, whole ? 0 : name.equals(MetricNames.LR) ? 7 : 4, true);
     }
 
     /** @param hoverReadout whether the API serves this curve under {@code field}, which enables the readout on hover */
@@ -441,7 +440,7 @@ final class RunPage {
             html.open("figure").raw(new LineChart(curve, marks).svg());
         }
         html.close("figure");
-        if (field.equals("loss")) {
+        if (field.equals(MetricNames.LOSS)) {
             SamplesPage.form(html, words, job);
         }
         html.open("details", "id", id + "-table").element("summary", words.translate("chart.table"));

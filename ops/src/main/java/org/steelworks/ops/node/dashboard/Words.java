@@ -23,6 +23,11 @@ record Words(Language language) {
         return language.translate(key, arguments);
     }
 
+    /** Returns the title of a field of {@code metrics.jsonl}, or its name if it has none. */
+    String metric(String name) {
+        return language.has("metric." + name) ? translate("metric." + name) : name;
+    }
+
     AlertMessages alertMessages() {
         return language.alertMessages();
     }

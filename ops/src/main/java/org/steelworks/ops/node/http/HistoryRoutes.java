@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +16,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
+import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.history.ForkRequest;
@@ -28,6 +34,13 @@ public final class HistoryRoutes {
     public static final int PAGE_SIZE = 16;
 
     private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
+
+    private static final int MAX_CACHED_RUNS = 256;
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryRoutes.class);
+
+    /** The data paths of GRPO runs, which never change. A live page asks for them after every step. */
+    private final Map<JobId, CompletableFuture<List<Path>>> promptPaths =
+            Collections.synchronizedMap(new LruMap<>(MAX_CACHED_RUNS));
 
     private final JobClient jobs;
     private final SubmitRoute submit;
@@ -125,11 +138,37 @@ public final class HistoryRoutes {
         if (!call.principal().owner().confined()) {
             return CompletableFuture.completedFuture(job);
         }
-        return read(new RunQuery.DataPaths(folder(job)))
-                .thenCompose(paths -> accessGuard.check(call, () -> job, access -> {
-                    paths.forEach(path -> access.requireData("the data of job " + job.id(), path));
-                    return job;
-                }));
+        return read(new RunQuery.DataPaths(folder(job))).thenCompose(paths -> requireDataAccess(call, job, paths));
+    }
+
+    private CompletionStage<JobView> requireDataAccess(Call call, JobView job, List<Path> paths) {
+        return accessGuard.check(call, () -> job, access -> {
+            paths.forEach(path -> access.requireData("the data of job " + job.id(), path));
+            return job;
+        });
+    }
+
+    /** Whether the caller submitted a GRPO run, or may read its {@link #samples}. False if the check fails. */
+    public CompletionStage<Boolean> mayReadCompletions(Call call, JobView job) {
+        Tokens.Principal caller = call.principal();
+        if (!caller.role().includes(Role.SUBMITTER)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        if (!caller.owner().confined() || caller.owner().owns(job)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return promptPaths
+                .compute(
+                        job.id(),
+                        (id, known) -> known == null || known.isCompletedExceptionally()
+                                ? read(new RunQuery.DataPaths(folder(job))).toCompletableFuture()
+                                : known)
+                .thenCompose(paths -> requireDataAccess(call, job, paths))
+                .thenApply(allowed -> true)
+                .exceptionally(failure -> {
+                    LOG.debug("The completions of job {} are hidden from '{}'", job.id(), caller.name(), failure);
+                    return false;
+                });
     }
 
     private static HttpResponse json(Samples page) {

@@ -12,7 +12,7 @@ import org.steelworks.ops.run.curves.StepMetrics;
 
 /** An LRU cache of the metric histories of runs. Thread-safe. Blocks on disk I/O. */
 public final class RunCurves {
-    private static final int MAX_OPEN = 64;
+    private static final int MAX_OPEN = 32;
 
     private final Map<String, MetricsHistory> histories = new LruMap<>(MAX_OPEN);
 

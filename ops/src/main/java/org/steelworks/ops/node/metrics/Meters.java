@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -33,6 +32,7 @@ import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepListener;
 import org.steelworks.ops.run.curves.StepMetrics;
 
@@ -53,7 +53,7 @@ public final class Meters implements StepListener {
             return size() > MAX_ACTORS;
         }
     };
-    private final AtomicReference<Map<String, StepMetrics>> lastSteps = new AtomicReference<>(Map.of());
+    private final Map<String, StepMetrics> lastSteps = new ConcurrentHashMap<>();
     private final Map<String, Goodput> goodputByJob = new ConcurrentHashMap<>();
     private final Map<String, Double> nativeArrays = new ConcurrentHashMap<>();
     private final Map<String, ActorView> previousViews = new HashMap<>();
@@ -103,38 +103,45 @@ public final class Meters implements StepListener {
     /** Records a stable step of a job's run. */
     @Override
     public void onStep(String job, StepMetrics metrics) {
-        goodputByJob.computeIfAbsent(job, key -> new Goodput()).recordWork(metrics.seconds(), System.nanoTime());
+        double seconds = amount(metrics, "seconds");
+        goodputByJob.computeIfAbsent(job, key -> new Goodput()).recordWork(seconds, System.nanoTime());
         Counter.builder("steel.train.tokens")
                 .description("Tokens trained in stable steps")
                 .tags("job", job)
                 .register(registry)
-                .increment(metrics.tokens());
+                .increment(amount(metrics, "tokens"));
         Counter.builder("steel.train.data.wait.seconds")
                 .description("Time that steps waited for data, at the worker that waited longest")
                 .tags("job", job)
                 .register(registry)
-                .increment(metrics.dataWait());
+                .increment(amount(metrics, MetricNames.DATA_WAIT));
         Timer.builder("steel.train.step")
                 .description("Duration of a step")
                 .tags("job", job)
                 .register(registry)
-                .record(nanos(metrics.seconds()));
-        lastSteps.updateAndGet(before -> {
-            Map<String, StepMetrics> next = new TreeMap<>(before);
-            next.put(job, metrics);
-            return next;
-        });
+                .record(nanos(seconds));
+        metrics.byStep().forEach(step -> lastSteps.merge(job, step, Meters::keepValidation));
+    }
+
+    /** An unknown amount counts as 0, because NaN would stay in a sum forever. */
+    private static double amount(StepMetrics metrics, String name) {
+        double value = metrics.value(name);
+        return Double.isNaN(value) ? 0 : value;
+    }
+
+    /** Keeps the last validation result until the next one, because a scrape rarely sees the validated step. */
+    private static StepMetrics keepValidation(StepMetrics previous, StepMetrics next) {
+        Map<String, Double> values = new HashMap<>(previous.values());
+        values.keySet().removeIf(name -> !MetricNames.isValidation(name));
+        values.putAll(next.values());
+        return new StepMetrics(next.step(), values);
     }
 
     /** Removes the meters of a run that has ended. */
     @Override
     public void onEnded(String job) {
         goodputByJob.remove(job);
-        lastSteps.updateAndGet(before -> {
-            Map<String, StepMetrics> next = new TreeMap<>(before);
-            next.remove(job);
-            return next;
-        });
+        lastSteps.remove(job);
         registry.getMeters().stream()
                 .filter(meter -> job.equals(meter.getId().getTag("job")))
                 .forEach(registry::remove);
@@ -384,12 +391,17 @@ public final class Meters implements StepListener {
     private void runs() {
         Map<Tags, Double> loss = new HashMap<>();
         Map<Tags, Double> mfu = new HashMap<>();
-        lastSteps.get().forEach((job, metrics) -> {
-            loss.put(Tags.of("job", job), metrics.loss());
-            if (metrics.mfu() != null) {
-                mfu.put(Tags.of("job", job), metrics.mfu());
+        Map<Tags, Double> named = new HashMap<>();
+        lastSteps.forEach((job, metrics) -> {
+            Tags tags = Tags.of("job", job);
+            loss.put(tags, metrics.value(MetricNames.LOSS));
+            if (!Double.isNaN(metrics.value("mfu"))) {
+                mfu.put(tags, metrics.value("mfu"));
             }
+            named.put(tags.and("name", "step"), (double) metrics.step());
+            metrics.values().forEach((name, value) -> named.put(tags.and("name", name), value));
         });
+        setGauge("steel.train.metric", "Newest value of each field of metrics.jsonl, such as reward", named);
         Map<Tags, Double> goodput = new HashMap<>();
         long now = System.nanoTime();
         goodputByJob.forEach((job, tracker) -> goodput.put(Tags.of("job", job), tracker.ratio(now)));

@@ -1,9 +1,10 @@
 package org.steelworks.ops.run.curves;
 
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
  * Renders curves over training steps as an SVG line chart. Non-finite values leave gaps. Colours come from CSS classes
@@ -38,12 +39,15 @@ public final class LineChart {
             points = List.copyOf(points);
         }
 
-        public Curve(String title, List<StepMetrics> steps, ToDoubleFunction<StepMetrics> value) {
-            this(
-                    title,
-                    steps.stream()
-                            .map(step -> new Point(step.step(), value.applyAsDouble(step)))
-                            .toList());
+        /** Returns at most {@code limit} evenly spaced points, including the first and the last. */
+        public Curve thinned(int limit) {
+            return points.size() <= limit
+                    ? this
+                    : new Curve(
+                            title,
+                            IntStream.range(0, limit)
+                                    .mapToObj(i -> points.get(i * (points.size() - 1) / (limit - 1)))
+                                    .toList());
         }
     }
 
@@ -252,8 +256,9 @@ public final class LineChart {
         out.append(escape(text)).append("</text>");
     }
 
+    /** Formats a coordinate with one decimal. {@link String#format} would take most of a page's rendering time. */
     private static String number(double value) {
-        return String.format(Locale.ROOT, "%.1f", value);
+        return BigDecimal.valueOf(Math.round(value * 10), 1).toString();
     }
 
     private static String escape(String text) {

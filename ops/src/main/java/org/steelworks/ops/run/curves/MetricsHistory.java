@@ -2,8 +2,6 @@ package org.steelworks.ops.run.curves;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,17 +10,14 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 
 /** Reads a run's {@code metrics.jsonl} and keeps downsampled curves in bounded memory. Thread-safe. */
 public final class MetricsHistory {
-    private record State(
-            long position, long unreadable, StepDownsampler.State steps, StepDownsampler.State validated) {}
+    private record State(long position, StepDownsampler.State steps, StepDownsampler.State validated) {}
 
     private final Bookmark bookmark;
     private final MetricsTail tail;
     private final StepDownsampler steps = new StepDownsampler();
     private final StepDownsampler validated = new StepDownsampler();
-    /** The newest line if it was skipped without parsing, otherwise null. */
-    private byte[] skippedLine;
-
-    private long otherUnreadable;
+    /** The offset of the newest line if it may still change, otherwise -1. */
+    private long unfinishedLine;
 
     public MetricsHistory(Path path) {
         this.tail = new MetricsTail(path);
@@ -30,7 +25,7 @@ public final class MetricsHistory {
                 new DirectoryStore(path.toAbsolutePath().getParent()),
                 "",
                 path.getFileName().toString(),
-                "curves");
+                "curve-lines");
     }
 
     /**
@@ -40,25 +35,33 @@ public final class MetricsHistory {
         if (tail.position() == 0) {
             bookmark.read(State.class).ifPresent(this::restore);
         }
-        skippedLine = null;
+        unfinishedLine = -1;
         tail.readLines(
                 () -> {
                     steps.clear();
                     validated.clear();
                 },
                 this::onLine);
-        if (skippedLine != null) {
-            try {
-                steps.setNewest(StepMetricsJson.parse(skippedLine, 0, skippedLine.length));
-            } catch (IOException e) {
-                otherUnreadable++;
-            }
+        if (unfinishedLine >= 0) {
+            tail.skipTo(unfinishedLine);
         }
+    }
+
+    /** A line supersedes the earlier lines of its step and of later steps. */
+    private void onLine(String text) throws IOException {
+        StepDownsampler.Line line = new StepDownsampler.Line(StepMetricsJson.step(text), text);
+        steps.removeFrom(line.step());
+        validated.removeFrom(line.step());
+        steps.add(line);
+        if (text.contains(MetricNames.VALIDATION_PREFIX)) {
+            validated.add(line);
+        }
+        unfinishedLine = MetricsTail.awaitsValidation(text) ? tail.position() : -1;
     }
 
     private void restore(State state) {
         tail.skipTo(state.position());
-        otherUnreadable = state.unreadable();
+
         steps.restore(state.steps());
         validated.restore(state.validated());
     }
@@ -68,26 +71,7 @@ public final class MetricsHistory {
      * coordinates the run may call this.
      */
     synchronized void saveBookmark() {
-        bookmark.saveIfDue(
-                tail.position(), () -> new State(tail.position(), unreadable(), steps.state(), validated.state()));
-    }
-
-    /** Parses a line only if it will be plotted. Most lines of a long run are not. */
-    private void onLine(byte[] bytes, int from, int length) throws IOException {
-        if (steps.keepsNext() || StepMetricsJson.mayHaveValidation(bytes, from, length)) {
-            skippedLine = null;
-            add(StepMetricsJson.parse(bytes, from, length));
-        } else {
-            skippedLine = Arrays.copyOfRange(bytes, from, from + length);
-            steps.skip();
-        }
-    }
-
-    private void add(StepMetrics metrics) {
-        steps.add(metrics);
-        if (metrics.validationLoss() != null) {
-            validated.add(metrics);
-        }
+        bookmark.saveIfDue(tail.position(), () -> new State(tail.position(), steps.state(), validated.state()));
     }
 
     /**
@@ -95,14 +79,11 @@ public final class MetricsHistory {
      * downsampled separately.
      */
     public synchronized List<StepMetrics> points() {
-        SortedMap<Long, StepMetrics> points = new TreeMap<>();
-        steps.points().forEach(point -> points.put(point.step(), point));
-        validated.points().forEach(point -> points.put(point.step(), point));
-        return new ArrayList<>(points.values());
-    }
-
-    /** The number of lines that were selected for plotting but could not be parsed. */
-    public synchronized long unreadable() {
-        return tail.unreadableLines() + otherUnreadable;
+        SortedMap<Long, String> lines = new TreeMap<>();
+        steps.points().forEach(line -> lines.put(line.step(), line.text()));
+        validated.points().forEach(line -> lines.put(line.step(), line.text()));
+        return lines.values().stream()
+                .flatMap(line -> StepMetricsJson.tryParse(line).stream())
+                .toList();
     }
 }

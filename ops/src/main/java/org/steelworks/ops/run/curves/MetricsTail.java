@@ -1,48 +1,79 @@
 package org.steelworks.ops.run.curves;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
 
 /** Follows {@code metrics.jsonl} as it grows, and delivers each complete line once. Not thread-safe. */
 public final class MetricsTail {
+    private static final Logger LOG = LoggerFactory.getLogger(MetricsTail.class);
     private static final int READ_BYTES = 256 << 10;
     private static final int PROBE_BYTES = 4 << 10;
-    private static final Pattern LINE_START = Pattern.compile("\n\\{\"step\": ?(\\d{1,18}),");
+    private static final Pattern WHOLE_LINE = Pattern.compile("\n(.+)\n");
 
-    /** Receives a line without its terminator. The bytes are valid only during the call. */
+    /** Receives a line without its terminator. After an unchecked exception, the next read delivers the line again. */
     @FunctionalInterface
     public interface LineConsumer {
         /** @throws IOException if the line is not a metrics record */
-        void accept(byte[] bytes, int from, int length) throws IOException;
+        void accept(String line) throws IOException;
+    }
+
+    /** Receives a step. */
+    @FunctionalInterface
+    public interface StepConsumer {
+        void accept(StepMetrics step) throws IOException;
     }
 
     private final Path path;
+    private final boolean finalLinesOnly;
     private long position;
-    private long unreadableLines;
 
     public MetricsTail(Path path) {
+        this(path, false);
+    }
+
+    private MetricsTail(Path path, boolean finalLinesOnly) {
         this.path = path;
+        this.finalLinesOnly = finalLinesOnly;
+    }
+
+    /** Creates a tail that holds back the file's last line while it {@link #awaitsValidation}. */
+    static MetricsTail ofFinalLines(Path path) {
+        return new MetricsTail(path, true);
+    }
+
+    /** Like {@link #readLines}, with parsed lines. If the consumer fails, the next read delivers that step again. */
+    public void read(Runnable onTruncated, StepConsumer steps) throws IOException {
+        try {
+            readLines(onTruncated, line -> {
+                StepMetrics step = StepMetricsJson.parse(line);
+                try {
+                    steps.accept(step);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
     }
 
     /**
-     * Delivers the steps appended since the last call. A missing file counts as empty.
+     * Delivers the appended lines unparsed. A missing file counts as empty.
      *
      * @param onTruncated called first if the file was truncated and is read again from its start
      */
-    void read(Runnable onTruncated, Consumer<StepMetrics> steps) throws IOException {
-        readLines(onTruncated, (bytes, from, length) -> steps.accept(StepMetricsJson.parse(bytes, from, length)));
-    }
-
-    /** Delivers the appended lines unparsed, for callers that need only some of them. */
     public void readLines(Runnable onTruncated, LineConsumer consumer) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
@@ -52,23 +83,28 @@ public final class MetricsTail {
                 position = 0;
                 onTruncated.run();
             }
-            read(channel, consumer);
+            if (channel.size() > position) {
+                read(channel, consumer);
+            }
         }
     }
 
     private void read(FileChannel channel, LineConsumer consumer) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         while (channel.read(buffer, position + buffer.position()) > 0) {
-            byte[] bytes = buffer.array();
-            int read = buffer.position();
+            // The file is ASCII. Searching a string is vectorized, unlike a loop over bytes.
+            String text = new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1);
             int from = 0;
-            for (int i = 0; i < read; i++) {
-                if (bytes[i] == '\n') {
-                    deliver(bytes, from, i - from, consumer);
-                    from = i + 1;
+            for (int end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', from)) {
+                String line = text.substring(from, end);
+                long next = position + line.length() + 1;
+                if (finalLinesOnly && awaitsValidation(line) && next == channel.size()) {
+                    return;
                 }
+                deliver(line, consumer);
+                position = next;
+                from = end + 1;
             }
-            position += from;
             buffer.flip().position(from);
             buffer.compact();
             if (!buffer.hasRemaining()) {
@@ -77,16 +113,21 @@ public final class MetricsTail {
         }
     }
 
-    private void deliver(byte[] bytes, int from, int length, LineConsumer consumer) {
+    private void deliver(String line, LineConsumer consumer) {
         try {
-            consumer.accept(bytes, from, length);
+            consumer.accept(line);
         } catch (IOException e) {
-            unreadableLines++;
+            LOG.debug("The line at byte {} of {} is skipped: {}", position, path, e.getMessage());
         }
     }
 
-    /** The offset of the next line. */
-    long position() {
+    /** Whether a line ends with the padding in which a resumed run fills in an interrupted validation. */
+    static boolean awaitsValidation(String line) {
+        return line.endsWith(" ");
+    }
+
+    /** The offset of the next line. During a delivery, the offset of the delivered line. */
+    public long position() {
         return position;
     }
 
@@ -94,8 +135,13 @@ public final class MetricsTail {
         position = offset;
     }
 
-    /** Skips most lines up to a step. Searches from the end, so the cost depends only on the lines after that step. */
-    void skipTowards(long step) throws IOException {
+    /** Skips most lines up to a step, whatever their chapter. */
+    public void skipTowards(long step) throws IOException {
+        skipMost(line -> line.step() <= step);
+    }
+
+    /** Skips most of the leading steps that are {@code done}. Searches from the end, so only the other steps cost time. */
+    void skipMost(Predicate<StepMetrics> done) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
         }
@@ -104,17 +150,13 @@ public final class MetricsTail {
             for (long bytesFromEnd = PROBE_BYTES; bytesFromEnd < size; bytesFromEnd *= 2) {
                 ByteBuffer probe = ByteBuffer.allocate(PROBE_BYTES);
                 Disk.read(channel, probe, size - bytesFromEnd);
-                Matcher line = LINE_START.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
-                if (line.find() && Long.parseLong(line.group(1)) <= step) {
+                Matcher line = WHOLE_LINE.matcher(new String(probe.array(), StandardCharsets.ISO_8859_1));
+                if (line.find()
+                        && StepMetricsJson.tryParse(line.group(1)).filter(done).isPresent()) {
                     position = size - bytesFromEnd + line.start() + 1;
                     return;
                 }
             }
         }
-    }
-
-    /** The number of complete lines that could not be parsed. */
-    long unreadableLines() {
-        return unreadableLines;
     }
 }

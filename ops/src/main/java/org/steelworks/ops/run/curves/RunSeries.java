@@ -26,8 +26,8 @@ public final class RunSeries {
             losses = Arrays.copyOf(losses, 2 * index);
             norms = Arrays.copyOf(norms, 2 * index);
         }
-        losses[index] = step.loss();
-        norms[index] = step.gradNorm();
+        losses[index] = step.value(MetricNames.LOSS);
+        norms[index] = step.value(MetricNames.GRAD_NORM);
         steps = index + 1;
     }
 

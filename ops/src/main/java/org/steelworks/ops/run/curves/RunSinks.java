@@ -1,10 +1,12 @@
 package org.steelworks.ops.run.curves;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -14,15 +16,14 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Exports a run's {@code metrics.jsonl} to TensorBoard event files, plots and Prometheus meters. It only reads the
- * run's output, so it can lag or fail without affecting training. Steps that are already in the event files are
- * skipped. I/O errors are retried at the next tick.
+ * run's output, so it can lag or fail without affecting training. A sink that fails is retried at the next tick,
+ * and does not stop the others.
  *
  * <p>Spawn one per run on the blocking dispatcher, as a child of the run's actor. It exports the remaining steps when
  * its parent stops.
  */
 public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-    private static final long PLOT_INTERVAL_MS = 10_000;
 
     /** The actor receives only its own timer ticks. */
     public sealed interface Command {}
@@ -30,28 +31,13 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     private record Poll() implements Command {}
 
     private final String job;
-    private final Path dir;
-    private final StepListener meters;
-    private final Clock clock;
-    private final String host;
-    private final MetricsTail tail;
-    private final MetricsHistory history;
-    private TensorBoardFile events;
-    private long lastStep = -1;
-    private long lastPlottedStep;
-    private long lastPlotMs;
-    private String lastError = "";
+    private final List<MetricSink> sinks;
+    private final Map<MetricSink, String> lastErrors = new HashMap<>();
 
-    private RunSinks(
-            ActorContext<Command> context, String job, Path dir, StepListener meters, Clock clock, String host) {
+    private RunSinks(ActorContext<Command> context, String job, List<MetricSink> sinks) {
         super(context);
         this.job = job;
-        this.dir = dir;
-        this.meters = meters;
-        this.clock = clock;
-        this.host = host;
-        this.tail = new MetricsTail(dir.resolve("metrics.jsonl"));
-        this.history = new MetricsHistory(dir.resolve("metrics.jsonl"));
+        this.sinks = sinks;
     }
 
     /**
@@ -63,7 +49,15 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     public static Behavior<Command> create(String job, Path dir, StepListener meters, Clock clock, String host) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
-            return new RunSinks(context, job, dir, meters, clock, host);
+            context.getSelf().tell(new Poll());
+            Path metrics = dir.resolve("metrics.jsonl");
+            return new RunSinks(
+                    context,
+                    job,
+                    List.of(
+                            new MeterSink(metrics, job, meters),
+                            new TensorBoardSink(metrics, dir.resolve("tensorboard"), host, clock),
+                            new PlotSink(metrics, dir.resolve("plots"), clock)));
         }));
     }
 
@@ -71,7 +65,7 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Poll.class, poll -> {
-                    export(false);
+                    sinks.forEach(this::update);
                     return this;
                 })
                 .onSignal(PostStop.class, stop -> onStop())
@@ -79,64 +73,29 @@ public final class RunSinks extends AbstractBehavior<RunSinks.Command> {
     }
 
     private Behavior<Command> onStop() {
-        export(true);
-        meters.onEnded(job);
-        try {
-            if (events != null) {
-                events.close();
+        for (MetricSink sink : sinks) {
+            try {
+                sink.finish();
+            } catch (IOException | RuntimeException e) {
+                getContext()
+                        .getLog()
+                        .warn("An export of the metrics of job {} lacks the last steps: {}", job, e.toString());
             }
-        } catch (IOException e) {
-            getContext().getLog().warn("TensorBoard events of job {} may lack the last steps", job, e);
         }
         return this;
     }
 
-    private void export(boolean plotNow) {
+    /** Logs an error only when it changes, because the sink is retried every second. */
+    private void update(MetricSink sink) {
         try {
-            if (lastStep < 0) {
-                lastStep = TensorBoardSteps.lastStep(dir.resolve("tensorboard"));
-                tail.skipTowards(lastStep);
+            sink.update();
+        } catch (IOException | RuntimeException e) {
+            String error = e.toString();
+            if (!error.equals(lastErrors.put(sink, error))) {
+                getContext()
+                        .getLog()
+                        .warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, error);
             }
-            tail.read(() -> {}, this::export);
-            long now = clock.millis();
-            if (lastStep > lastPlottedStep && (plotNow || Math.abs(now - lastPlotMs) >= PLOT_INTERVAL_MS)) {
-                history.refresh();
-                history.saveBookmark();
-                RunPlots.write(dir.resolve("plots"), history.points());
-                lastPlottedStep = lastStep;
-                lastPlotMs = now;
-            }
-        } catch (IOException | UncheckedIOException e) {
-            logFailure(e.toString());
-            return;
         }
-        lastError = "";
-    }
-
-    /** Logs an error only when it changes, because the export is retried every second. */
-    private void logFailure(String error) {
-        if (!error.equals(lastError)) {
-            lastError = error;
-            getContext()
-                    .getLog()
-                    .warn("Metrics of job {} cannot be updated: {}; retrying until it succeeds", job, error);
-        }
-    }
-
-    private void export(StepMetrics metrics) {
-        if (metrics.step() <= lastStep) {
-            return;
-        }
-        try {
-            if (events == null) {
-                events = TensorBoardFile.create(dir.resolve("tensorboard"), host, clock);
-            }
-            events.write(metrics);
-        } catch (IOException e) {
-            throw new UncheckedIOException(
-                    "the event file in " + dir.resolve("tensorboard") + " cannot be written: " + e.getMessage(), e);
-        }
-        meters.onStep(job, metrics);
-        lastStep = metrics.step();
     }
 }

@@ -10,12 +10,15 @@ import java.util.List;
 final class StepDownsampler {
     private static final int CAPACITY = 2048;
 
-    private List<StepMetrics> kept = new ArrayList<>();
+    private List<Line> kept = new ArrayList<>();
     private long stride = 1;
     private long seen;
-    private StepMetrics last;
+    private Line last;
 
-    record State(List<StepMetrics> kept, long stride, long seen, StepMetrics last) {}
+    /** An unparsed line, which takes less memory than its named values. */
+    record Line(long step, String text) {}
+
+    record State(List<Line> kept, long stride, long seen, Line last) {}
 
     State state() {
         return new State(kept, stride, seen, last);
@@ -35,29 +38,28 @@ final class StepDownsampler {
         last = null;
     }
 
-    /** Whether the next step will be kept. */
-    boolean keepsNext() {
-        return seen % stride == 0;
+    /** Removes a step and all later ones. */
+    void removeFrom(long step) {
+        if (last == null || last.step() < step) {
+            return;
+        }
+        kept.removeIf(line -> line.step() >= step);
+        if (kept.isEmpty()) {
+            clear();
+        } else {
+            last = kept.get(kept.size() - 1);
+            seen = kept.size() * stride;
+        }
     }
 
-    /** Counts a step without keeping it. */
-    void skip() {
-        seen++;
-    }
-
-    /** Sets the newest step, if it was skipped. */
-    void setNewest(StepMetrics metrics) {
-        last = metrics;
-    }
-
-    void add(StepMetrics metrics) {
-        last = metrics;
+    void add(Line line) {
+        last = line;
         if (seen++ % stride == 0) {
-            kept.add(metrics);
+            kept.add(line);
         }
         if (kept.size() > CAPACITY) {
             stride *= 2;
-            List<StepMetrics> half = new ArrayList<>();
+            List<Line> half = new ArrayList<>();
             for (int i = 0; i < kept.size(); i += 2) {
                 half.add(kept.get(i));
             }
@@ -66,8 +68,8 @@ final class StepDownsampler {
     }
 
     /** Returns the first step, every {@code stride}-th step after it, and the latest step. */
-    List<StepMetrics> points() {
-        List<StepMetrics> points = new ArrayList<>(kept);
+    List<Line> points() {
+        List<Line> points = new ArrayList<>(kept);
         if (last != null && (points.isEmpty() || points.get(points.size() - 1).step() != last.step())) {
             points.add(last);
         }

@@ -1,71 +1,62 @@
 package org.steelworks.ops.run.curves;
 
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import org.steelworks.checkpoint.ledger.JsonLinesFile;
 
 /**
  * The metrics of one stable step, as stored in {@code metrics.jsonl}.
  *
- * @param step 1-based
- * @param loss the mean over the step's leaves
- * @param gradNorm the gradient norm before clipping
- * @param lr the learning rate
- * @param tokens the tokens in this step
- * @param tokensTotal the cumulative token count
- * @param seconds the step's duration
- * @param tokensPerSecond the step's throughput
- * @param mfu model FLOPs utilization as a fraction, or null if the device's peak is unknown
- * @param workers the number of workers
- * @param generation the generation in which the step became stable
- * @param validationLoss the mean validation loss after the step, or null if no validation ran
- * @param validationLossBefore the validation loss before the step; set only for the first step
- * @param dataWait the longest time in seconds that a worker waited for its data
+ * @param step 1-based; step 0 is the validation of the initial weights
+ * @param values the line's other numbers by name, in their order; null is NaN
  */
-public record StepMetrics(
-        long step,
-        double loss,
-        double gradNorm,
-        double lr,
-        long tokens,
-        long tokensTotal,
-        double seconds,
-        double tokensPerSecond,
-        Double mfu,
-        int workers,
-        long generation,
-        Double validationLoss,
-        Double validationLossBefore,
-        double dataWait) {
+public record StepMetrics(long step, Map<String, Double> values) {
+    /** Lines omit these values. */
+    private static final Map<String, Double> DEFAULTS = Map.of(MetricNames.DATA_WAIT, 0.0, JsonLinesFile.CHAPTER, 1.0);
 
-    /**
-     * Returns one point per validation, in step order. Only the step and the validation loss of a point are meaningful.
-     * The validation of the initial weights is at step 0.
-     */
-    public static List<StepMetrics> validations(List<StepMetrics> points) {
-        return points.stream().flatMap(StepMetrics::validations).toList();
+    private static final Map<String, String> MEASURED_BEFORE = Map.of(
+            StepMetricsJson.VALIDATION_LOSS_BEFORE, StepMetricsJson.VALIDATION_LOSS,
+            StepMetricsJson.VALIDATION_REWARD_BEFORE, StepMetricsJson.VALIDATION_REWARD);
+
+    public StepMetrics {
+        values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     }
 
-    private Stream<StepMetrics> validations() {
-        Stream<StepMetrics> before = validationLossBefore == null ? Stream.empty() : Stream.of(before());
-        return Stream.concat(before, validationLoss == null ? Stream.empty() : Stream.of(this));
+    public boolean has(String name) {
+        return values.containsKey(name);
     }
 
-    /** Returns the validation before this step as a separate point. */
-    StepMetrics before() {
-        return new StepMetrics(
-                step - 1,
-                Double.NaN,
-                Double.NaN,
-                Double.NaN,
-                0,
-                tokensTotal - tokens,
-                Double.NaN,
-                Double.NaN,
-                null,
-                workers,
-                generation,
-                validationLossBefore,
-                null,
-                0);
+    /** Returns a value, or NaN if it is unknown. */
+    public double value(String name) {
+        Double value = values.get(name);
+        return value != null ? value : DEFAULTS.getOrDefault(name, Double.NaN);
+    }
+
+    public long chapter() {
+        return (long) value(JsonLinesFile.CHAPTER);
+    }
+
+    /** Returns this step, preceded by a separate point for a validation that was measured before it. */
+    public List<StepMetrics> byStep() {
+        for (Map.Entry<String, String> names : MEASURED_BEFORE.entrySet()) {
+            if (has(names.getKey())) {
+                Map<String, Double> rest = new LinkedHashMap<>(values);
+                Map<String, Double> before = Map.of(names.getValue(), rest.remove(names.getKey()));
+                return List.of(new StepMetrics(step - 1, before), new StepMetrics(step, rest));
+            }
+        }
+        return List.of(this);
+    }
+
+    /** Returns one metric's values at the steps that have it. */
+    public static List<LineChart.Point> series(List<StepMetrics> steps, String name) {
+        return (MetricNames.isValidation(name)
+                        ? steps.stream().flatMap(step -> step.byStep().stream())
+                        : steps.stream())
+                .filter(step -> step.has(name) || DEFAULTS.containsKey(name))
+                .map(step -> new LineChart.Point(step.step(), step.value(name)))
+                .toList();
     }
 }

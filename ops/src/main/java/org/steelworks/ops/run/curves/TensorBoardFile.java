@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.zip.CRC32C;
 import org.steelworks.core.io.Disk;
@@ -22,9 +21,12 @@ import org.steelworks.core.io.Disk;
  */
 public final class TensorBoardFile implements AutoCloseable {
     private static final int MASK_DELTA = 0xa282ead8;
+    private static final int SESSION_START = 1;
 
     private final FileChannel channel;
     private final Clock clock;
+    /** The end of the last complete record. A retry overwrites what a failed write left after it. */
+    private long end;
 
     private TensorBoardFile(FileChannel channel, Clock clock) {
         this.channel = channel;
@@ -46,39 +48,31 @@ public final class TensorBoardFile implements AutoCloseable {
                 TensorBoardFile file = new TensorBoardFile(channel, clock);
                 ProtoMessage event =
                         new ProtoMessage().fixed64(1, clock.millis() / 1000.0).text(3, "brain.Event:2");
-                file.record(event.bytes());
+                try {
+                    file.record(event.bytes());
+                } catch (IOException e) {
+                    // Otherwise each retry on a full disk would leave a file.
+                    channel.close();
+                    Files.delete(path);
+                    throw e;
+                }
                 return file;
             }
         }
     }
 
-    /** Writes a step's loss, gradient norm, learning rate, throughput and other metrics. */
-    public void write(StepMetrics metrics) throws IOException {
-        if (metrics.validationLossBefore() != null) {
-            writeScalars(metrics.step() - 1, validation(metrics.validationLossBefore()));
-        }
-        Map<String, Double> values = new LinkedHashMap<>();
-        values.put("loss_metrics/global_avg_loss", metrics.loss());
-        values.put("grad_norm", metrics.gradNorm());
-        values.put("lr", metrics.lr());
-        values.put("throughput(tps)", metrics.tokensPerSecond());
-        values.put("time_metrics/end_to_end(s)", metrics.seconds());
-        if (metrics.mfu() != null) {
-            values.put("mfu(%)", metrics.mfu() * 100);
-        }
-        if (metrics.validationLoss() != null) {
-            values.putAll(validation(metrics.validationLoss()));
-        }
-        values.put("cluster/workers", (double) metrics.workers());
-        values.put("cluster/generation", (double) metrics.generation());
-        writeScalars(metrics.step(), values);
+    /** Tells TensorBoard to discard what it has read of a step and of all later steps. */
+    void discardFrom(long step) throws IOException {
+        byte[] sessionStart = event(step)
+                .message(7, new ProtoMessage().varint(1, SESSION_START))
+                .bytes();
+        // TensorBoard does not treat the first session start of a run as a restart.
+        record(sessionStart);
+        record(sessionStart);
     }
 
-    private static Map<String, Double> validation(double loss) {
-        Map<String, Double> values = new LinkedHashMap<>();
-        values.put("validation_metrics/loss", loss);
-        values.put("validation_metrics/perplexity", Math.exp(loss));
-        return values;
+    private ProtoMessage event(long step) {
+        return new ProtoMessage().fixed64(1, clock.millis() / 1000.0).varint(2, step);
     }
 
     /** Writes scalars of a step, by tag. */
@@ -86,11 +80,7 @@ public final class TensorBoardFile implements AutoCloseable {
         ProtoMessage summary = new ProtoMessage();
         values.forEach((tag, value) ->
                 summary.message(1, new ProtoMessage().text(1, tag).fixed32(2, value.floatValue())));
-        record(new ProtoMessage()
-                .fixed64(1, clock.millis() / 1000.0)
-                .varint(2, step)
-                .message(5, summary)
-                .bytes());
+        record(event(step).message(5, summary).bytes());
     }
 
     private void record(byte[] data) throws IOException {
@@ -99,7 +89,8 @@ public final class TensorBoardFile implements AutoCloseable {
         record.putInt(maskedCrc(record.array(), 0, 8));
         record.put(data);
         record.putInt(maskedCrc(data, 0, data.length));
-        Disk.write(channel, record.flip());
+        Disk.write(channel.position(end), record.flip());
+        end += record.limit();
     }
 
     static int maskedCrc(byte[] bytes, int from, int length) {
@@ -111,8 +102,9 @@ public final class TensorBoardFile implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        channel.force(false);
-        channel.close();
+        try (channel) {
+            channel.force(false);
+        }
     }
 
     /** A minimal protobuf encoder for the four wire types that events use. */

@@ -6,11 +6,16 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.steelworks.core.io.Disk;
 
 /** Finds the last step in a folder's event files, so that a resumed run does not write a step twice. */
 final class TensorBoardSteps {
     private static final int STEP_FIELD = 2;
+    private static final int SUMMARY_FIELD = 5;
+    private static final Pattern CHAPTER = Pattern.compile("\\.chapter-(\\d{1,18})\\.\\d+$");
     /** A record's length field and its checksum. */
     private static final int HEADER_BYTES = 12;
     /** Large enough for several records. */
@@ -18,20 +23,38 @@ final class TensorBoardSteps {
 
     private TensorBoardSteps() {}
 
-    /**
-     * Returns the highest step in the folder's event files, or 0 if there is none. A partially written last record is
-     * ignored.
-     */
-    static long lastStep(Path folder) throws IOException {
-        if (!Files.isDirectory(folder)) {
-            return 0;
+    /** A step of a chapter. The lines of {@code metrics.jsonl} are ordered by chapter, and then by step. */
+    record Position(long chapter, long step) {
+        boolean includes(StepMetrics line) {
+            return includes(line.chapter(), line.step());
         }
-        long lastStep = 0;
+
+        private boolean includes(long otherChapter, long otherStep) {
+            return otherChapter < chapter || (otherChapter == chapter && otherStep <= step);
+        }
+    }
+
+    /** Follows the host in the name of a chapter's event files. TensorBoard reads files in the order of their names. */
+    static String chapterSuffix(long chapter) {
+        return chapter == 1 ? "" : String.format(Locale.ROOT, ".chapter-%06d", chapter);
+    }
+
+    /** Returns the last step in the folder's event files, or step 0. A partially written last record is ignored. */
+    static Position last(Path folder) throws IOException {
+        Position last = new Position(1, 0);
+        if (!Files.isDirectory(folder)) {
+            return last;
+        }
         for (Path file :
                 Disk.list(folder, entry -> entry.getFileName().toString().startsWith("events.out.tfevents."))) {
-            lastStep = Math.max(lastStep, lastStepIn(file));
+            Matcher suffix = CHAPTER.matcher(file.getFileName().toString());
+            long chapter = suffix.find() ? Long.parseLong(suffix.group(1)) : 1;
+            long step = lastStepIn(file);
+            if (step > 0 && !last.includes(chapter, step)) {
+                last = new Position(chapter, step);
+            }
         }
-        return lastStep;
+        return last;
     }
 
     /**
@@ -73,12 +96,13 @@ final class TensorBoardSteps {
         return window.getInt(from + length) == TensorBoardFile.maskedCrc(window.array(), from, length);
     }
 
-    /** Decodes an event's step, or returns 0 if it has none. Only the 64-bit wall time may precede the step field. */
+    /** Decodes an event's step, or returns 0 if it has no scalars. Only the wall time may precede the step. */
     private static long step(ByteBuffer event) {
         while (event.hasRemaining()) {
             long tag = varint(event);
             if (tag >>> 3 == STEP_FIELD) {
-                return varint(event);
+                long step = varint(event);
+                return varint(event) >>> 3 == SUMMARY_FIELD ? step : 0;
             }
             if ((tag & 7) != 1 || event.remaining() < 8) {
                 return 0;

@@ -260,12 +260,16 @@
     }
     await curve.loading;
     const svg = figure.querySelector('svg');
-    if (!curve.points.length || !svg) return null;
+    const name = figure.dataset.chart;
+    const before = curve.points[0]?.[name + '_before'];
+    const points = curve.points.filter((point) => name in point);
+    if (before !== undefined) points.push({ step: curve.points[0].step - 1, [name]: before });
+    if (!points.length || !svg) return null;
     const box = svg.getBoundingClientRect();
     const { left, right, first, last } = svg.dataset;
     const x = ((event.clientX - box.left) / box.width) * svg.viewBox.baseVal.width;
     const step = Number(first) + ((x - left) / (right - left)) * (last - first);
-    return curve.points.reduce((a, b) => (Math.abs(b.step - step) < Math.abs(a.step - step) ? b : a));
+    return points.reduce((a, b) => (Math.abs(b.step - step) < Math.abs(a.step - step) ? b : a));
   };
   /* A click on the loss curve opens the samples of that step. */
   document.addEventListener('click', async (event) => {

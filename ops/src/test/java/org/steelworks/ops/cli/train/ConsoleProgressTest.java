@@ -31,6 +31,10 @@ class ConsoleProgressTest {
 
         progress.state(job(JobState.RUNNING, 12));
         assertThat(output.toString()).startsWith("  step 1/12  loss 2.500");
+
+        nowNs.set(120_000_000_000L);
+        progress.step(JsonNodeFactory.instance.objectNode().put("step", 2).put("reward_accuracy", 0.75));
+        assertThat(output.toString()).contains("  step 2/12  accuracy 0.75");
     }
 
     private static JobView job(JobState state, long steps) {

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarFile;
@@ -46,6 +47,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
@@ -132,21 +134,7 @@ class DashboardBrowserTest {
         double loss = 2.1 + 4.2 * Math.exp(-step / 35.0) + 0.08 * Math.sin(step * 1.7);
         double tokensPerSecond = step > 60 && step < 66 ? 900 : 2400 + 120 * Math.sin(step);
         double lr = 3e-4 * (step < 20 ? step / 20.0 : 0.5 * (1 + Math.cos(Math.PI * (step - 20) / 180)));
-        return new StepMetrics(
-                step,
-                loss,
-                1.4,
-                lr,
-                4096,
-                4096L * step,
-                1.7,
-                tokensPerSecond,
-                null,
-                3,
-                step > 62 ? 2 : 1,
-                null,
-                null,
-                0);
+        return SampleSteps.of(step, Map.of("loss", loss, "lr", lr, "tokens_per_second", tokensPerSecond));
     }
 
     private void populateBoard() {

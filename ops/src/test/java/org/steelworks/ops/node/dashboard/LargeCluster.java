@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
@@ -20,6 +21,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 
@@ -82,8 +84,7 @@ final class LargeCluster {
         try (BufferedWriter out = Files.newBufferedWriter(run.resolve("metrics.jsonl"))) {
             for (int step = 1; step <= 40_000; step++) {
                 double loss = 2 + 8 * Math.exp(-step / 5_000.0) + 0.1 * Math.sin(step * 1.7);
-                StepMetrics metrics = new StepMetrics(
-                        step, loss, 1.4, 3e-4, 1 << 20, (long) step << 20, 1, 1_048_576, 0.4, 512, 7, null, null, 0);
+                StepMetrics metrics = SampleSteps.of(step, Map.of("loss", loss));
                 out.write(StepMetricsJson.object(metrics) + "\n");
             }
         }

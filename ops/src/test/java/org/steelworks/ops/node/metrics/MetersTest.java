@@ -13,7 +13,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
-import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.SampleSteps;
 
 class MetersTest {
     private static final ClusterSnapshot EMPTY = new ClusterSnapshot(
@@ -22,9 +22,7 @@ class MetersTest {
     @Test
     void shouldExportTheExpectedMetricNamesAndValues() {
         Meters meters = new Meters();
-        meters.onStep(
-                "pretrain-0001",
-                new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0.125));
+        meters.onStep("pretrain-0001", SampleSteps.of(7, Map.of("data_wait", 0.125)));
         meters.recordRecovery(0.75);
         meters.recordCheckpoint(1.5);
         meters.staleFrames(4);
@@ -100,10 +98,22 @@ class MetersTest {
     }
 
     @Test
-    void shouldRemoveTheMetricsOfEndedRuns() {
+    void shouldExportEveryValueAndKeepTheLastValidation() {
         Meters meters = new Meters();
         meters.onStep(
-                "pretrain-0001", new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, null, 2, 3, null, null, 0));
+                "a", SampleSteps.of(1, Map.of("reward", 0.25, "validation_reward_before", 0.125, "data_wait", 3.0)));
+        meters.onStep("a", SampleSteps.of(2, Map.of("reward", 0.5)));
+
+        assertThat(meters.scrape(EMPTY))
+                .contains("steel_train_metric{job=\"a\",name=\"reward\"} 0.5")
+                .contains("steel_train_metric{job=\"a\",name=\"validation_reward\"} 0.125")
+                .doesNotContain("name=\"data_wait\"");
+    }
+
+    @Test
+    void shouldRemoveTheMetricsOfEndedRuns() {
+        Meters meters = new Meters();
+        meters.onStep("pretrain-0001", SampleSteps.of(7, Map.of()));
         assertThat(meters.scrape(EMPTY)).contains("pretrain-0001");
 
         meters.onEnded("pretrain-0001");

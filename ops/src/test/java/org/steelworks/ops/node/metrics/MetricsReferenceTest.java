@@ -27,7 +27,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ReferencePage;
 import org.steelworks.ops.node.status.ClusterSnapshot;
-import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.serve.ServeMetricsSample;
 
 /**
@@ -99,7 +99,7 @@ class MetricsReferenceTest {
 
     private static String scrapeOfNode() throws ReflectiveOperationException {
         Meters meters = new Meters();
-        meters.onStep(JOB_NAME, (StepMetrics) sample(StepMetrics.class));
+        meters.onStep(JOB_NAME, SampleSteps.of(1, Map.of()));
         meters.recordRecovery(1);
         meters.recordCheckpoint(1);
         meters.recordQueueTime(1);

@@ -30,7 +30,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
-import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.SampleSteps;
 
 /**
  * Checks the monitoring and systemd files in ops/kit. Alerts and dashboards must use only metrics that nodes export.
@@ -47,7 +47,7 @@ class MonitoringKitTest {
     /** Returns the labels of each metric that a node exports after recording sample data. */
     private static Map<String, Set<String>> exportedLabelsByMetric() {
         Meters meters = new Meters();
-        meters.onStep(JOB, new StepMetrics(7, 2.5, 1, 1e-3, 4096, 28672, 0.5, 8192, 0.25, 2, 3, null, null, 0));
+        meters.onStep(JOB, SampleSteps.of(7, Map.of()));
         meters.recordRecovery(0.75);
         meters.recordCheckpoint(1.5);
         JobView job = new JobView(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,7 +37,7 @@ class MetricsFilesTest {
     }
 
     private static StepMetrics step(long step) {
-        return new StepMetrics(step, 10.0 / step, 1.5, 3e-4, 512, 512 * step, 0.5, 1024, null, 2, 1, null, null, 0);
+        return SampleSteps.of(step, Map.of("loss", 10.0 / step));
     }
 
     private void append(long step) throws IOException {
@@ -69,7 +71,7 @@ class MetricsFilesTest {
             for (int i = 1; i <= 1000; i++) {
                 append(i);
                 if (i <= 901) {
-                    events.write(step(i));
+                    events.writeScalars(i, step(i).values());
                 }
             }
         }
@@ -77,22 +79,94 @@ class MetricsFilesTest {
         Path eventFile = Disk.list(tensorBoardDir).get(0);
         byte[] bytes = Files.readAllBytes(eventFile);
         Files.write(eventFile, Arrays.copyOf(Arrays.copyOf(bytes, bytes.length - 30), bytes.length + 20_000));
-        assertThat(TensorBoardSteps.lastStep(tensorBoardDir)).isEqualTo(900);
+        assertThat(TensorBoardSteps.last(tensorBoardDir).step()).isEqualTo(900);
 
         List<StepMetrics> read = new ArrayList<>();
         MetricsTail tail = new MetricsTail(file);
         tail.skipTowards(900);
         tail.read(() -> {}, read::add);
         assertThat(read).contains(step(901), step(1000)).hasSizeLessThan(210);
-        assertThat(tail.unreadableLines()).isZero();
     }
 
     @Test
-    void shouldWriteFieldsInTheDocumentedOrder() {
-        assertThat(StepMetricsJson.object(step(1)).toString())
-                .isEqualTo("{\"step\":1,\"loss\":10.0,\"grad_norm\":1.5,\"lr\":3.0E-4,\"tokens\":512,"
-                        + "\"tokens_total\":512,\"seconds\":0.5,\"tokens_per_second\":1024.0,\"mfu\":null,"
-                        + "\"workers\":2,\"generation\":1}");
+    void shouldKeepTheNamesOrderAndTypesOfALine() throws IOException {
+        String line = "{\"step\":1,\"loss\":10.0,\"reward\":0.5,\"tokens\":512,\"mfu\":null,\"workers\":2}";
+        assertThat(StepMetricsJson.object(StepMetricsJson.parse(line))).hasToString(line);
+    }
+
+    @Test
+    void shouldDropSupersededStepsFromCurves() throws IOException {
+        for (int i = 1; i <= 5; i++) {
+            SampleSteps.append(folder, i, Map.of("validation_loss", 1.0));
+        }
+        SampleSteps.append(folder, 3, Map.of("chapter", 2.0));
+        MetricsHistory history = new MetricsHistory(file);
+        history.refresh();
+
+        assertThat(history.points())
+                .extracting(StepMetrics::step, StepMetrics::chapter)
+                .containsExactly(tuple(1L, 1L), tuple(2L, 1L), tuple(3L, 2L));
+    }
+
+    @Test
+    void shouldExportANewChapterOnceAcrossRestarts() throws IOException {
+        for (int i = 1; i <= 200; i++) {
+            append(i);
+        }
+        assertThat(exportToTensorBoard()).isEqualTo(new TensorBoardSteps.Position(1, 200));
+        for (int i = 3; i <= 100; i++) {
+            SampleSteps.append(folder, i, Map.of("chapter", 2.0, "reward", 0.5));
+        }
+        assertThat(exportToTensorBoard()).isEqualTo(new TensorBoardSteps.Position(2, 100));
+        exportToTensorBoard();
+
+        List<Path> files = Disk.list(folder.resolve("tb")).stream().sorted().toList();
+        assertThat(files).hasSize(2);
+        // TensorBoard's Event(step=3, session_log=SessionLog(status=START)).
+        assertThat(HexFormat.of().formatHex(Files.readAllBytes(files.get(1)))).contains("10033a020801");
+        assertThat(Pattern.compile("reward")
+                        .matcher(Files.readString(files.get(1), StandardCharsets.ISO_8859_1))
+                        .results())
+                .hasSize(98);
+    }
+
+    private TensorBoardSteps.Position exportToTensorBoard() throws IOException {
+        new TensorBoardSink(file, folder.resolve("tb"), "host", Clock.systemUTC()).finish();
+        return TensorBoardSteps.last(folder.resolve("tb"));
+    }
+
+    @Test
+    void shouldExportAValidationThatAResumeFillsIn() throws IOException {
+        MetricsHistory history = new MetricsHistory(file);
+        Files.writeString(file, "{\"step\":1,\"validation_loss\":null}  \n");
+        history.refresh();
+        assertThat(exportToTensorBoard().step()).isZero();
+
+        Files.writeString(file, "{\"step\":1,\"validation_loss\":1.25  }\n");
+        history.refresh();
+        assertThat(exportToTensorBoard().step()).isEqualTo(1);
+        assertThat(history.points()).containsExactly(new StepMetrics(1, Map.of("validation_loss", 1.25)));
+    }
+
+    @Test
+    void shouldPlotEveryMetricWithASafeName() throws IOException {
+        RunPlots.write(
+                folder.resolve("plots"),
+                List.of(new StepMetrics(1, Map.of("novel", 1.0, "validation_reward_before", 0.5, "../up", 1.0))));
+
+        assertThat(folder.resolve("plots/novel.svg")).exists();
+        assertThat(folder.resolve("plots/validation_reward.svg")).content().contains("<title>0: 0.5000");
+        assertThat(folder.resolve("up.svg")).doesNotExist();
+    }
+
+    @Test
+    void shouldLeadWithTheMetricThatAllRunsShare() {
+        List<StepMetrics> grpo = List.of(SampleSteps.of(1, Map.of("reward", 0.5)));
+        List<StepMetrics> dpo = List.of(SampleSteps.of(1, Map.of("reward_accuracy", 0.5)));
+
+        assertThat(MetricNames.ofAll(List.of(grpo, List.of()))).startsWith("reward");
+        assertThat(MetricNames.ofAll(List.of(dpo, dpo))).startsWith("reward_accuracy");
+        assertThat(MetricNames.ofAll(List.of(grpo, dpo))).startsWith("loss", "reward", "reward_accuracy");
     }
 
     @Test
@@ -101,7 +175,7 @@ class MetricsFilesTest {
             append(i);
         }
         for (long i : new long[] {3002, 3004}) {
-            StepMetrics validated = new StepMetrics(i, 2, 1, 1, 1, i, 1, 1, null, 1, 1, i / 1000.0, null, 0);
+            StepMetrics validated = SampleSteps.of(i, Map.of("validation_loss", i / 1000.0));
             Files.writeString(file, StepMetricsJson.object(validated) + "\n", StandardOpenOption.APPEND);
             append(i + 1);
         }
@@ -109,8 +183,8 @@ class MetricsFilesTest {
         history.refresh();
 
         assertThat(history.points())
-                .filteredOn(point -> point.validationLoss() != null)
-                .extracting(StepMetrics::step, StepMetrics::validationLoss)
+                .filteredOn(point -> point.has("validation_loss"))
+                .extracting(StepMetrics::step, point -> point.value("validation_loss"))
                 .containsExactly(tuple(3002L, 3.002), tuple(3004L, 3.004));
         assertThat(history.points()).extracting(StepMetrics::step).isSorted();
         RunPlots.write(folder.resolve("plots"), history.points());
@@ -138,10 +212,13 @@ class MetricsFilesTest {
         assertThat(points.get(0).step()).isEqualTo(1);
         assertThat(points.get(1).step()).isEqualTo(5);
         assertThat(points.get(points.size() - 1).step()).isEqualTo(5000);
-        assertThat(points).allSatisfy(point -> assertThat(point.loss()).isEqualTo(10.0 / point.step()));
+        assertThat(points).allSatisfy(point -> assertThat(point.value("loss")).isEqualTo(10.0 / point.step()));
         Files.writeString(file, "5001}\n", StandardOpenOption.APPEND);
         history.refresh();
-        assertThat(history.unreadable()).isEqualTo(1);
+        assertThat(history.points())
+                .extracting(StepMetrics::step)
+                .contains(4997L)
+                .doesNotContain(5001L);
     }
 
     @Test
@@ -152,7 +229,7 @@ class MetricsFilesTest {
         }
 
         Path eventFile = folder.resolve("tb/events.out.tfevents.1700000000.host.0");
-        assertThat(TensorBoardSteps.lastStep(folder.resolve("tb"))).isEqualTo(300);
+        assertThat(TensorBoardSteps.last(folder.resolve("tb")).step()).isEqualTo(300);
         // Made by an independent Python encoder of the record and protobuf formats with a bitwise CRC32C.
         assertThat(HexFormat.of().formatHex(Files.readAllBytes(eventFile)))
                 .isEqualTo(
@@ -179,9 +256,9 @@ class MetricsFilesTest {
 
     @Test
     void shouldLeaveGapsWhereAValueIsNotFinite() {
-        StepMetrics gap = new StepMetrics(2, Double.NaN, 1, 1, 1, 1, 1, 1, null, 1, 1, null, null, 0);
+        StepMetrics gap = SampleSteps.of(2, Map.of("loss", Double.NaN));
         String svg = new LineChart(
-                        new LineChart.Curve("t", List.of(step(1), gap, step(3)), StepMetrics::loss), List.of())
+                        new LineChart.Curve("t", StepMetrics.series(List.of(step(1), gap, step(3)), "loss")), List.of())
                 .svg();
 
         assertThat(svg).containsPattern("d=\"M[0-9. ]+M[0-9. ]+\"");

@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
@@ -42,21 +44,41 @@ class RunSinksActorTest {
     }
 
     private void append(int step) throws IOException {
-        Files.writeString(
-                folder.resolve("metrics.jsonl"),
-                StepMetricsJson.object(
-                                new StepMetrics(step, 2, 1, 1e-3, 10, 10L * step, 1, 10, null, 1, 1, null, null, 0))
-                        + "\n",
-                StandardOpenOption.CREATE,
-                StandardOpenOption.APPEND);
+        SampleSteps.append(folder, step, Map.of("tokens", 10.0));
     }
 
-    private ActorRef<RunSinks.Command> spawn() {
-        return kit.spawn(RunSinks.create("pretrain-0001", folder, meters, Clock.systemUTC(), "node-1"));
+    /** Waits for the first export. Plots are written last, so the other sinks are done once they exist. */
+    private ActorRef<RunSinks.Command> spawn() throws IOException {
+        Path plot = folder.resolve("plots/loss.svg");
+        Files.deleteIfExists(plot);
+        ActorRef<RunSinks.Command> sinks =
+                kit.spawn(RunSinks.create("pretrain-0001", folder, meters, Clock.systemUTC(), "node-1"));
+        await().atMost(Duration.ofSeconds(20)).until(() -> Files.exists(plot));
+        return sinks;
+    }
+
+    private void awaitOneCountedStep() {
+        await().atMost(Duration.ofSeconds(20))
+                .until(() -> meters.scrape(EMPTY).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 10.0"));
     }
 
     private long lastTensorBoardStep() throws IOException {
-        return TensorBoardSteps.lastStep(folder.resolve("tensorboard"));
+        return TensorBoardSteps.last(folder.resolve("tensorboard")).step();
+    }
+
+    @Test
+    void shouldUpdateOtherSinksWhileOneFailsAndLetItCatchUp() throws Exception {
+        Path obstacle = Files.createFile(folder.resolve("tensorboard"));
+        append(1);
+        ActorRef<RunSinks.Command> sinks = spawn();
+        append(2);
+        awaitOneCountedStep();
+
+        Files.delete(obstacle);
+        kit.stop(sinks, Duration.ofSeconds(20));
+
+        String events = Files.readString(Disk.list(obstacle).get(0), StandardCharsets.ISO_8859_1);
+        assertThat(Pattern.compile("grad_norm").matcher(events).results()).hasSize(2);
     }
 
     @Test
@@ -64,19 +86,17 @@ class RunSinksActorTest {
         append(1);
         append(2);
         ActorRef<RunSinks.Command> first = spawn();
-        // Plots are written last, so the other exports are complete once they exist.
-        await().atMost(Duration.ofSeconds(20)).until(() -> Files.exists(folder.resolve("plots/loss.svg")));
+
         assertThat(lastTensorBoardStep()).isEqualTo(2);
-        assertThat(meters.scrape(EMPTY)).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 20.0");
         append(3);
         kit.stop(first, Duration.ofSeconds(20));
         assertThat(lastTensorBoardStep()).isEqualTo(3);
-        assertThat(meters.scrape(EMPTY)).doesNotContain("pretrain-0001");
 
-        spawn();
+        ActorRef<RunSinks.Command> second = spawn();
         append(4);
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> meters.scrape(EMPTY).contains("steel_train_tokens_total{job=\"pretrain-0001\"} 10.0"));
+        awaitOneCountedStep();
+        kit.stop(second, Duration.ofSeconds(20));
+        assertThat(meters.scrape(EMPTY)).doesNotContain("pretrain-0001");
 
         assertThat(lastTensorBoardStep()).isEqualTo(4);
         try (Stream<Path> files = Files.list(folder.resolve("tensorboard"))) {

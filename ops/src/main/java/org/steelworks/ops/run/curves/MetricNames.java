@@ -1,0 +1,88 @@
+package org.steelworks.ops.run.curves;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The names of the values in {@code metrics.jsonl} that get special treatment, and the order in which to show them. */
+public final class MetricNames {
+    public static final String LOSS = "loss";
+    public static final String REWARD = "reward";
+    public static final String REWARD_ACCURACY = "reward_accuracy";
+    public static final String GRAD_NORM = "grad_norm";
+    public static final String LR = "lr";
+    public static final String TOKENS_PER_SECOND = "tokens_per_second";
+    public static final String DATA_WAIT = "data_wait";
+
+    static final String VALIDATION_PREFIX = "validation_";
+
+    /** The metrics by which a run is judged, most important first. A run has only those of its kind. */
+    private static final List<String> MAIN = List.of(
+            REWARD,
+            StepMetricsJson.VALIDATION_REWARD,
+            "kl",
+            "completion_tokens",
+            REWARD_ACCURACY,
+            "reward_margin",
+            LOSS,
+            StepMetricsJson.VALIDATION_LOSS,
+            TOKENS_PER_SECOND,
+            LR,
+            GRAD_NORM);
+
+    /** Names become file names and element IDs. */
+    private static final Pattern SAFE_NAME = Pattern.compile("\\w{1,64}");
+
+    private MetricNames() {}
+
+    /**
+     * Returns the metric that a run leads with: the reward for GRPO, the accuracy for DPO, and otherwise the loss.
+     *
+     * @param recorded whether the run records a metric
+     */
+    public static String leading(Predicate<String> recorded) {
+        return Stream.of(REWARD, REWARD_ACCURACY).filter(recorded).findFirst().orElse(LOSS);
+    }
+
+    /** Returns the leading metric that all runs with steps share. */
+    private static String leadingOfAll(List<List<StepMetrics>> runs) {
+        List<StepMetrics> firstSteps =
+                runs.stream().flatMap(run -> run.stream().limit(1)).toList();
+        return leading(name -> !firstSteps.isEmpty() && firstSteps.stream().allMatch(step -> step.has(name)));
+    }
+
+    /** Returns the metrics that any of the runs has, their shared leading metric first. */
+    public static List<String> ofAll(List<List<StepMetrics>> runs) {
+        List<StepMetrics> steps = runs.stream().flatMap(List::stream).toList();
+        return Stream.concat(Stream.of(leadingOfAll(runs)), of(steps).stream())
+                .distinct()
+                .toList();
+    }
+
+    public static boolean isMain(String name) {
+        return MAIN.contains(name);
+    }
+
+    /** Whether only validated steps have this metric. */
+    public static boolean isValidation(String name) {
+        return name.startsWith(VALIDATION_PREFIX);
+    }
+
+    /** Returns the metrics of these steps, main ones first. Other metrics are omitted if they are always null. */
+    public static List<String> of(List<StepMetrics> steps) {
+        Set<String> names = new LinkedHashSet<>();
+        steps.stream().flatMap(step -> step.byStep().stream()).forEach(step -> step.values()
+                .forEach((name, value) -> {
+                    if (!value.isNaN() || isMain(name)) {
+                        names.add(name);
+                    }
+                }));
+        return Stream.concat(
+                        MAIN.stream().filter(names::contains), names.stream().filter(SAFE_NAME.asMatchPredicate()))
+                .distinct()
+                .toList();
+    }
+}
