@@ -21,6 +21,9 @@ public record ThroughputPlan(
     /** The forward pass's fraction of the combined forward and backward time. */
     private static final double FORWARD_FRACTION = 1.0 / 3;
 
+    /** Without gradients of the frozen weights, a layer's backward pass costs as much as its forward pass. */
+    private static final double LORA_BACKWARD_FRACTION = 0.5;
+
     /** The assumed PCIe bandwidth. Each step copies bf16 weights to the GPU and gradients back. */
     private static final double PCIE_BYTES_PER_SECOND = 25e9;
 
@@ -127,9 +130,11 @@ public record ThroughputPlan(
         double forwardBackwardSeconds = tokenScale
                         * (computed.layers() * fixedSeconds + computed.head() * secondsPerVocabRow * model.vocabSize())
                 + layerScale * layerSeconds * model.layers();
+        int frozenLayers = model.hasLora() ? model.lora().frozenLayers(model.layers()) : 0;
+        double skippedBackwardSeconds = layerScale * layerSeconds * frozenLayers * LORA_BACKWARD_FRACTION;
         double recomputeSeconds =
                 layerScale * layerSeconds * Math.min(train.recomputeLayers(), model.layers()) * FORWARD_FRACTION;
-        double microBatchSeconds = forwardBackwardSeconds + recomputeSeconds;
+        double microBatchSeconds = forwardBackwardSeconds - skippedBackwardSeconds + recomputeSeconds;
         long leaves = (train.leaves() + (long) workers - 1) / workers;
         double updateFraction = (1.0 + replicas) / (2.0 * workers);
         // a worker also copies the buckets that it does not update to and from its GPU

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -16,6 +17,7 @@ final class LoraKeys {
     private static final String RANK = "lora.rank";
     private static final String ALPHA = "lora.alpha";
     private static final String TARGETS = "lora.targets";
+    private static final String LAYERS = "lora.layers";
     private static final String ALL_LINEAR = "all-linear";
     private static final int MAX_RANK = 1024;
     /** Explaining a wrong target searches the whole model, so only the first few are explained. */
@@ -43,6 +45,12 @@ final class LoraKeys {
                 RecipeKeys.TRAINING,
                 "Linear layers that get the adapter, such as [q_proj, v_proj]; all-linear: all but the head and"
                         + " Steel-LLM's mixtures.");
+        RecipeKeys.key(
+                LAYERS,
+                new ScalarTypes.IntegerType(0, Integer.MAX_VALUE),
+                RecipeKey.DefaultValue.builtIn(0L),
+                RecipeKeys.TRAINING,
+                "Only the last this many decoder layers get the adapter, which shortens the backward pass; 0: all.");
     }
 
     /**
@@ -54,12 +62,13 @@ final class LoraKeys {
         ModelSpec base = model.base();
         int rank = values.getInt(RANK);
         if (rank == 0) {
-            if (values.rawValue(RANK) == null && (values.rawValue(ALPHA) != null || values.rawValue(TARGETS) != null)) {
-                values.addContradiction(
-                        values.rawValue(ALPHA) != null ? ALPHA : TARGETS,
-                        "without lora.rank the run would train all weights",
-                        "Add lora.rank, such as 16, or remove the section lora");
-            }
+            Stream.of(ALPHA, TARGETS, LAYERS)
+                    .filter(key -> values.rawValue(RANK) == null && values.rawValue(key) != null)
+                    .findFirst()
+                    .ifPresent(key -> values.addContradiction(
+                            key,
+                            "without lora.rank the run would train all weights",
+                            "Add lora.rank, such as 16, or remove the section lora"));
             return base;
         }
         if (!hasWeights) {
@@ -70,10 +79,7 @@ final class LoraKeys {
         }
         LoraSpec allLinear = LoraSpec.allLinear(base, rank, values.getDouble(ALPHA));
         List<String> targets = new ArrayList<>();
-        List<String> modules = IntStream.range(0, base.layers())
-                .boxed()
-                .flatMap(layer -> LoraSpec.supportedModules(base).stream().map(name -> LoraSpec.module(layer, name)))
-                .toList();
+        List<String> modules = modules(base, 0);
         for (String target : values.list(TARGETS, String.class)) {
             targets.addAll(target.equals(ALL_LINEAR) ? allLinear.targets() : List.of(target));
         }
@@ -82,7 +88,37 @@ final class LoraKeys {
                 .filter(target -> modules.stream().noneMatch(module -> LoraSpec.matches(target, module)))
                 .limit(MAX_EXPLAINED_TARGETS)
                 .forEach(target -> reportInvalidTarget(values, base, target, allLinear.targets()));
-        return base.withLora(new LoraSpec(rank, allLinear.alpha(), targets));
+        return base.withLora(inLastLayers(values, base, new LoraSpec(rank, allLinear.alpha(), targets)));
+    }
+
+    private static List<String> modules(ModelSpec model, int firstLayer) {
+        return IntStream.range(firstLayer, model.layers())
+                .boxed()
+                .flatMap(layer -> LoraSpec.supportedModules(model).stream().map(name -> LoraSpec.module(layer, name)))
+                .toList();
+    }
+
+    /** Applies {@code lora.layers} by giving each remaining target its full name. */
+    private static LoraSpec inLastLayers(RecipeValues values, ModelSpec model, LoraSpec lora) {
+        int layers = values.getInt(LAYERS);
+        if (layers > model.layers()) {
+            values.addContradiction(
+                    LAYERS, "the model has only " + model.layers() + " layers", "Lower it, or set 0 for all layers");
+        }
+        if (layers == 0 || layers >= model.layers()) {
+            return lora;
+        }
+        List<String> targets = modules(model, model.layers() - layers).stream()
+                .filter(lora::adapts)
+                .toList();
+        if (targets.isEmpty()) {
+            values.addContradiction(
+                    LAYERS,
+                    "lora.targets names nothing in the last " + layers + " layers",
+                    "Raise it, or set 0 for all layers");
+            return lora;
+        }
+        return new LoraSpec(lora.rank(), lora.alpha(), targets);
     }
 
     private static void reportInvalidTarget(

@@ -1,6 +1,7 @@
 package org.steelworks.core.spec;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +52,13 @@ public record LoraSpec(int rank, double alpha, List<String> targets) {
     /** Whether the layer with this full name has an adapter. */
     public boolean adapts(String module) {
         return targets.stream().anyMatch(target -> matches(target, module));
+    }
+
+    /** Returns the number of decoder layers below the lowest adapted one. They need no backward pass. */
+    public int frozenLayers(int layers) {
+        return (int) IntStream.range(0, layers)
+                .takeWhile(layer -> ALL_MODULES.stream().noneMatch(name -> adapts(module(layer, name))))
+                .count();
     }
 
     /** The factor of {@code B A}. */
