@@ -15,8 +15,9 @@ import org.steelworks.core.spec.RunSpec;
  * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
  *
  * @param method the method that the user requested
+ * @param choosesLayers false if the user has set the adapter's layers or the run's length
  */
-record FinetuneRule(Model model, Data data, Method method) {
+record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers) {
     /** The fraction of the time budget for answering held-out prompts, once before and once after training. */
     static final double EVAL_TIME_FRACTION = 0.03;
 
@@ -28,10 +29,16 @@ record FinetuneRule(Model model, Data data, Method method) {
     /** Above this token count, an adapter's capacity limits learning. */
     private static final double MAX_LORA_TOKENS = 20e6;
 
+    /** Above this token count, all layers get an adapter. */
+    private static final double MAX_UPPER_LAYER_TOKENS = 1e6;
+
     /** The target length of a packed sequence. Longer sequences waste compute on masked attention between examples. */
     private static final int PACKED_TOKENS = 512;
 
     private static final int MICRO_BATCH_TOKENS = 1024;
+
+    /** With fewer tokens, a CPU worker spends much of a pass on reading the weights. */
+    private static final int MIN_WORKER_TOKENS = 128;
 
     /** GPUs need large micro-batches to amortize the kernel launch overhead. */
     private static final int GPU_MICRO_BATCH_TOKENS = 8192;
@@ -93,9 +100,25 @@ record FinetuneRule(Model model, Data data, Method method) {
      * The settings that determine a step's time and memory.
      *
      * @param rows sequences per step
+     * @param upperLayersOnly whether the adapter leaves out the lower half of the layers
      */
     record StepConfig(
-            boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
+            boolean lora,
+            int length,
+            int rows,
+            int microBatch,
+            boolean packed,
+            boolean activationCheckpointing,
+            boolean upperLayersOnly) {
+        StepConfig(
+                boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
+            this(lora, length, rows, microBatch, packed, activationCheckpointing, false);
+        }
+
+        StepConfig inUpperLayers() {
+            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true);
+        }
+
         /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
         StepConfig withBatchOf(RunSpec.Training run) {
             return new StepConfig(
@@ -104,7 +127,8 @@ record FinetuneRule(Model model, Data data, Method method) {
                     run.train().globalBatch(),
                     run.train().microBatch(),
                     packed,
-                    activationCheckpointing);
+                    activationCheckpointing,
+                    upperLayersOnly);
         }
     }
 
@@ -117,6 +141,11 @@ record FinetuneRule(Model model, Data data, Method method) {
 
         /** Returns the number of GPUs available for data parallelism, or 0 for CPU training. */
         int gpus();
+
+        /** Returns the number of workers among which a packed LoRA batch may be split on this machine's CPU. */
+        default int cpuWorkers() {
+            return 1;
+        }
     }
 
     /**
@@ -153,6 +182,9 @@ record FinetuneRule(Model model, Data data, Method method) {
             methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
         }
         shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
+        if (shape.lora() && gainsFromCheaperSteps(totalExamples)) {
+            shape = shape.inUpperLayers();
+        }
         double secondsPerStep = machine.stepSeconds(shape);
         long maxSteps = maxSteps(shape);
         long usefulSteps = Math.min(FinetuneDefaults.MIN_STEPS, maxSteps);
@@ -185,6 +217,14 @@ record FinetuneRule(Model model, Data data, Method method) {
                 learningRate(shape.lora()),
                 reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep),
                 warnings);
+    }
+
+    /** A short run that cannot read all its data learns more from further examples than from adapting lower layers. */
+    private boolean gainsFromCheaperSteps(double totalExamples) {
+        return choosesLayers
+                && (data.kind() == RunKind.SFT || data.kind() == RunKind.DPO)
+                && totalExamples < data.examples()
+                && totalExamples * meanLength() <= MAX_UPPER_LAYER_TOKENS;
     }
 
     /** Returns the step count at the epoch limit. */
@@ -322,6 +362,19 @@ record FinetuneRule(Model model, Data data, Method method) {
         Stream<StepConfig> preferredShapes = machine.gpus() == 0
                 ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
                 : gpuShapes(singleRow, machine.gpus());
+        if (lora
+                && singleRow.packed()
+                && machine.cpuWorkers() > 1
+                && batchSize > 1
+                && batchSize * meanLength() >= machine.cpuWorkers() * MIN_WORKER_TOKENS) {
+            StepConfig share = shape(true, batchSize / machine.cpuWorkers(), MICRO_BATCH_TOKENS, false);
+            StepConfig split = new StepConfig(
+                    true, share.length(), share.rows() * machine.cpuWorkers(), share.microBatch(), true, false);
+            // If long examples set the row length, a second row would halve the number of steps.
+            if (examples(split) <= 1.5 * batchSize) {
+                preferredShapes = Stream.concat(Stream.of(split), preferredShapes);
+            }
+        }
         if (hasLongPrefix()) {
             preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
         }
@@ -422,6 +475,9 @@ record FinetuneRule(Model model, Data data, Method method) {
         List<String> lines = new ArrayList<>();
         lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + FinetuneDefaults.RANK : "full training")
                 + ", because " + methodChoice.reason());
+        if (shape.upperLayersOnly()) {
+            lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
+        }
         lines.add(format(
                 "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),

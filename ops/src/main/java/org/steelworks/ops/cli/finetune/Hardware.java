@@ -55,7 +55,8 @@ record Hardware(
         // the workers of a machine share the starting weights
         return NODE_BYTES
                 + plan.reference()
-                + Math.min(workerCount, maxWorkersPerMachine) * (plan.total() - plan.reference());
+                + (local ? workerCount : Math.min(workerCount, maxWorkersPerMachine))
+                        * (plan.total() - plan.reference());
     }
 
     /** Returns the memory shortage of a run with {@code workerCount} workers, or empty if it fits. */

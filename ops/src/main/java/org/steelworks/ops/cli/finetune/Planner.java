@@ -99,6 +99,7 @@ final class Planner implements FinetuneRule.Machine {
     private Hardware hardware;
     private RunKind kind;
     private int layers;
+    private int cpuWorkers = 1;
 
     /** The time that the starting model took to answer. The exported model will take about as long. */
     private double answerSeconds;
@@ -565,14 +566,22 @@ final class Planner implements FinetuneRule.Machine {
         if (local) {
             draft = draft.with("cluster.threads_per_worker", threads);
         }
-        return new FinetuneRule(modelInfo, data, request.method());
+        // LoRA workers share the frozen weights, and wait for each other once per step instead of once per operation.
+        boolean userSetsLayout = overrides.stream().anyMatch(setting -> setting.startsWith("cluster"))
+                || Stream.of("cluster", "train.global_batch", "train.micro_batch", "train.accumulate")
+                        .anyMatch(request::sets);
+        cpuWorkers = local && !hardware.hasGpus() && threads % 2 == 0 && !userSetsLayout ? 2 : 1;
+        boolean choosesLayers = !request.setsLength() && !request.sets("lora.targets") && !request.sets("lora.layers");
+        return new FinetuneRule(modelInfo, data, request.method(), choosesLayers);
     }
 
     /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
     private RecipeDraft draftForShape(FinetuneRule.StepConfig shape) {
         int microBatches = shape.rows() / shape.microBatch();
         // a cluster may get more workers later
-        int workers = local ? Math.min(microBatches, Integer.highestOneBit(hardware.workers())) : microBatches;
+        int localWorkers =
+                Math.max(Integer.highestOneBit(hardware.workers()), shape.lora() && shape.packed() ? cpuWorkers : 1);
+        int workers = local ? Math.min(microBatches, localWorkers) : microBatches;
         while (workers > 1 && shortageOf(draftForShape(shape, workers)).isPresent()) {
             workers /= 2;
         }
@@ -594,6 +603,13 @@ final class Planner implements FinetuneRule.Machine {
                     .with("lora.rank", FinetuneDefaults.RANK)
                     .with("lora.alpha", FinetuneDefaults.ALPHA)
                     .with("lora.targets", "all-linear");
+        }
+        if (cpuWorkers > 1) {
+            draftForShape = draftForShape.with(
+                    "cluster.threads_per_worker", Runtime.getRuntime().availableProcessors() / workers);
+        }
+        if (shape.upperLayersOnly()) {
+            draftForShape = draftForShape.with("lora.layers", (layers + 1) / 2);
         }
         int microBatches = shape.rows() / shape.microBatch();
         return draftForShape
@@ -617,7 +633,7 @@ final class Planner implements FinetuneRule.Machine {
                         : GpuStepTimeEstimate.stepSeconds(run, workload, workers);
             }
             if (local) {
-                return measureStepSeconds(run, workload, 1);
+                return measureStepSeconds(run, workload, workers);
             }
             if (!DeviceFingerprint.hasNativeBf16(Placement.HOST)) {
                 // This CPU has no native bf16, so measure in fp32 to avoid timing an emulation.
@@ -638,7 +654,7 @@ final class Planner implements FinetuneRule.Machine {
 
     private int workers(RunSpec.Training run) {
         return Math.min(
-                hardware.workers(),
+                Math.max(cpuWorkers, hardware.workers()),
                 Math.min(run.cluster().maxWorkers(), run.train().leaves()));
     }
 
@@ -656,6 +672,11 @@ final class Planner implements FinetuneRule.Machine {
             });
         }
         return hardware.shortage(run, workers(run));
+    }
+
+    @Override
+    public int cpuWorkers() {
+        return cpuWorkers;
     }
 
     @Override

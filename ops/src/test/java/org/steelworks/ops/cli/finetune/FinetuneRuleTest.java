@@ -20,7 +20,11 @@ class FinetuneRuleTest {
     private static final long GIB = 1L << 30;
 
     /** Trains 200 tokens per second. Full training needs 8 GiB, and LoRA 2 GiB. */
-    private record Laptop(long memoryBytes) implements FinetuneRule.Machine {
+    private record Laptop(long memoryBytes, int cpuWorkers) implements FinetuneRule.Machine {
+        Laptop(long memoryBytes) {
+            this(memoryBytes, 1);
+        }
+
         @Override
         public double stepSeconds(FinetuneRule.StepConfig stepConfig) {
             return stepConfig.rows() * stepConfig.length() / 200.0;
@@ -39,7 +43,7 @@ class FinetuneRuleTest {
 
     private static FinetuneRule rule(FinetuneRule.Model model, long examples, List<Integer> lengths) {
         return new FinetuneRule(
-                model, new FinetuneRule.Data(RunKind.SFT, examples, 200, lengths, 30), FinetuneRule.Method.AUTO);
+                model, new FinetuneRule.Data(RunKind.SFT, examples, 200, lengths, 30), FinetuneRule.Method.AUTO, true);
     }
 
     @ParameterizedTest
@@ -76,11 +80,29 @@ class FinetuneRuleTest {
             int rowLimit, int gpus, int microBatch, boolean checkpointing) {
         FinetuneRule.Data data = new FinetuneRule.Data(RunKind.SFT, 5000, 200, Collections.nCopies(5000, 630), 5, 600);
 
-        FinetuneRule.Choice choice =
-                new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA).choose(new RowLimit(rowLimit, gpus), 600, 20);
+        FinetuneRule.Choice choice = new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA, false)
+                .choose(new RowLimit(rowLimit, gpus), 600, 20);
 
         assertThat(choice.shape())
                 .isEqualTo(new FinetuneRule.StepConfig(true, 630, 16, microBatch, false, checkpointing));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, 600, true", "500, 600, false", "1000000, 36000, false"})
+    void shouldFreezeTheLowerLayersOnlyInAShortRunWithUnreadData(long examples, double seconds, boolean upperOnly) {
+        FinetuneRule.Choice choice = rule(SMALL, examples, List.of(40)).choose(new Laptop(16 * GIB), seconds, 20);
+
+        assertThat(choice.shape().upperLayersOnly()).isEqualTo(upperOnly);
+    }
+
+    @Test
+    void shouldGiveEachCpuWorkerAMicroBatchOfTheSameStep() {
+        FinetuneRule.StepConfig shape = rule(SMALL, 10_000, List.of(40))
+                .choose(new Laptop(16 * GIB, 2), 600, 20)
+                .shape();
+
+        // 8 examples, in two rows with room for 4.5 each
+        assertThat(List.of(shape.rows(), shape.microBatch(), shape.length())).containsExactly(2, 1, 184);
     }
 
     @Test
