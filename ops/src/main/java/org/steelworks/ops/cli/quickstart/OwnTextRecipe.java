@@ -13,7 +13,7 @@ import org.steelworks.ops.cli.train.RecipeSteps;
 
 /** Writes the recipe of a quickstart on the user's text. It is an ordinary recipe with relative paths. */
 final class OwnTextRecipe {
-    /** The number of leaves per step. */
+    /** The maximum number of leaves per step. */
     static final int LEAVES = 8;
 
     /** The folder with the shards of the held-out text. */
@@ -39,9 +39,14 @@ final class OwnTextRecipe {
         return textTokens / DEFAULT_SEQUENCE >= MIN_BLOCKS ? DEFAULT_SEQUENCE : SHORT_SEQUENCE;
     }
 
-    /** Returns a vocabulary size at which each token occurs often enough in a text of the given size. */
-    static int vocabSize(long textBytes) {
-        long target = Math.round(2.5 * Math.sqrt(textBytes) / 100) * 100;
+    /**
+     * Returns a vocabulary size at which each token occurs often enough in a text of the given size. A short run gets
+     * a smaller one, because its small model would spend most of the time in the head.
+     *
+     * @param cpuSeconds the time budget of all workers together; infinite on a GPU
+     */
+    static int vocabSize(long textBytes, double cpuSeconds) {
+        long target = Math.round(Math.min(2.5 * Math.sqrt(textBytes), 130 * Math.sqrt(cpuSeconds)) / 100) * 100;
         return (int) Math.max(400, Math.min(16_000, target));
     }
 
@@ -108,6 +113,15 @@ final class OwnTextRecipe {
                         PRETRAINED_BATCH));
     }
 
+    /** Merges small leaves, which are inefficient, as long as the workers keep equal shares. */
+    private static int leaves(ModelChoice choice, int workers) {
+        int leaves = LEAVES;
+        while (leaves / 2 % workers == 0 && LEAVES * choice.microBatch() / leaves < ModelChoice.MAX_MICRO_BATCH) {
+            leaves /= 2;
+        }
+        return leaves;
+    }
+
     private static String text(
             ModelSpec model,
             ModelChoice choice,
@@ -116,7 +130,8 @@ final class OwnTextRecipe {
             boolean hasValidationSet,
             QuickstartDevice device) {
         // wider models need lower learning rates
-        double learningRate = 3e-3 * 128 / model.hiddenSize();
+        double learningRate = 6e-3 * Math.sqrt(128.0 / model.hiddenSize());
+        int leaves = leaves(choice, workers);
         long interval = Math.max(10, choice.steps() / VALIDATIONS);
         return String.format(
                 Locale.ROOT,
@@ -135,27 +150,27 @@ final class OwnTextRecipe {
                   steps: %d                    # when you change it, change the schedule's decay_steps too
                   global_batch: %d
                   micro_batch: %d              # %d leaves: up to %d workers have work
-                  optimizer: {lr: %.1e, grad_clip: 1.0}
-                  schedule: {name: wsd, warmup_steps: %d, decay_steps: %d, min_lr: %.1e}
+                  optimizer: {name: muon, lr: %.1e, grad_clip: 1.0}
+                  schedule: {name: wsd, warmup_steps: %d, decay_steps: %d, decay_fraction: 0.6, min_lr: %.1e}
                   %s
                   seed: %d
                   ignore_index: %d             # the tokenizer's padding token
                   validate_every: %d
                 checkpoint: {every_steps: %d, keep: %d}
-                cluster: {workers: {min: 1, max: %d}, threads_per_worker: 1}
+                cluster: {workers: {min: 1, max: %d}, threads_per_worker: 1, replicas: 1}
                 """,
                 hasValidationSet ? "{path: " + HELD_OUT + "}" : "",
                 choice.sequenceLength(),
                 choice.sequenceLength() + 1,
                 choice.steps(),
                 LEAVES * choice.microBatch(),
-                choice.microBatch(),
-                LEAVES,
-                LEAVES,
+                LEAVES * choice.microBatch() / leaves,
+                leaves,
+                leaves,
                 learningRate,
                 Math.max(5, Math.min(100, choice.steps() / 20)),
                 choice.steps(),
-                learningRate / 10,
+                learningRate / 50,
                 device.recipeKeys(),
                 seed,
                 model.vocabSize() - 3,

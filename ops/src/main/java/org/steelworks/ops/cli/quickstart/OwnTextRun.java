@@ -255,7 +255,10 @@ public final class OwnTextRun {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        int vocabularySize = OwnTextRecipe.vocabSize(bytes);
+        double cpuSeconds = device.equals(QuickstartDevice.CPU)
+                ? (double) spec.time().toSeconds() * spec.workers()
+                : Double.POSITIVE_INFINITY;
+        int vocabularySize = OwnTextRecipe.vocabSize(bytes, cpuSeconds);
         TokenizerTraining.Outcome outcome = TokenizerTraining.run(
                 new TokenizerTraining.Spec(
                         documents,
