@@ -95,9 +95,13 @@ public final class GradientMean implements SumArithmetic {
         double sum = priorSumOfSquares;
         for (int from = 0; from < bytes; from += PART_ELEMENTS * Float.BYTES) {
             int elements = Math.min(PART_ELEMENTS, (bytes - from) / Float.BYTES);
-            sum += noAddend
-                    ? meanOfPart(to + from, first + from, elements)
-                    : meanOfPart(to + from, first + from, second + from, elements);
+            if (!noAddend) {
+                sum += meanOfPart(to + from, first + from, second + from, elements);
+            } else if (divisor == 1 && to == first) {
+                sum += squaresOfPart(first + from, elements);
+            } else {
+                sum += meanOfPart(to + from, first + from, elements);
+            }
         }
         keepReachable(destination, x, addend);
         return sum;
@@ -174,6 +178,26 @@ public final class GradientMean implements SumArithmetic {
             float v = quotient(UnsafeApi.getFloat(x + offset));
             UnsafeApi.putFloat(to + offset, v);
             s0 = plusSquare(s0, v);
+        }
+        return s0 + s2 + (s1 + s3);
+    }
+
+    /** The variant for a single leaf, whose gradient is its own mean and need not be written. */
+    private static double squaresOfPart(long x, int elements) {
+        double s0 = 0;
+        double s1 = 0;
+        double s2 = 0;
+        double s3 = 0;
+        int i = 0;
+        for (; i <= elements - LANES; i += LANES) {
+            long address = x + (long) i * Float.BYTES;
+            s0 = plusSquare(s0, UnsafeApi.getFloat(address));
+            s1 = plusSquare(s1, UnsafeApi.getFloat(address + 4));
+            s2 = plusSquare(s2, UnsafeApi.getFloat(address + 8));
+            s3 = plusSquare(s3, UnsafeApi.getFloat(address + 12));
+        }
+        for (; i < elements; i++) {
+            s0 = plusSquare(s0, UnsafeApi.getFloat(x + (long) i * Float.BYTES));
         }
         return s0 + s2 + (s1 + s3);
     }

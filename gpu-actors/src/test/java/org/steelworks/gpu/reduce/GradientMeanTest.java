@@ -75,6 +75,10 @@ class GradientMeanTest {
         // Both sums are fp64 and differ only in summation order.
         assertThat(sumOfSquares / expected).isCloseTo(1, within(1e-12));
         assertThat(sumOfSquaresWithoutAddend / expectedWithoutAddend).isCloseTo(1, within(1e-12));
+        assertThat(new GradientMean(divisor).meanInto(x, x, GradientMean.NO_ADDEND, 0))
+                .as("in place")
+                .isEqualTo(sumOfSquaresWithoutAddend);
+        assertThat(x).isEqualTo(meanWithoutAddend);
     }
 
     @Test

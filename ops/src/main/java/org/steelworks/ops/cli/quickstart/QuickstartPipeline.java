@@ -34,6 +34,7 @@ import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;
 import org.steelworks.ops.node.wiring.TrainJob;
+import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.run.files.RunRecipes;
 
 /**
@@ -76,6 +77,7 @@ final class QuickstartPipeline {
     Path runOnNode(int port, Body body) throws Exception {
         LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port);
         console.onNodeStarting(options.dir());
+        CompilerDirectives.applyBesideWorkers();
         try (LocalNode node = LocalNode.start(options)) {
             console.println("Dashboard: " + node.url() + "   (token in " + node.tokenFile() + ")");
             return body.run(node);

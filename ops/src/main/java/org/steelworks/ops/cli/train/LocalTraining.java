@@ -29,6 +29,7 @@ import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.node.wiring.TrainJob;
+import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
@@ -160,6 +161,7 @@ public final class LocalTraining {
                 true,
                 TrainingSettings.withNewChapter(chapter.requested()));
         NodeLog.redirectTo(options.dir());
+        CompilerDirectives.applyBesideWorkers();
         try (LocalNode node = LocalNode.start(options);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());

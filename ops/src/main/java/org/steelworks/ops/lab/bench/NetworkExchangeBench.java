@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.steelworks.ops.lab.Lab;
+import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /**
@@ -54,7 +55,7 @@ public record NetworkExchangeBench(
     }
 
     private ExchangeBench.Sample runSteelworks(Lab lab, List<String> settings, Path folder) throws IOException {
-        List<String> flags = new ArrayList<>(WorkerJvm.compilerDirectiveFlags(folder.resolve("compiler.json")));
+        List<String> flags = new ArrayList<>(CompilerDirectives.flags(folder.resolve("compiler.json")));
         flags.addAll(settings);
         List<String> addresses = new ArrayList<>();
         for (int machine = 1; machine <= bench.members(); machine++) {

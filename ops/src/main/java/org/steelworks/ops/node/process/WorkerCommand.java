@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.OomScore;
 import org.steelworks.ops.platform.machine.WorkerJvm;
@@ -71,7 +72,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
     ChildProcess start() throws IOException {
         Files.createDirectories(log.getParent());
         List<String> command = new ArrayList<>(arguments);
-        command.addAll(1, WorkerJvm.compilerDirectiveFlags(log.resolveSibling("." + log.getFileName() + ".compiler")));
+        command.addAll(1, CompilerDirectives.flags(log.resolveSibling("." + log.getFileName() + ".compiler")));
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(environment);
         builder.redirectErrorStream(true);

@@ -1,12 +1,9 @@
 package org.steelworks.ops.platform.machine;
 
-import java.io.IOException;
-import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +15,12 @@ public final class WorkerJvm {
     public static final String CDS_ARCHIVE_PROPERTY = "steel.classes";
 
     private static final int YOUNG_MB = 16;
+
+    /**
+     * How long an idle OpenMP thread spins. The default of several milliseconds keeps the gradient reduction off its
+     * core, and makes training many times slower while another program runs. The launcher has the same value.
+     */
+    private static final String OPENMP_SPINS = "10000";
 
     private WorkerJvm() {}
 
@@ -60,21 +63,6 @@ public final class WorkerJvm {
         return flags;
     }
 
-    /**
-     * Writes a worker's JIT compiler directives, and returns the flags that load them. They are only an optimization,
-     * so a write error yields no flags.
-     *
-     * @param file must be unique to the process, because a JVM fails to start with a partially written file
-     */
-    public static List<String> compilerDirectiveFlags(Path file) {
-        try (InputStream text = WorkerJvm.class.getResourceAsStream("worker-compiler.json")) {
-            Files.copy(text, file, StandardCopyOption.REPLACE_EXISTING);
-            return List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:CompilerDirectivesFile=" + file);
-        } catch (IOException e) {
-            return List.of();
-        }
-    }
-
     /** Flags that load the CDS archive, and silently ignore a missing or incompatible one. */
     public static List<String> cdsFlags() {
         String archive = System.getProperty(CDS_ARCHIVE_PROPERTY, "");
@@ -113,6 +101,7 @@ public final class WorkerJvm {
     public static Map<String, String> environment(int threads) {
         Map<String, String> environment = new LinkedHashMap<>(threads(threads));
         environment.putAll(mallocEnvironment());
+        environment.put("GOMP_SPINCOUNT", System.getenv().getOrDefault("GOMP_SPINCOUNT", OPENMP_SPINS));
         environment.put("CUBLAS_WORKSPACE_CONFIG", ":4096:8");
         environment.put("NVIDIA_TF32_OVERRIDE", "0");
         environment.put("DJL_OFFLINE", "true");

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.steelworks.checkpoint.bucket.BucketGroupReader;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.format.StatePart;
@@ -129,8 +130,6 @@ public final class RunStateSource implements StateSource {
     }
 
     private static void zero(ByteBuffer bytes) {
-        for (int i = 0; i < bytes.limit(); i++) {
-            bytes.put(i, (byte) 0);
-        }
+        new UnsafeBuffer(bytes).setMemory(0, bytes.limit(), (byte) 0);
     }
 }
