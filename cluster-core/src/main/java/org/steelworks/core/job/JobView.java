@@ -53,6 +53,11 @@ public record JobView(
         return cause.english();
     }
 
+    /** The figure to show instead of the loss, or null. */
+    public LeadingMetric leading() {
+        return training == null ? null : training.leading();
+    }
+
     /** See {@link RunKind#trains}. */
     public boolean trains() {
         return RunKind.ofJob(kind).trains();
@@ -75,11 +80,12 @@ public record JobView(
     public record Cleaning(long bytesDone, long bytesTotal, long documents, long kept, int nodes, Double secondsLeft) {}
 
     /**
-     * The workers of a training job.
+     * The workers and the last step of a training job.
      *
      * @param members the workers of the newest generation that are still in the run
      * @param device {@code cpu} or {@code cuda}
      * @param stepGeneration the generation that computed the last stable step
+     * @param leading null before the first step, and if the run leads with its loss
      */
-    public record Training(List<String> members, String device, long stepGeneration) {}
+    public record Training(List<String> members, String device, long stepGeneration, LeadingMetric leading) {}
 }

@@ -165,6 +165,12 @@ final class JobWatch {
                 unitProgress == null ? null : unitProgress.preprocessingStats(),
                 job.owner(),
                 journalled == null ? 0 : journalled.lostSteps(),
-                group == null ? null : new JobView.Training(group.members(), group.device(), stepGeneration));
+                group == null
+                        ? null
+                        : new JobView.Training(
+                                group.members(),
+                                group.device(),
+                                stepGeneration,
+                                progress == null ? null : progress.leading()));
     }
 }

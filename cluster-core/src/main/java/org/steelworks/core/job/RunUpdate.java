@@ -8,8 +8,15 @@ import org.steelworks.core.reason.Reason;
  * final, and the scheduler then stops the run's actor.
  */
 public sealed interface RunUpdate {
-    /** Training progress as of a stable step. */
-    record Progress(long step, long steps, double loss, double tokensPerSecond, long generation, int workers)
+    /** Training progress as of a stable step. {@code leading} is null if the run leads with its loss. */
+    record Progress(
+            long step,
+            long steps,
+            double loss,
+            double tokensPerSecond,
+            long generation,
+            int workers,
+            LeadingMetric leading)
             implements RunUpdate {}
 
     /**

@@ -368,7 +368,8 @@ final class RunDriver implements CoordinatorPort {
                 progress.loss(),
                 progress.tokensPerSecond(),
                 progress.generation(),
-                progress.workers()));
+                progress.workers(),
+                progress.leading()));
         stateMachine.onRecorded(progress.step(), nowNs());
         journalWhenRecorded();
     }

@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.job.LeadingMetric;
+
 /**
  * The metrics of a run's newest durable step.
  *
@@ -8,6 +10,7 @@ package org.steelworks.core.run;
  * @param tokensPerSecond the total throughput of all workers
  * @param workers the number of members in the generation
  * @param generation the generation's number
+ * @param leading null if the run leads with its loss
  */
 public record RunProgress(
         long step,
@@ -16,4 +19,5 @@ public record RunProgress(
         double gradNorm,
         double tokensPerSecond,
         int workers,
-        long generation) {}
+        long generation,
+        LeadingMetric leading) {}

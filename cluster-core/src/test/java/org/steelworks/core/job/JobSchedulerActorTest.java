@@ -206,7 +206,7 @@ class JobSchedulerActorTest {
         assertThat(run.recipe().training().data().train().get(0).path())
                 .isEqualTo(folder.resolve("shards").toString());
 
-        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         JobView running = awaitState(JobState.RUNNING);
         assertThat(running.step()).isEqualTo(3);
         assertThat(running.loss()).isEqualTo(5.5);
@@ -280,7 +280,7 @@ class JobSchedulerActorTest {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
         RunRequest run = awaitLaunch();
-        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
+        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
 
         scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
@@ -318,7 +318,7 @@ class JobSchedulerActorTest {
 
         scheduler.tell(new JobScheduler.WorkersCounted(2));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(2));
-        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
         scheduler.tell(new JobScheduler.WorkersCounted(3));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(3));
@@ -365,7 +365,7 @@ class JobSchedulerActorTest {
         startScheduler();
         RunRequest second = awaitLaunch();
         assertThat(second.newChapter()).as("no step has been recorded yet").isTrue();
-        second.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
+        second.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         startScheduler();
@@ -377,7 +377,7 @@ class JobSchedulerActorTest {
         submit("key-1", RECIPE + "cluster: {workers: {min: 1, max: 3}}\n", null);
         scheduler.tell(new JobScheduler.WorkersCounted(3));
         RunRequest run = awaitLaunch();
-        run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3));
+        run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3, null));
         awaitState(JobState.RUNNING);
 
         run.replyTo().tell(new RunUpdate.Regrouped(5, List.of("a/w0", "b/w0"), "cpu"));
@@ -407,7 +407,7 @@ class JobSchedulerActorTest {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
         RunRequest run = awaitLaunch();
-        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1));
+        run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
 
         scheduler.tell(new JobScheduler.Suspend(answers.getRef()));
@@ -458,7 +458,7 @@ class JobSchedulerActorTest {
     void shouldRelaunchJobsWithAHigherFencingTokenAfterARestart() {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
 
         kit.shutdownTestKit();
@@ -499,7 +499,7 @@ class JobSchedulerActorTest {
     void shouldFailAJobThatKeepsCrashingWithoutProgress() {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(1));
-        awaitLaunch().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1));
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
         for (int i = 0; i < 4; i++) {
             if (i > 0) {
@@ -545,7 +545,7 @@ class JobSchedulerActorTest {
     void shouldHoldAnInterruptedJobAndResumeItWithRevisedWorkersAndFolder() {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.WorkersCounted(2));
-        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2));
+        awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         holdInterruptedJobs = true;

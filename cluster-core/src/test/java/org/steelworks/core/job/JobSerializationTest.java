@@ -131,7 +131,7 @@ class JobSerializationTest {
                 new JobView.Cleaning(1, 2, 3, 4, 5, 6.5),
                 null,
                 7,
-                new JobView.Training(List.of("n/w0"), "cpu", 1));
+                new JobView.Training(List.of("n/w0"), "cpu", 1, null));
         kit.serializationTestKit()
                 .verifySerialization(
                         new JobScheduler.Submit(null, "kind: x", "r.yaml", "/f", null, null, 0, null, replyTo), true);

@@ -147,7 +147,7 @@ class JobStartsActorTest {
     @Test
     void shouldResetTheInterruptionCountAfterATrainingStep() {
         interruptStarts(2);
-        report(awaitLaunch(), new RunUpdate.Progress(1, 20, 2.5, 100, 1, 2));
+        report(awaitLaunch(), new RunUpdate.Progress(1, 20, 2.5, 100, 1, 2, null));
         restartScheduler();
 
         interruptStarts(3);

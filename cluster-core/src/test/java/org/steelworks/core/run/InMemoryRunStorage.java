@@ -112,7 +112,8 @@ final class InMemoryRunStorage implements RunStorage {
                 100,
                 // After a coordinator restart, steps may be recorded before their generation is announced.
                 plan == null ? 0 : plan.generation().members().size(),
-                plan == null ? 0 : plan.generation().number());
+                plan == null ? 0 : plan.generation().number(),
+                null);
         synchronized (disk) {
             Runnable write = () -> {
                 decisions.forEach(d -> disk.ledger.put(d.step(), d));

@@ -46,11 +46,20 @@ final class ClusterTable {
                     text(job, "kind"),
                     text(job, "state"),
                     job.path("step").asLong() + "/" + job.path("steps").asLong(),
-                    number(job, "loss", "%.4f"),
+                    leadingMetric(job),
                     number(job, "tokens_per_second", "%,.0f"),
                     text(job, "reason"));
         }
         table.print(out);
+    }
+
+    /** The loss, or a named figure such as {@code reward=0.5000}. Scripts can still split the row at spaces. */
+    private static String leadingMetric(JsonNode job) {
+        JsonNode leading = job.path("leading_metric");
+        if (leading.isObject()) {
+            return text(leading, "name") + "=" + number(leading, "value", "%.4f");
+        }
+        return number(job, "loss", "%.4f");
     }
 
     /** Prints the API's token list. */

@@ -136,7 +136,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
                     progress.loss(),
                     progress.tokensPerSecond(),
                     progress.generation(),
-                    progress.workers()));
+                    progress.workers(),
+                    progress.leading()));
             if (waitReason.isEmpty()) {
                 scheduler.tell(new RunUpdate.Waiting(ReasonCode.REPLAYING_PARENT.of(
                         progress.step(), remainingStages.getLast().lastStep())));

@@ -7,12 +7,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
 import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.files.Eta;
 
 /** The sections that several pages show. Each has an id and is replaced as a whole when it changes. */
@@ -171,7 +173,7 @@ record Sections(Html html, Words words) {
                         "!" + words.translate("col.reason"),
                         words.translate("col.done"),
                         "#" + words.translate("col.left"),
-                        "#" + words.translate("col.loss"),
+                        "#" + words.translate("col.metric"),
                         "#" + words.translate("col.rate"),
                         "#" + words.translate("col.workers"),
                         "#" + words.translate("col.priority"),
@@ -188,13 +190,22 @@ record Sections(Html html, Words words) {
                     words.reason(job.cause()),
                     progressBar(job),
                     "#" + timeLeft(snapshot, job),
-                    "#" + Words.number(job.loss(), 4),
+                    "#" + leadingMetric(job),
                     "#" + Words.number(job.tokensPerSecond(), 0),
                     "#" + job.workers(),
                     "#" + job.priority(),
                     words.age(job.changedMs()));
         }
         jobTable.end();
+    }
+
+    private String leadingMetric(JobView job) {
+        if (job.loss() == null) {
+            return "–";
+        }
+        LeadingMetric metric =
+                Objects.requireNonNullElse(job.leading(), new LeadingMetric(MetricNames.LOSS, job.loss()));
+        return Words.number(metric.value(), 4) + new Html().element("div", words.metric(metric.name()), "class", "sub");
     }
 
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */

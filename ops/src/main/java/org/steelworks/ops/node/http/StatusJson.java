@@ -218,6 +218,11 @@ final class StatusJson {
                 .put("changed", time(job.changedMs()))
                 .put("owner", job.owner() == null ? null : job.owner().name());
         ReasonJson.put(node, job.cause());
+        if (job.leading() != null) {
+            node.putObject("leading_metric")
+                    .put("name", job.leading().name())
+                    .put("value", job.leading().value());
+        }
         if (job.cleaning() != null) {
             node.putObject("cleaning")
                     .put("bytes_done", job.cleaning().bytesDone())

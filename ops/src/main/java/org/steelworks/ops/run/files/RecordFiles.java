@@ -18,11 +18,13 @@ import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.RunStorage;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.ops.run.curves.MetricNames;
 
 /**
  * Writes a run's ledger, metrics and events. After a write error, such as a full disk, records stay in a bounded queue
@@ -273,7 +275,15 @@ final class RecordFiles implements Closeable {
                 decision.gradNorm(),
                 lines.tokensPerSecond(step.seconds()),
                 step.workers(),
-                step.generation());
+                step.generation(),
+                leadingMetric(line));
+    }
+
+    private static LeadingMetric leadingMetric(ObjectNode line) {
+        String name = MetricNames.leading(line::hasNonNull);
+        return name.equals(MetricNames.LOSS)
+                ? null
+                : new LeadingMetric(name, line.get(name).doubleValue());
     }
 
     /** The outcome for a caller that waits for {@code step}, or null if the step is not durable yet. */

@@ -108,11 +108,19 @@ public final class RunLog implements Consumer<RunObservation> {
     }
 
     static String step(Instant time, RunProgress step) {
+        String leading = step.leading() == null
+                ? ""
+                : String.format(
+                        Locale.ROOT,
+                        "  %s %.4f",
+                        step.leading().name(),
+                        step.leading().value());
         return linePrefix(time, "step")
                 .append(String.format(
                         Locale.ROOT,
-                        "  step %d  loss %.5f  lr %.3e  grad %.4f  %.0f tok/s  %d workers",
+                        "  step %d%s  loss %.5f  lr %.3e  grad %.4f  %.0f tok/s  %d workers",
                         step.step(),
+                        leading,
                         step.loss(),
                         step.learningRate(),
                         step.gradNorm(),

@@ -138,7 +138,7 @@ class DashboardBrowserTest {
     }
 
     private void populateBoard() {
-        run.replyTo().tell(new RunUpdate.Progress(120, 200, 2.23, 2412, 2, 3));
+        run.replyTo().tell(new RunUpdate.Progress(120, 200, 2.23, 2412, 2, 3, null));
         server.board.tell(new StatusBoard.MembersChanged(new ClusterView(List.of(
                 new ClusterView.Member(
                         "pekko://steel@127.0.0.1:7601", "node-1", List.of("control", "data", "gpu"), "up", true),
@@ -316,7 +316,7 @@ class DashboardBrowserTest {
         page.setViewportSize(1280, 900);
 
         appendMetrics(run, 121);
-        run.replyTo().tell(new RunUpdate.Progress(121, 200, 2.2, 2412, 2, 3));
+        run.replyTo().tell(new RunUpdate.Progress(121, 200, 2.2, 2412, 2, 3, null));
         assertThat(page.locator("#chart-loss tbody tr").first())
                 .containsText("121", new LocatorAssertions.ContainsTextOptions().setTimeout(MAX_UPDATE_LATENCY_MS));
         assertThat(page.locator("#chart-loss details")).hasAttribute("open", "");

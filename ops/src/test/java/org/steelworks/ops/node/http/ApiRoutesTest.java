@@ -93,7 +93,7 @@ class ApiRoutesTest {
 
         server.scheduler.tell(new JobScheduler.WorkersCounted(1));
         RunRequest run = server.nextRun();
-        run.replyTo().tell(new RunUpdate.Progress(5, 200, 4.25, 900, 1, 1));
+        run.replyTo().tell(new RunUpdate.Progress(5, 200, 4.25, 900, 1, 1, null));
         awaitState("running");
         assertThat(json(server.get("/api/v1/jobs/pretrain-0001")).path("loss").asDouble())
                 .isEqualTo(4.25);

@@ -48,7 +48,7 @@ class StatusJsonTest {
             new JobView.Cleaning(8, 9, 10, 11, 12, null),
             new JobOwner("ada", 1, 2, "0123456789ab", true),
             13,
-            new JobView.Training(List.of(), "cpu", 14));
+            new JobView.Training(List.of(), "cpu", 14, null));
     private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",

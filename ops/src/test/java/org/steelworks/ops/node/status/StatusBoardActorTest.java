@@ -207,7 +207,7 @@ class StatusBoardActorTest {
                 null,
                 null,
                 0,
-                new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2))));
+                new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2, null))));
 
         assertThat(snapshot().workers())
                 .map(worker -> worker.state() + " " + worker.generation() + " " + worker.step() + " " + worker.device())

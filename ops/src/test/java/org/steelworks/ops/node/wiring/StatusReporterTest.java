@@ -126,7 +126,7 @@ class StatusReporterTest {
                     TrainSpec.Device.CPU));
         }
         RunId run = new RunId("r");
-        reporter.run(new RunObservation.StepRecorded(run, new RunProgress(10, 0, 0, 0, 0, 1, 1)));
+        reporter.run(new RunObservation.StepRecorded(run, new RunProgress(10, 0, 0, 0, 0, 1, 1, null)));
         now[0] += 2_500;
         reporter.run(new RunObservation.EventLogged(
                 run, clock.instant(), RunNotice.of(RunNotice.Type.CHECKPOINT, 1, "", 10, "complete")));

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.files;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
@@ -30,7 +32,7 @@ class RunLogTest {
     private final Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
 
     private static RunObservation stepRecorded(long step) {
-        return new RunObservation.StepRecorded(RUN, new RunProgress(step, 2.5, 1e-3, 0.75, 900, 2, 1));
+        return new RunObservation.StepRecorded(RUN, new RunProgress(step, 2.5, 1e-3, 0.75, 900, 2, 1, null));
     }
 
     private static RunObservation eventLogged(RunNotice.Type type, String worker, String reason, double seconds) {
@@ -101,5 +103,12 @@ class RunLogTest {
         assertEquals(
                 STEP_3 + "2026-03-01T10:00:00Z  ended              generation 2  step 5  done\n",
                 Files.readString(missingDir.resolve(RunLog.FILE)));
+    }
+
+    @Test
+    void shouldLogTheLeadingMetricBeforeTheLoss() {
+        RunProgress step = new RunProgress(3, 0, 1e-3, 0.75, 900, 2, 1, new LeadingMetric("reward", 0.625));
+
+        assertThat(RunLog.step(Instant.EPOCH, step)).contains("step 3  reward 0.6250  loss 0.00000");
     }
 }
