@@ -16,6 +16,7 @@ final class Redaction {
     private static final List<Pattern> SECRET_PATTERNS = List.of(
             Pattern.compile("(\\b)steel_[A-Za-z0-9_-]{16,}"),
             Pattern.compile("(?i)(bearer\\s+)[!-~]{8,}"),
+            Pattern.compile("(hooks\\.slack\\.com/|/open-apis/bot/v2/hook/|--notify[= ](?=\\S*://))[^\\s\"'\\\\]+"),
             Pattern.compile("((?:Credential|Signature)=)[\\w%/+-]{8,}"),
             Pattern.compile("(://[^/\\s:@]*:)[^/\\s@]+(?=@)"),
             Pattern.compile(

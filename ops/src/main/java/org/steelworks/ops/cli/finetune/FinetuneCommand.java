@@ -42,6 +42,7 @@ import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.cli.train.LocalTraining;
+import org.steelworks.ops.cli.train.NotifyOption;
 import org.steelworks.ops.cli.train.RecipeSteps;
 import org.steelworks.ops.cli.train.RunRecord;
 import org.steelworks.ops.cli.train.TimedTraining;
@@ -129,6 +130,9 @@ public final class FinetuneCommand implements Callable<Integer> {
     private LocalTraining training;
 
     @Mixin
+    private NotifyOption notify;
+
+    @Mixin
     private DeviceChoice device;
 
     /** These options are forwarded to {@code steel submit}. */
@@ -137,8 +141,17 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        DoubleSupplier clock = clockFrom(0);
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
+        if (!local && notify.isGiven()) {
+            throw new IllegalArgumentException(
+                    "--notify does not work with --cluster, because the command ends once the job is submitted:"
+                            + " remove it, and ask the administrator to add the URL to steel.notify.webhooks-file");
+        }
+        return notify.around(spec, out, training, () -> finetune(local));
+    }
+
+    private int finetune(boolean local) throws Exception {
+        DoubleSupplier clock = clockFrom(0);
         Optional<TrainSpec.Device> requestedDevice = device.requested(overrides);
         // a cluster that cannot be reached is reported before any work
         JsonNode status = local ? null : cluster.client().status();

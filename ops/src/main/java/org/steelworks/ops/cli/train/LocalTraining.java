@@ -31,6 +31,7 @@ import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
+import org.steelworks.ops.remote.webhook.Webhooks;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
@@ -62,7 +63,8 @@ public final class LocalTraining {
     @Mixin
     private NewChapterOption chapter;
 
-    private boolean succeeded;
+    private Webhooks webhooks = Webhooks.NONE;
+    private volatile Optional<JobView> lastJob = Optional.empty();
     private boolean announcedCpu;
 
     /** Returns the recipe overrides that the options imply. */
@@ -100,6 +102,7 @@ public final class LocalTraining {
     /** Trains until the run ends, while {@code timing} corrects its step count. */
     public int run(CommandSpec command, Recipe recipe, String name, Path folder, Optional<TimedTraining> timing)
             throws Exception {
+        lastJob = Optional.empty();
         // A command with --device has already printed which device it uses.
         if (!announcedCpu
                 && recipe.training().train().device() == TrainSpec.Device.CPU
@@ -162,7 +165,7 @@ public final class LocalTraining {
                 TrainingSettings.withNewChapter(chapter.requested()));
         NodeLog.redirectTo(options.dir());
         CompilerDirectives.applyBesideWorkers();
-        try (LocalNode node = LocalNode.start(options);
+        try (LocalNode node = LocalNode.start(options, webhooks);
                 StatusLine status = Invocation.of(command).status()) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
             ConsoleProgress progress = new ConsoleProgress(status);
@@ -247,11 +250,21 @@ public final class LocalTraining {
 
     /** Whether the last run finished all its steps. */
     public boolean succeeded() {
-        return succeeded;
+        return lastJob.filter(job -> job.state() == JobState.SUCCEEDED).isPresent();
+    }
+
+    /** The final state of the last run's job, or empty if it has not ended. */
+    Optional<JobView> lastJob() {
+        return lastJob;
+    }
+
+    /** Sends the alerts of later runs to these webhooks. */
+    void sendAlertsTo(Webhooks receivers) {
+        webhooks = receivers;
     }
 
     private int exitCode(CommandSpec command, JobView finalStatus) {
-        succeeded = finalStatus.state() == JobState.SUCCEEDED;
+        lastJob = Optional.of(finalStatus);
         if (finalStatus.state() == JobState.SUCCEEDED) {
             command.commandLine()
                     .getErr()

@@ -54,8 +54,15 @@ public final class TrainCommand implements Callable<Integer> {
     @Mixin
     private LocalTraining training;
 
+    @Mixin
+    private NotifyOption notify;
+
     @Override
     public Integer call() throws Exception {
+        return notify.around(spec, dir, training, this::train);
+    }
+
+    private int train() throws Exception {
         Path folder = dir.toAbsolutePath().normalize();
         if (Files.isRegularFile(recipe)) {
             new ConsoleMirror(spec).beforeTraining(recipe, setOverrides, folder, resume);

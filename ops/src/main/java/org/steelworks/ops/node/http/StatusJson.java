@@ -32,7 +32,7 @@ import org.steelworks.ops.run.files.ReasonJson;
  * The API's status replies: snake-case fields, lowercase states and ISO 8601 times. Objects with a reason
  * are built as trees, because {@link ReasonJson} adds a varying set of fields to them.
  */
-final class StatusJson {
+public final class StatusJson {
     private StatusJson() {}
 
     @SnakeCase
@@ -137,7 +137,7 @@ final class StatusJson {
         return run == null ? null : run.secondsLeft(job);
     }
 
-    private static ObjectNode alert(Alert alert) {
+    public static ObjectNode alert(Alert alert) {
         ObjectNode entry = Mappers.JSON
                 .createObjectNode()
                 .put("kind", alert.kind().key())
@@ -192,7 +192,7 @@ final class StatusJson {
                 Objects.toString(worker.lastFailure(), null));
     }
 
-    static ObjectNode job(JobView job) {
+    public static ObjectNode job(JobView job) {
         ObjectNode node = Mappers.JSON
                 .createObjectNode()
                 .put("id", job.id().value())

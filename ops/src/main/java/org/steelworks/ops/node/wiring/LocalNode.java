@@ -36,10 +36,12 @@ import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
+import org.steelworks.ops.node.notify.NotifySettings;
 import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.platform.child.TaskSettings;
+import org.steelworks.ops.remote.webhook.Webhooks;
 
 /**
  * A node with all components: media driver, cluster membership, job scheduler, worker slots, feed, API and dashboard.
@@ -87,6 +89,8 @@ public final class LocalNode implements AutoCloseable {
     private final SlotTracker slots;
     private final AtomicReference<Started> started;
     private final AtomicBoolean suspended = new AtomicBoolean();
+    /** The webhooks that close with this node. */
+    private volatile Webhooks ownWebhooks = Webhooks.NONE;
 
     /** The handles that the guardian publishes once startup is complete. */
     record Started(
@@ -116,10 +120,25 @@ public final class LocalNode implements AutoCloseable {
      */
     public static LocalNode start(Options options) {
         Config config = config(options);
+        Webhooks webhooks =
+                Webhooks.start(NotifySettings.webhooks(config), config.getString("steel.node.name"), LOG::warn);
+        try {
+            LocalNode node = start(options, webhooks);
+            node.ownWebhooks = webhooks;
+            return node;
+        } catch (RuntimeException e) {
+            webhooks.close();
+            throw e;
+        }
+    }
+
+    /** Like {@link #start(Options)}, with webhooks that the caller closes instead of those in the settings. */
+    public static LocalNode start(Options options, Webhooks webhooks) {
+        Config config = config(options);
         NodeSettings settings = NodeSettings.from(config);
         Deque<AutoCloseable> openResources = new ArrayDeque<>();
         try {
-            return start(options, config, settings, openResources);
+            return start(options, config, settings, webhooks, openResources);
         } catch (IOException e) {
             throw closeAfterFailure(
                     openResources,
@@ -142,7 +161,11 @@ public final class LocalNode implements AutoCloseable {
     }
 
     private static LocalNode start(
-            Options options, Config config, NodeSettings settings, Deque<AutoCloseable> openResources)
+            Options options,
+            Config config,
+            NodeSettings settings,
+            Webhooks webhooks,
+            Deque<AutoCloseable> openResources)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
         openResources.push(feed);
@@ -161,6 +184,7 @@ public final class LocalNode implements AutoCloseable {
                 new WorkerStreams(),
                 retainedWorkers,
                 slots,
+                webhooks,
                 new AtomicBoolean(options.deferResume()),
                 ready,
                 started);
@@ -284,5 +308,6 @@ public final class LocalNode implements AutoCloseable {
         node.close();
         retainedWorkers.close();
         feed.close();
+        ownWebhooks.close();
     }
 }

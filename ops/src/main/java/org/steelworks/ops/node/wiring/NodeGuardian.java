@@ -32,6 +32,7 @@ import org.steelworks.ops.node.metrics.JobMeters;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.metrics.PeerSuspicion;
 import org.steelworks.ops.node.metrics.RemoteTraffic;
+import org.steelworks.ops.node.notify.Notifier;
 import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerSettings;
 import org.steelworks.ops.node.process.WorkerStreams;
@@ -45,6 +46,7 @@ import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.platform.health.ActorHealth;
 import org.steelworks.ops.platform.version.ProductVersion;
 import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.webhook.Webhooks;
 import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
@@ -69,6 +71,7 @@ record NodeGuardian(
         WorkerStreams streams,
         RetainedWorkers retainedWorkers,
         SlotTracker slots,
+        Webhooks webhooks,
         AtomicBoolean deferResume,
         CompletableFuture<LocalNode.Started> ready,
         AtomicReference<LocalNode.Started> currentHandles) {
@@ -104,6 +107,11 @@ record NodeGuardian(
                         StatusBoard.create(clock, settings.name(), settings.dir())),
                 "status-board",
                 ActorHealth.props());
+        if (!webhooks.isEmpty()) {
+            context.spawn(
+                    Notifier.create(StatusBoard.source(board, system), webhooks, !options.deferResume(), clock),
+                    "notifier");
+        }
         ActorRef<BoardBroadcaster.Command> broadcaster = context.spawn(BoardBroadcaster.create(), "board-post");
         meters.peers(new PeerSuspicion(system));
         RemoteTraffic.ID.get(system).recordTo(meters);

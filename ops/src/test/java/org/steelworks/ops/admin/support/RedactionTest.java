@@ -21,6 +21,9 @@ class RedactionTest {
                 "AWS_SECRET_ACCESS_KEY=%s",
                 "aws_access_key_id = %s",
                 "AWS_SESSION_TOKEN=%s",
+                "https://hooks.slack.com/services/T0/B0/%s",
+                "https://open.feishu.cn/open-apis/bot/v2/hook/%s",
+                "steel train r.yaml --notify json:http://127.0.0.1/%s",
                 "-Daws.secretAccessKey=%s",
                 "SignedHeaders=host, Signature=%s",
                 "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\nmore"

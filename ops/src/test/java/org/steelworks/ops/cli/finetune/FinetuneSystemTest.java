@@ -26,10 +26,25 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.train.RecipeSteps;
 import org.steelworks.ops.cli.train.RunRecord;
+import org.steelworks.ops.remote.webhook.Receiver;
 
 class FinetuneSystemTest {
     @TempDir
     Path folder;
+
+    /** Runs a command with {@code --notify}, and asserts that it reports one success. */
+    private static CliRun runNotifying(Object... arguments) throws IOException {
+        try (Receiver receiver = new Receiver()) {
+            List<Object> command = new ArrayList<>(List.of(arguments));
+            command.add("--notify=" + receiver.url());
+            CliRun run = CliRun.of(command.toArray());
+            assertThat(receiver.events("job_ended"))
+                    .as(run.err())
+                    .extracting(event -> event.at("/job/state").asText())
+                    .containsExactly("succeeded");
+            return run;
+        }
+    }
 
     @Test
     void shouldImproveAModelOnATableWithUnusualColumnsAndResume() throws IOException {
@@ -40,7 +55,7 @@ class FinetuneSystemTest {
         Path model = TinyModel.write(folder.resolve("start"));
         Path out = folder.resolve("out");
 
-        CliRun first = CliRun.of("finetune", model, "--data", data, "--out", out);
+        CliRun first = runNotifying("finetune", model, "--data", data, "--out", out);
 
         assertThat(first.exitCode()).as(first.err()).isZero();
         assertThat(first.err()).contains("used remark as prompt", "51 to train on and 9 held out");
@@ -140,14 +155,15 @@ class FinetuneSystemTest {
         new RecipeSteps(out.recipe(), out.run()).change(1_000_000, 1_000_000);
         new ObjectMapper().writeValue(out.timePlan().toFile(), new TimePlan(0, startSeconds, 1, -startSeconds, 1));
 
-        CliRun resumed = CliRun.of(command.toArray());
+        CliRun resumed = runNotifying(command.toArray());
 
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(resumed.err()).contains(message);
         RunRecord history = RunRecord.read(out.run());
         assertThat(history.validationLosses()).containsKey(history.steps());
         Path again = folder.resolve("again");
-        assertThat(CliRun.of("train", out.recipe(), "--dir", again).exitCode()).isZero();
+        assertThat(runNotifying("train", out.recipe(), "--dir", again).exitCode())
+                .isZero();
         assertThat(CliRun.of("checkpoint", "hash", again).out())
                 .contains("sha256")
                 .isEqualTo(CliRun.of("checkpoint", "hash", out.run()).out());
