@@ -164,6 +164,8 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
         ensure_program nft nftables "address translation"
         ensure_program sbatch slurm-wlm "the sbatch script"
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
+        ensure_venv
+        "$home/.ci/mlflow-server" || fail "MLflow could not be installed"
     fi
     # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
     export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"

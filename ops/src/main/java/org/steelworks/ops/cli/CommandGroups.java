@@ -25,7 +25,7 @@ final class CommandGroups {
         Map<String, List<String>> groups = new LinkedHashMap<>();
         groups.put("Getting started", List.of("quickstart", "finetune", "doctor", "gpu", "plan"));
         groups.put("Data", List.of("prepare", "convert", "tokenizer", "pack", "tokenize", "data"));
-        groups.put("Training", List.of("train", "continue", "fork", "blame", "compare", "config", "bench"));
+        groups.put("Training", List.of("train", "continue", "fork", "blame", "compare", "track", "config", "bench"));
         groups.put("Models", List.of("generate", "chat", "serve", "eval", "export", "logits", "checkpoint", "ledger"));
         groups.put(
                 "Cluster",

@@ -55,6 +55,7 @@ import org.steelworks.ops.cli.train.CompareCommand;
 import org.steelworks.ops.cli.train.ContinueCommand;
 import org.steelworks.ops.cli.train.ForkCommand;
 import org.steelworks.ops.cli.train.LedgerCommand;
+import org.steelworks.ops.cli.train.TrackCommand;
 import org.steelworks.ops.cli.train.TrainCommand;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
@@ -83,6 +84,7 @@ final class Subcommands {
         classes.put("fork", ForkCommand.class);
         classes.put("blame", BlameCommand.class);
         classes.put("compare", CompareCommand.class);
+        classes.put("track", TrackCommand.class);
         classes.put("bench", BenchCommand.class);
         classes.put("config", ConfigCommand.class);
         classes.put("generate", GenerateCommand.class);

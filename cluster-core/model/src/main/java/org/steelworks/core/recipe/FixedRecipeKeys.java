@@ -12,8 +12,8 @@ import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.RunKind;
 
 /**
- * The recipe settings that must not change during a run: all except {@code checkpoint}, {@code cluster} and file
- * locations. The worker thread count is included because it is part of the fingerprint. File contents are checked by
+ * The recipe settings that must not change during a run: all except {@code checkpoint}, {@code cluster}, {@code track}
+ * and file locations. The worker thread count is included because it is part of the fingerprint. File contents are checked by
  * the recipe digest and the step ledger, not here.
  *
  * @param values the text of each setting, sorted by dotted key
@@ -47,7 +47,10 @@ public record FixedRecipeKeys(Map<String, String> values) {
         Map<String, String> values = new TreeMap<>();
         for (Setting setting : recipeValues.settings(kind)) {
             String key = setting.key();
-            boolean ignored = key.startsWith("checkpoint.") || key.startsWith("cluster.") || IGNORED_KEYS.contains(key);
+            boolean ignored = key.startsWith("checkpoint.")
+                    || key.startsWith("cluster.")
+                    || key.startsWith(TrackKeys.SECTION)
+                    || IGNORED_KEYS.contains(key);
             if (key.equals(THREADS) || !ignored) {
                 values.put(key, text(setting, recipeValues.get(key)));
             }

@@ -103,6 +103,7 @@ final class RecipeKeys {
         JobKeys.declareVerifyKeys();
         TrainingKeys.fork();
         TrainingKeys.checkpoint();
+        TrackKeys.declare();
         JobKeys.declareClusterKeys();
     }
 
@@ -124,6 +125,7 @@ final class RecipeKeys {
     /** Whether a resolved recipe contains the key even if it has its default value. */
     static boolean alwaysWritten(String path) {
         return !WRITTEN_ONLY_IF_SET.contains(path)
+                && !path.startsWith(TrackKeys.SECTION)
                 && !path.startsWith(FieldRole.SECTION)
                 && !path.startsWith(LoraKeys.SECTION);
     }

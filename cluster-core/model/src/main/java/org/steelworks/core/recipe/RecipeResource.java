@@ -42,6 +42,9 @@ public sealed interface RecipeResource {
     /** An object in S3, or a folder of them. */
     record S3Location(String key, S3Url url, boolean writes) implements RecipeResource {}
 
+    /** The server of an experiment tracker. */
+    record Tracker(String key, String url) implements RecipeResource {}
+
     /**
      * A command line.
      *

@@ -125,6 +125,8 @@ public final class RecipeResources {
                                 .toList(),
                         ((List<?>) value).stream().map(String.class::cast).toList()));
             }
+        } else if (type instanceof TrackKeys.ServerUrl) {
+            resources.add(new RecipeResource.Tracker(name, (String) value));
         } else if (type instanceof PathTypes.StorageUrl) {
             resources.add(new RecipeResource.S3Location(name, (S3Url) value, true));
         } else if (value instanceof List<?> elements) {

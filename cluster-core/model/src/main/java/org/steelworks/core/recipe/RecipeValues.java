@@ -73,7 +73,9 @@ final class RecipeValues {
     void addOptions(List<String> options) {
         for (String option : options) {
             int separator = option.indexOf('=');
-            Location location = new Location(Origin.Kind.OPTION, "--set " + option, 1);
+            // Errors repeat the location, so it omits the credentials of a URL.
+            Location location =
+                    new Location(Origin.Kind.OPTION, "--set " + option.replaceAll("://[^/\\s]*@", "://"), 1);
             if (separator < 1) {
                 addProblem(Code.SYNTAX, location, "", "the option has no key and value", "Write --set a.b=value");
             } else {

@@ -166,12 +166,14 @@ public final class LocalTraining {
         NodeLog.redirectTo(options.dir());
         CompilerDirectives.applyBesideWorkers();
         try (LocalNode node = LocalNode.start(options, webhooks);
-                StatusLine status = Invocation.of(command).status()) {
+                StatusLine status = Invocation.of(command).status();
+                ConsoleTracker tracker = new ConsoleTracker(node.trackers(), recipe, folder, status)) {
             command.commandLine().getErr().println("Dashboard " + node.url() + ", token in " + node.tokenFile());
             ConsoleProgress progress = new ConsoleProgress(status);
             ConsoleJobs jobs = new ConsoleJobs(node, name, folder, slots, existingThreads, progress, status);
             JobView finalStatus =
                     timing.isPresent() ? timing.get().train(node, recipe, jobs) : jobs.run(recipe, progress);
+            tracker.ended(finalStatus);
             String mirror = recipe.training().checkpoint().mirror();
             if (mirror != null && finalStatus.state() == JobState.SUCCEEDED && !progress.hadEvents()) {
                 new ConsoleMirror(command).syncFinished(folder, mirror);

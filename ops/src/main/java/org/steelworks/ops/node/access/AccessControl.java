@@ -14,6 +14,7 @@ import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.remote.mlflow.MlflowCredentials;
 import org.steelworks.ops.remote.s3.S3Credentials;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
@@ -100,6 +101,7 @@ public final class AccessControl {
         denied.addAll(hub.tokenFiles());
         denied.addAll(S3Credentials.files(System.getenv()));
         denied.add(S3Cache.fromEnvironment().root());
+        denied.add(MlflowCredentials.file(System.getenv()));
         denied.add(settings.nodeDir());
         String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
         denied.add(Path.of(config, "steel").toAbsolutePath().normalize());

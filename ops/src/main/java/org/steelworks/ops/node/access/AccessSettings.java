@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.steelworks.core.hub.HubName;
+import org.steelworks.core.recipe.TrackKeys;
 import org.steelworks.core.s3.S3Url;
 
 /**
@@ -28,6 +29,7 @@ public record AccessSettings(
         List<S3Url> s3WritePrefixes,
         List<List<String>> rewardCommands,
         List<String> hubModels,
+        List<String> trackers,
         int maxPriority,
         Path nodeDir,
         Path jobsDir,
@@ -38,6 +40,7 @@ public record AccessSettings(
     static final String S3_WRITE_PREFIXES = "steel.access.s3-write-prefixes";
     static final String REWARD_COMMANDS = "steel.access.reward-commands";
     static final String HUB_MODELS = "steel.access.hub-models";
+    static final String TRACKERS = "steel.access.trackers";
     static final String MAX_PRIORITY = "steel.access.max-priority";
 
     private static final Pattern SECRET_FILE = Pattern.compile(".*(-file|-store)");
@@ -60,6 +63,7 @@ public record AccessSettings(
                 prefixes(config, S3_WRITE_PREFIXES),
                 commands(config),
                 hubModels(config),
+                trackers(config),
                 config.getInt(MAX_PRIORITY),
                 joined ? node.getParent() : node,
                 absolute(jobsDir.toString()),
@@ -82,6 +86,17 @@ public record AccessSettings(
             return config.getStringList(key).stream().map(S3Url::parse).toList();
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(key + " has " + e.getMessage(), e);
+        }
+    }
+
+    private static List<String> trackers(Config config) {
+        try {
+            return config.getStringList(TRACKERS).stream()
+                    .map(TrackKeys::serverUrl)
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "an entry of " + TRACKERS + " " + e.getMessage() + ": write \"https://HOST:PORT\"", e);
         }
     }
 

@@ -36,6 +36,8 @@ record ApprovedInputsCheck(JobInputs listed, ReadAccess links) implements InputC
                     input,
                     stored.url(),
                     urls.stream().filter(S3Url::isUrl).map(S3Url::parse).anyMatch(url -> url.contains(stored.url())));
+        } else if (input instanceof Input.Tracker tracker) {
+            require(input, tracker.url(), listed.writes().contains(tracker.url()));
         } else if (input instanceof Input.Output output) {
             require(input, output.path(), isInside(listed.writes(), output.path()));
         } else if (input instanceof Input.RunOutput output) {

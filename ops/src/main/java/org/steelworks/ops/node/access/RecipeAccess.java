@@ -72,6 +72,8 @@ final class RecipeAccess implements InputCheck {
             hubModels.add(model);
         } else if (input instanceof Input.S3Location stored) {
             access.requireS3Access(stored);
+        } else if (input instanceof Input.Tracker tracker) {
+            access.requireTracker(tracker);
         } else if (input instanceof Input.Output output) {
             access.writes().requireInside(output.key(), output.path(), dir);
         } else if (input instanceof Input.RunOutput output) {

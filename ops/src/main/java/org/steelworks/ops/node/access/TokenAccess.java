@@ -115,6 +115,15 @@ public final class TokenAccess {
         }
     }
 
+    void requireTracker(Input.Tracker tracker) {
+        if (!settings.trackers().contains(tracker.url())) {
+            throw new AccessRefused(
+                    Kind.FORBIDDEN,
+                    tracker.key() + ": the token '" + tokenName + "' may not log to " + tracker.url(),
+                    "Remove the key, or ask an administrator to add the URL to " + AccessSettings.TRACKERS);
+        }
+    }
+
     void requireProgram(RecipeResource.Program program) {
         if (!settings.rewardCommands().contains(program.rawArguments())
                 || !settings.rewardCommands().contains(program.resolvedArguments())) {

@@ -42,6 +42,7 @@ import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
 import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.remote.webhook.Webhooks;
+import org.steelworks.ops.transfer.track.RunTrackers;
 
 /**
  * A node with all components: media driver, cluster membership, job scheduler, worker slots, feed, API and dashboard.
@@ -96,6 +97,7 @@ public final class LocalNode implements AutoCloseable {
     record Started(
             ActorRef<JobScheduler.Command> scheduler,
             ActorRef<WorkerSupervisor.Command> workers,
+            RunTrackers trackers,
             List<HttpServer> http) {}
 
     private LocalNode(
@@ -223,6 +225,11 @@ public final class LocalNode implements AutoCloseable {
         values.putAll(options.settings());
         return JoinedNode.withBlockingThreads(
                 ConfigFactory.parseMap(values, "the command line").withFallback(ConfigFactory.load()));
+    }
+
+    /** The experiment trackers of the runs that this node coordinates. */
+    public RunTrackers trackers() {
+        return started.get().trackers();
     }
 
     /** Address of API and dashboard. */

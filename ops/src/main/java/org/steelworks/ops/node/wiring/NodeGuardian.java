@@ -54,6 +54,8 @@ import org.steelworks.ops.transfer.standby.CatchUp;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
 import org.steelworks.ops.transfer.standby.StandbyTracker;
+import org.steelworks.ops.transfer.track.RunTrackers;
+import org.steelworks.ops.transfer.track.TrackedJobs;
 
 /**
  * The composition root that spawns the actors of a node's actor system.
@@ -158,6 +160,7 @@ record NodeGuardian(
                 settings.jobs().replicated()
                         ? new CatchUp(system, settings.jobs().dir(), standbyTracker)
                         : run -> {});
+        RunTrackers trackers = new RunTrackers(System.getenv());
         ActorRef<JobScheduler.Command> scheduler = JobScheduler.singleton(
                 system,
                 JobScheduler.create(
@@ -170,7 +173,10 @@ record NodeGuardian(
                         scheduling -> health.monitored(
                                 JobScheduler.Command.class,
                                 "job scheduler",
-                                HubLookups.wrap(scheduling, HubSettings.ofProcess(), HubLookups.LOOKUP_TIMEOUT))),
+                                HubLookups.wrap(
+                                        TrackedJobs.wrap(scheduling, trackers, clock),
+                                        HubSettings.ofProcess(),
+                                        HubLookups.LOOKUP_TIMEOUT))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
         if (settings.roles().contains("data")) {
             context.spawn(JoinedNode.unitHost(config, health, ChildUnits.of(TaskSettings.from(config))), "unit-host");
@@ -184,7 +190,7 @@ record NodeGuardian(
                         system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
-                        currentHandles.set(new LocalNode.Started(scheduler, workers, servers));
+                        currentHandles.set(new LocalNode.Started(scheduler, workers, trackers, servers));
                         ready.complete(currentHandles.get());
                     } else {
                         ready.completeExceptionally(failure);

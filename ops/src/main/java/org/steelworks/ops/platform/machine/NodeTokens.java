@@ -16,10 +16,11 @@ public final class NodeTokens {
         return System.getenv(CONFINED) != null;
     }
 
-    /** Removes the hub token and the cluster token from the environment of a process that is about to start. */
+    /** Removes the hub, cluster and MLflow credentials from the environment of a process that is about to start. */
     public static void removeFrom(Map<String, String> environment) {
         removeHubToken(environment);
         environment.remove("STEEL_TOKEN");
+        environment.keySet().removeIf(name -> name.startsWith("MLFLOW_TRACKING_"));
         environment.put(CONFINED, "1");
     }
 

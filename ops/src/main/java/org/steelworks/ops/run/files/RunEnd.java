@@ -27,7 +27,7 @@ public final class RunEnd {
                 lastActivity = modified.isAfter(lastActivity) ? modified : lastActivity;
             }
         }
-        JsonNode last = lastEvent(run.resolve(EventFile.FILE));
+        JsonNode last = lastEvent(run);
         Duration idleTime = Duration.between(lastActivity, now);
         // checked only after long inactivity, because the check briefly holds the lock
         boolean alive = idleTime.compareTo(RunEndRule.IDLE_TIMEOUT) >= 0 && FolderLock.isLocked(run);
@@ -35,12 +35,13 @@ public final class RunEnd {
                 last.path("type").asText(), ReasonJson.read(last), alive ? Duration.ZERO : idleTime);
     }
 
-    private static JsonNode lastEvent(Path file) throws IOException {
-        List<String> lines = FileTail.lines(file, TAIL_BYTES);
+    /** Returns the last event, or an empty object. Skips a mirror's events, which may follow the end of the run. */
+    public static JsonNode lastEvent(Path run) throws IOException {
+        List<String> lines = FileTail.lines(run.resolve(EventFile.FILE), TAIL_BYTES);
         for (int i = lines.size() - 1; i >= 0; i--) {
             try {
                 JsonNode event = JSON.readTree(lines.get(i));
-                if (event.hasNonNull("type")) {
+                if (event.hasNonNull("type") && !event.path("type").asText().startsWith("mirror")) {
                     return event;
                 }
             } catch (JsonProcessingException torn) {

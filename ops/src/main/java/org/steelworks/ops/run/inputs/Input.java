@@ -19,6 +19,9 @@ public sealed interface Input {
     /** An S3 object or prefix. Its contents cannot refer to further inputs. */
     record S3Location(String key, S3Url url, boolean writes) implements Input {}
 
+    /** The server of an experiment tracker. */
+    record Tracker(String key, String url) implements Input {}
+
     /** A reward command. */
     record Program(RecipeResource.Program command) implements Input {
         @Override

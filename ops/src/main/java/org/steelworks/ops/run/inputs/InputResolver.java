@@ -110,6 +110,9 @@ public final class InputResolver {
                 .sorted(Comparator.comparing(
                         use -> !(use instanceof RecipeResource.File file && file.purpose() == Purpose.FORKED_RUN)))
                 .forEach(this::follow);
+        List<String> outputs = new ArrayList<>(
+                inputsOfType(Input.RunOutput.class, output -> output.run().toString()));
+        outputs.addAll(inputsOfType(Input.Tracker.class, Input.Tracker::url));
         return new JobInputs(
                 withS3Urls(
                         inputsOfType(
@@ -117,10 +120,7 @@ public final class InputResolver {
                                 requireReadable ->
                                         requireReadable.path().normalize().toString()),
                         false),
-                withS3Urls(
-                        inputsOfType(
-                                Input.RunOutput.class, output -> output.run().toString()),
-                        true),
+                withS3Urls(outputs, true),
                 inputsOfType(Input.HubModel.class, model -> model.name().repository()),
                 inputsOfType(Input.Program.class, program -> program.command().resolvedArguments()));
     }
@@ -168,6 +168,8 @@ public final class InputResolver {
             follow(file);
         } else if (use instanceof RecipeResource.S3Location stored) {
             add(new Input.S3Location(stored.key(), stored.url(), stored.writes()));
+        } else if (use instanceof RecipeResource.Tracker tracker) {
+            add(new Input.Tracker(tracker.key(), tracker.url()));
         } else {
             add(new Input.Program((RecipeResource.Program) use));
         }

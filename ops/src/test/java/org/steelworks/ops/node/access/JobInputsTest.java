@@ -47,6 +47,8 @@ class JobInputsTest {
                         List.of(readRoot.toString()),
                         AccessSettings.S3_READ_PREFIXES,
                         List.of("s3://corpus/open/"),
+                        AccessSettings.TRACKERS,
+                        List.of("https://MLflow.example/team/"),
                         AccessSettings.HUB_MODELS,
                         List.of("acme/*")))
                 .withFallback(ConfigFactory.load());
@@ -86,6 +88,23 @@ class JobInputsTest {
                 .getParent();
         assertThatThrownBy(() -> checkAtSubmit(recipe + "fork: {run: " + run + ", step: 1}"))
                 .hasMessageContaining("may not read s3://corpus/closed");
+    }
+
+    @Test
+    void shouldAllowOnlyListedTrackers() throws IOException {
+        String stage = "{kind: sft, model: {init: %s}, data: {train: [{path: %s/rows}]}, train: {global_batch: 1},"
+                        .formatted(base, readRoot)
+                + " track: {mlflow: 'https://mlflow.example/team'}}";
+        for (String recipe : List.of(stage, "kind: pipeline\nstages: [" + stage + "]")) {
+            JobInputs inputs = checkAtSubmit(recipe);
+            assertThat(checkAtStart(recipe, inputs)).isEqualTo(inputs);
+            for (String other : List.of("/team2", "/team/../other", ":8443/team", "")) {
+                String changed = recipe.replace("/team", other);
+                assertThatThrownBy(() -> checkAtSubmit(changed)).hasMessageContaining("may not log to");
+                assertThatThrownBy(() -> checkAtStart(changed, inputs))
+                        .hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
+            }
+        }
     }
 
     @Test
