@@ -97,8 +97,13 @@ final class ActiveRuns {
         ActorRef<RunCommand> actor = context.spawnAnonymous(
                 models.isEmpty()
                         ? run
-                        : launcher.downloadAndLaunch(
-                                new DownloadRequest(models, job.step(), updates, () -> run, confined)),
+                        : launcher.downloadAndLaunch(new DownloadRequest(
+                                models,
+                                RecipeReader.hubData(job.recipe(), Path.of(job.dir())),
+                                job.step(),
+                                updates,
+                                () -> run,
+                                confined)),
                 DispatcherSelector.blocking());
         context.watch(actor);
         jobByActor.put(actor, id);

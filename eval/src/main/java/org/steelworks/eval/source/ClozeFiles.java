@@ -27,7 +27,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
      */
     public static ClozeFiles read(ClozeBenchmark benchmark, Path folder, String split, int fewShot, SkippedFiles notes)
             throws IOException {
-        String splitName = split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
+        String splitName = splitName(benchmark, split);
         if (!List.of("val", "test").contains(splitName)) {
             throw new InvalidTaskData(benchmark.key() + " cannot score the split '" + split + "'; use val or test");
         }
@@ -45,7 +45,11 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
         return new ClozeFiles(files.get(0), splitName, questions(benchmark, files, notes), fewShotPool);
     }
 
-    private static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, SkippedFiles notes)
+    static String splitName(ClozeBenchmark benchmark, String split) {
+        return split.isEmpty() ? benchmark.split() : split.replaceFirst("^(dev|valid|validation)$", "val");
+    }
+
+    static List<Path> files(ClozeBenchmark benchmark, Path folder, String split, SkippedFiles notes)
             throws IOException {
         String originalFileName = originalFileName(benchmark, split);
         for (Path candidate : candidateFolders(benchmark, folder)) {
@@ -133,9 +137,7 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
     /** PIQA's {@code valid-labels.lst} has a line for each row of {@code valid.jsonl}. Empty if there is no such file. */
     private static List<String> labels(Path questions, int count) throws IOException {
         String name = questions.getFileName().toString();
-        Path file = questions.resolveSibling(name.substring(
-                        0, name.length() - BenchmarkRows.extension(questions).length())
-                + "-labels.lst");
+        Path file = labelsFile(questions);
         if (!Files.isRegularFile(file)) {
             return List.of();
         }
@@ -150,5 +152,11 @@ public record ClozeFiles(Path file, String split, List<ClozeQuestion> questions,
                     + " questions; download both again");
         }
         return labels;
+    }
+
+    static Path labelsFile(Path questions) {
+        String name = questions.getFileName().toString();
+        return questions.resolveSibling(name.substring(
+                        0, name.length() - BenchmarkRows.extension(questions).length()) + "-labels.lst");
     }
 }

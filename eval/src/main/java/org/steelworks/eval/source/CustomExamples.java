@@ -20,7 +20,6 @@ import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.DamagedInput;
-import org.steelworks.data.read.record.Split;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
@@ -121,7 +120,6 @@ public record CustomExamples(List<Question> questions, long available, List<Stri
         if (!Files.isDirectory(path)) {
             return List.of(path);
         }
-        DatasetFolder folder = DatasetFolder.of(path, notes);
-        return folder.of(Split.TEST).isEmpty() ? folder.forValidation() : folder.of(Split.TEST);
+        return DatasetFolder.of(path, notes).forTest();
     }
 }

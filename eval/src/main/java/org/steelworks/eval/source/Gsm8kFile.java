@@ -54,7 +54,7 @@ public final class Gsm8kFile {
         return all.subList(0, count);
     }
 
-    private static List<Path> files(Path folder, String split, SkippedFiles notes) throws IOException {
+    static List<Path> files(Path folder, String split, SkippedFiles notes) throws IOException {
         Path originalFile = folder.resolve(split + ".jsonl");
         List<Path> files = BenchmarkRows.find(originalFile, "main", split, notes);
         if (files.isEmpty()) {

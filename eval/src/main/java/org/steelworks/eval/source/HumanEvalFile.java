@@ -22,11 +22,19 @@ public final class HumanEvalFile {
      * @param notes receives notes about skipped data
      */
     public static List<CodeProblem> problems(Path folder, SkippedFiles notes) throws IOException {
+        return read(files(folder, notes), notes);
+    }
+
+    static List<Path> files(Path folder, SkippedFiles notes) throws IOException {
         List<Path> files = BenchmarkRows.find(folder.resolve(NAME), "openai_humaneval", "test", notes);
         if (files.isEmpty()) {
             throw new NoSuchFileException(folder.resolve(NAME)
                     + ": there is no such file, with or without .gz; it is in the folder data of openai/human-eval");
         }
+        return files;
+    }
+
+    private static List<CodeProblem> read(List<Path> files, SkippedFiles notes) throws IOException {
         List<CodeProblem> problems = new ArrayList<>();
         for (BenchmarkRows.Row row : BenchmarkRows.read(files, BenchmarkRows.layout(FIELDS), notes)) {
             problems.add(problem(row));

@@ -13,7 +13,7 @@ import org.steelworks.core.digest.CanonicalJson;
  * the training text: {@code {"prompt_mappers": ["punctuation_normalization_mapper"]}}.
  */
 public final class PromptsFile {
-    private static final String NAME = "prompts.json";
+    static final String NAME = "prompts.json";
     private static final String MAPPERS = "prompt_mappers";
 
     private PromptsFile() {}

@@ -30,6 +30,7 @@ import org.steelworks.ops.remote.hub.LocalHub;
  */
 @Timeout(600)
 class HubSystemTest {
+    private static final String DATA = "hf://datasets/" + REPO_ID + "@data";
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
@@ -126,19 +127,18 @@ class HubSystemTest {
     @Test
     @Tag("long")
     void shouldDownloadOnceAndStayResponsiveDuringTheDownload() throws Exception {
-        Files.createDirectories(folder.resolve("gsm"));
-        for (String split : List.of("train", "test")) {
-            Files.writeString(
-                    folder.resolve("gsm/" + split + ".jsonl"), "{\"question\": \"1+1\", \"answer\": \"#### 2\"}\n");
-        }
+        pushData("3");
+        Path sft = folder.resolve("sft.yaml");
+        Files.writeString(sft, Files.readString(sft).replace("rows.jsonl", DATA));
         Files.writeString(
                 folder.resolve("both.yaml"),
                 """
                 kind: pipeline
                 stages:
-                  - {kind: eval, eval: {model: acme/tiny, tokenizer: acme/tiny, tasks: [gsm8k], data: gsm, few_shot: 0}}
+                  - {kind: eval, eval: {model: acme/tiny, tokenizer: acme/tiny, tasks: [gsm8k], data: %s, limit: 1}}
                   - sft.yaml
-                """);
+                  """
+                        .formatted(DATA));
         CountDownLatch allowDownload = new CountDownLatch(1);
         server.fault = exchange -> {
             if (server.asksForWeights(exchange)) {
@@ -169,6 +169,37 @@ class HubSystemTest {
         } finally {
             SteelProcess.kill(node);
         }
+    }
+
+    /** The fast counterparts are in {@code HubDatasetsTest}. */
+    @Test
+    @Tag("long")
+    void commandsKeepTheCommitOfTheirData() throws Exception {
+        String commit = pushData("3");
+        Files.writeString(
+                folder.resolve("clean.yaml"),
+                "{kind: prepare, prepare: {in: [" + DATA + "], recipe: operators.yaml, out: clean}}");
+        Files.writeString(folder.resolve("operators.yaml"), "process: [{whitespace_normalization_mapper: {}}]");
+        String train = "train sft.yaml --workers 1 --threads 1 --set model.init=model --set data.train=[{\"path\":\""
+                + DATA + "\"}]";
+        assertThat(steel(0, train)).contains("using 1 of 2 files");
+        assertThat(folder.resolve("run/recipe.resolved.yaml")).content().contains(REPO_ID + "@" + commit);
+        steel(0, "prepare clean.yaml");
+
+        String newer = pushData("4");
+        assertThat(steel(0, "prepare clean.yaml")).contains(commit).doesNotContain(newer);
+        home = "empty";
+        server.seen.clear();
+        steel(0, train + " --resume");
+        assertThat(server.seen).isEmpty();
+    }
+
+    private String pushData(String digit) {
+        byte[] rows = ("{\"question\": \"1+1\", \"answer\": \"#### 2\", \"text\": \"Version " + digit + "\"}\n")
+                .repeat(16)
+                .getBytes(UTF_8);
+        server.push("data", digit.repeat(40), Map.of("main/train.jsonl", rows, "main/test.jsonl", rows));
+        return digit.repeat(40);
     }
 
     private String lastCheckpoint() {

@@ -75,7 +75,7 @@ public record HubCache(Map<String, String> environment) {
 
     /** Returns a repository's folder in the cache. */
     public static Path repository(Path cache, HubName name) {
-        return cache.resolve("models--" + name.repository().replace("/", "--"));
+        return cache.resolve(name.typedRepository().replace("/", "--"));
     }
 
     /** The file that records the commit of a branch or tag. */

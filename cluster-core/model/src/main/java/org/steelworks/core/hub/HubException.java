@@ -2,7 +2,7 @@ package org.steelworks.core.hub;
 
 import java.io.IOException;
 
-/** A model cannot be fetched from a hub. The message is one sentence with the cause and what to do. */
+/** A model or data set cannot be fetched from a hub. The message is one sentence with the cause and what to do. */
 public final class HubException extends IOException {
     /** Kinds of failure that callers treat differently. */
     public enum Kind {
@@ -10,7 +10,7 @@ public final class HubException extends IOException {
         NOT_FOUND,
         /** The model exists, but this user may not read it. */
         DENIED,
-        /** The model's configuration is one that Steelworks cannot run. */
+        /** The model's configuration or the data set's layout is one that Steelworks cannot use. */
         UNSUPPORTED,
         /** Any other failure. */
         FAILED
@@ -65,6 +65,6 @@ public final class HubException extends IOException {
 
     /** Whether the user may have meant a local folder by that name. */
     public boolean mayBePath(HubName name) {
-        return kind == Kind.NOT_FOUND && name.revision().isEmpty();
+        return kind == Kind.NOT_FOUND && name.revision().isEmpty() && !name.isDataset();
     }
 }

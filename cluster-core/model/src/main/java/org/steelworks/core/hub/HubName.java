@@ -7,9 +7,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A model on a hub, written {@code owner/name[@revision]}. A parsed name is safe to use in a file path or URL path.
+ * A repository on a hub, written {@code owner/name[@revision]}. A parsed name is safe to use in a file path or URL path.
  *
- * @param repository {@code owner/name}
+ * @param repository {@code owner/name}, or {@code datasets/owner/name} for a data set
  * @param revision a branch, tag or commit, or empty if none was given
  */
 public record HubName(String repository, String revision) {
@@ -51,6 +51,20 @@ public record HubName(String repository, String revision) {
     /** Whether the revision is a full commit hash, so that the files never change. */
     public boolean pinned() {
         return COMMIT.matcher(revision).matches();
+    }
+
+    public boolean isDataset() {
+        return repository.indexOf('/') != repository.lastIndexOf('/');
+    }
+
+    /** The repository with its type, such as {@code models/owner/name}, as the hub's API and cache name it. */
+    public String typedRepository() {
+        return isDataset() ? repository : "models/" + repository;
+    }
+
+    /** What messages call the repository. */
+    public String noun() {
+        return isDataset() ? "data set" : "model";
     }
 
     /** The revision to ask the hub for. */

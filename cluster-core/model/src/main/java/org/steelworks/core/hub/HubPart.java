@@ -7,5 +7,7 @@ public enum HubPart {
     /** The tokenizer with its chat template. */
     TOKENIZER,
     /** Configuration, tokenizer, sampling defaults and weights. */
-    MODEL
+    MODEL,
+    /** Only the commit of a data set. A {@link DataPart} selects its files. */
+    DATASET
 }

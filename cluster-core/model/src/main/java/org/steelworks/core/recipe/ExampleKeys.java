@@ -26,8 +26,8 @@ final class ExampleKeys {
                 new SourceTypes.Examples(false),
                 mandatory(),
                 FINE_TUNING,
-                "Training files and folders (local or s3://), their mixture weights, and which tokens count in the loss "
-                        + "(learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
+                "Training files and folders (local, s3:// or hf://), their mixture weights, and which tokens count in "
+                        + "the loss (learn). If none has a weight, they are concatenated; otherwise a missing weight is 1.");
         key(
                 "data.validation",
                 new SourceTypes.Examples(true),

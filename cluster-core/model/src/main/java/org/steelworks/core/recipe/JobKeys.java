@@ -35,7 +35,7 @@ final class JobKeys {
                 new PathTypes.Paths(),
                 mandatory(),
                 PREPARE,
-                "Files, folders and s3:// URLs to clean, in order.");
+                "Files, folders, and s3:// or hf:// URLs to clean, in order.");
         key(
                 "prepare.recipe",
                 PathTypes.operators(),
@@ -84,7 +84,7 @@ final class JobKeys {
                 mandatory(),
                 EVAL,
                 "Benchmarks to run: " + String.join(", ", EvaluationSpec.TASKS) + ".");
-        key("eval.data", PATH, mandatory(), EVAL, "Folder with the benchmark data.");
+        key("eval.data", PATH, mandatory(), EVAL, "Folder or hf:// URL with the benchmark data.");
         key("eval.limit", STEPS_OR_ZERO, builtIn(0L), EVAL, "Maximum samples per task or subject; 0: all.");
         key("eval.few_shot", COUNT_OR_ZERO, builtIn(0L), EVAL, "Number of few-shot examples in a prompt.");
         key(

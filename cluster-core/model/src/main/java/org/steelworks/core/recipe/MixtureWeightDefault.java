@@ -3,6 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.ExamplesSpec.Source;
@@ -69,8 +70,13 @@ public final class MixtureWeightDefault {
                 ? new Setting(
                         key,
                         new SourceTypes.Examples(false)
-                                .write(S3Keys.withPaths(sources, S3Cache.fromEnvironment()::toPortableName)),
+                                .write(S3Keys.withPaths(sources, MixtureWeightDefault::asWritten)),
                         setting.origin())
                 : setting;
+    }
+
+    private static String asWritten(String path) {
+        return HubData.ofLocalPath(path).map(HubData::toString).orElseGet(() -> S3Cache.fromEnvironment()
+                .toPortableName(path));
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.ListTypes.Strings;
@@ -41,9 +42,11 @@ final class PathTypes {
             if (text.isBlank() || text.indexOf('\0') >= 0) {
                 throw new InvalidValueException(location, "is not a path");
             }
-            if (S3Url.isUrl(text)) {
+            if (S3Url.isUrl(text) || HubData.isUrl(text)) {
                 try {
-                    return S3Url.parse(text).toString();
+                    return S3Url.isUrl(text)
+                            ? S3Url.parse(text).toString()
+                            : HubData.parse(text).toString();
                 } catch (IllegalArgumentException e) {
                     throw new InvalidValueException(location, "is " + e.getMessage());
                 }

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.hub.HubModels;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubReference;
@@ -136,6 +137,7 @@ public final class RecipeReader {
             RunInputCopies.apply(values, runDir == null ? folder : runDir);
         }
         values.pinHubModels(kind, hub, folder);
+        HubDataKeys.pin(values, hub);
         S3Keys.redirectToCache(values, s3);
         List<Recipe> stages = kind == RunKind.PIPELINE ? stages(values, name, folder, overrides) : List.of();
         RunSpec spec =
@@ -226,6 +228,13 @@ public final class RecipeReader {
         return runs;
     }
 
+    /** Returns the inputs of a preprocessing recipe. URLs stay as written, so that the output folder can pin them. */
+    public static List<String> prepareInputs(Path file, Overrides overrides) {
+        Path folder = file.toAbsolutePath().normalize().getParent();
+        return values(parse(text(file), file.toString()), file.toString(), folder, overrides, false)
+                .list("prepare.in", String.class);
+    }
+
     static RecipeException inStage(int stageNumber, RecipeException cause) {
         return new RecipeException(cause.problems().stream()
                 .map(problem -> problem.inStage(stageNumber))
@@ -270,28 +279,51 @@ public final class RecipeReader {
      * list if the recipe is invalid.
      */
     public List<HubReference> hubNames(String text, String name, Path folder) {
+        List<HubReference> uses = new ArrayList<>();
+        for (RecipeValues values : withStages(text, name, folder)) {
+            uses.addAll(values.hubNames(values.kind()));
+            uses.addAll(HubDataKeys.references(values));
+        }
+        return uses;
+    }
+
+    /**
+     * Returns the hub data that a resolved recipe and its stages still have to read. Returns an empty list if the recipe is
+     * invalid.
+     *
+     * @param dir the run's folder, or null for a new run
+     */
+    public static List<HubDataUse> hubData(String resolvedYaml, Path dir) {
+        List<RecipeValues> recipes = withStages(resolvedYaml, "recipe", dir == null ? Path.of("") : dir);
+        List<HubDataUse> uses = new ArrayList<>();
+        for (int stage = 0; stage < recipes.size(); stage++) {
+            RecipeValues values = recipes.get(stage);
+            uses.addAll(HubDataKeys.needed(
+                    values,
+                    dir == null || stage == 0
+                            ? dir
+                            : dir.resolve(stage + "-" + values.kind().key())));
+        }
+        return uses;
+    }
+
+    /** The values of a recipe, followed by those of its stages. Empty if the recipe is invalid. */
+    private static List<RecipeValues> withStages(String text, String name, Path folder) {
         try {
-            return hubNames(new Source(parse(text, name), name, folder), false);
+            List<RecipeValues> recipes =
+                    new ArrayList<>(List.of(values(parse(text, name), name, folder, Overrides.none(), false)));
+            if (recipes.get(0).get(RecipeKeys.STAGES) instanceof List<?> stages) {
+                for (Object element : stages) {
+                    Source stage = source((YamlValue) element, name, folder);
+                    boolean inheritsModel =
+                            recipes.stream().anyMatch(earlier -> earlier.kind().trains());
+                    recipes.add(values(stage.root(), stage.name(), stage.folder(), Overrides.none(), inheritsModel));
+                }
+            }
+            return recipes;
         } catch (RecipeException e) {
             return List.of();
         }
-    }
-
-    private static List<HubReference> hubNames(Source source, boolean inheritsModel) {
-        RecipeValues values = values(source.root(), source.name(), source.folder(), Overrides.none(), inheritsModel);
-        List<HubReference> uses = values.hubNames(values.kind());
-        boolean hasEarlierTrainingStage = false;
-        if (values.get(RecipeKeys.STAGES) instanceof List<?> stages) {
-            for (Object element : stages) {
-                Source stage = source((YamlValue) element, source.name(), source.folder());
-                uses.addAll(hubNames(stage, hasEarlierTrainingStage));
-                hasEarlierTrainingStage = hasEarlierTrainingStage
-                        || values(stage.root(), stage.name(), stage.folder(), Overrides.none(), false)
-                                .kind()
-                                .trains();
-            }
-        }
-        return uses;
     }
 
     private static void checkStageKind(YamlValue.Scalar kind) {

@@ -39,6 +39,9 @@ public sealed interface RecipeResource {
      */
     record File(String key, Purpose purpose, Path path, Optional<HubName> hub) implements RecipeResource {}
 
+    /** A data set on a hub. */
+    record HubDataset(String key, HubName name) implements RecipeResource {}
+
     /** An object in S3, or a folder of them. */
     record S3Location(String key, S3Url url, boolean writes) implements RecipeResource {}
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.RecipeResource.Purpose;
 import org.steelworks.core.s3.S3Url;
@@ -143,6 +144,10 @@ public final class RecipeResources {
     }
 
     private void addPath(String key, Purpose purpose, String path) {
+        if (HubData.isUrl(path)) {
+            resources.add(new RecipeResource.HubDataset(key, HubData.parse(path).name()));
+            return;
+        }
         resources.add(
                 S3Url.isUrl(path)
                         ? new RecipeResource.S3Location(key, S3Url.parse(path), purpose == Purpose.OUTPUT)

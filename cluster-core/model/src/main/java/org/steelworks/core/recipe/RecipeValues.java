@@ -204,6 +204,9 @@ final class RecipeValues {
             if (S3Keys.isUnsupportedUrl(key, parsed)) {
                 throw new InvalidValueException(value.location(), "is an S3 URL, which this key does not take");
             }
+            if (HubDataKeys.isUnsupportedUrl(key, parsed)) {
+                throw new InvalidValueException(value.location(), "is a hub data set, which this key does not take");
+            }
             values.put(key.path(), parsed);
             return parsed;
         } catch (InvalidValueException e) {
@@ -260,9 +263,9 @@ final class RecipeValues {
         throwIfInvalid();
     }
 
-    /** Redirects a key to the local {@code copy}. The resolved recipe still records {@code original}. */
+    /** Redirects a key to the local {@code copy}. The resolved recipe still records the first {@code original}. */
     void useCopy(String key, Object original, Object copy) {
-        originals.put(key, original);
+        originals.putIfAbsent(key, original);
         values.put(key, copy);
     }
 

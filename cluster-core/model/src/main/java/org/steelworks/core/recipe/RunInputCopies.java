@@ -67,6 +67,11 @@ public final class RunInputCopies {
         return Optional.of(run.resolve(INITIAL_MODEL_FOLDER)).filter(RunInputCopies::hasWeights);
     }
 
+    /** Whether a fine-tuning run has tokenized its examples. */
+    static boolean hasExamples(Path run) {
+        return Files.exists(run.resolve("examples/rows.json"));
+    }
+
     /** Returns the run's copy of its tokenizer, if there is one. */
     public static Optional<Path> tokenizer(Path run) {
         return Optional.of(run.resolve(TOKENIZER)).filter(copy -> Stream.of("tokenizer.json", "vocab.json")
@@ -127,7 +132,7 @@ public final class RunInputCopies {
 
     private void apply() throws IOException {
         boolean isFineTuning = values.kind().isFineTuning();
-        if (isFineTuning && !Files.exists(run.resolve("examples/rows.json"))) {
+        if (isFineTuning && !hasExamples(run)) {
             // The tokenized examples are missing and must be rebuilt from the source files.
             return;
         }

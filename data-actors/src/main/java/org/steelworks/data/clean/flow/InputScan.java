@@ -107,9 +107,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
          */
         private List<Path> listFiles(Path root) throws IOException {
             List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
-            boolean isGenericFormat =
-                    List.of(RawFormat.AUTO, RawFormat.JSONL, RawFormat.RECORDS).contains(inputs.format());
-            return isGenericFormat && rules == ReadingRules.CORRECTED
+            return inputs.format().isGeneric() && rules == ReadingRules.CORRECTED
                     ? DatasetFolder.withoutHeldOut(root, all, skipped)
                     : all;
         }

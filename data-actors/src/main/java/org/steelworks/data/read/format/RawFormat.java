@@ -151,4 +151,9 @@ public enum RawFormat {
     private static IllegalStateException formatNotDetected() {
         return new IllegalStateException("the format is decided before a file is read");
     }
+
+    /** Whether the format is for any data set, so that the split rules apply to its folders. */
+    public boolean isGeneric() {
+        return this == AUTO || this == JSONL || this == RECORDS;
+    }
 }

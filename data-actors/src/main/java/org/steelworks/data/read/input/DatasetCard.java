@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.data.read.record.Split;
@@ -20,7 +21,7 @@ import org.steelworks.data.read.record.Split;
 /**
  * The {@code configs} in the YAML header of a Hugging Face dataset's README.md, which map files to splits.
  *
- * @param configs the default config, or all configs if none is the default; empty if the README has none
+ * @param configs empty if the README has none
  */
 record DatasetCard(List<JsonNode> configs) {
     static final String NAME = "README.md";
@@ -31,8 +32,12 @@ record DatasetCard(List<JsonNode> configs) {
     private static final Pattern HEADER = Pattern.compile("(?s)\\A\uFEFF?\\s*+---[ \\t]*+\\r?\\n(.*?\\n)---");
     private static final Pattern CONFIGS = Pattern.compile("(?m)^configs:");
 
-    /** Reads a folder's README.md. A header that is not valid YAML is reported and not used. */
+    /** Reads the {@link #defaults} of a folder's README.md. A header that is not valid YAML is reported and not used. */
     static DatasetCard in(Path folder, SkippedFiles skippedFiles) throws IOException {
+        return withAllConfigs(folder, skippedFiles).defaults();
+    }
+
+    static DatasetCard withAllConfigs(Path folder, SkippedFiles skippedFiles) throws IOException {
         Path file = folder.resolve(NAME);
         List<JsonNode> allConfigs = new ArrayList<>();
         if (Files.isRegularFile(file) && Files.isReadable(file)) {
@@ -46,11 +51,29 @@ record DatasetCard(List<JsonNode> configs) {
             }
         }
         allConfigs.removeIf(config -> !config.isObject());
-        List<JsonNode> defaults = allConfigs.stream()
+        return new DatasetCard(allConfigs);
+    }
+
+    List<String> names() {
+        return configs.stream()
+                .map(config -> config.path("config_name").asText())
+                .toList();
+    }
+
+    /** Keeps the configs that pass a test. Each is tested as a card of its own. */
+    DatasetCard filter(Predicate<DatasetCard> test) {
+        return new DatasetCard(configs.stream()
+                .filter(config -> test.test(new DatasetCard(List.of(config))))
+                .toList());
+    }
+
+    /** Keeps the default config, or all configs if none is the default. */
+    DatasetCard defaults() {
+        List<JsonNode> defaults = configs.stream()
                 .filter(config -> config.path("default").asBoolean()
                         || config.path("config_name").asText().equals("default"))
                 .toList();
-        return new DatasetCard(defaults.isEmpty() ? allConfigs : defaults);
+        return new DatasetCard(defaults.isEmpty() ? configs : defaults);
     }
 
     /** Maps each given path that the configs list to its split name. Patterns only select among the given paths. */

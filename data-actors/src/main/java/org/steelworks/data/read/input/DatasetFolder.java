@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.steelworks.data.read.record.RecordParser;
 import org.steelworks.data.read.record.Split;
 
@@ -26,10 +27,13 @@ import org.steelworks.data.read.record.Split;
  * folder names.
  */
 public final class DatasetFolder {
+    /** Marks a folder whose files are already selected. It lists the validation files, and all others are for training. */
+    public static final String SELECTION_FILE = ".steel-selection";
+
     private static final NameRule DATA_FILE_NAMES = NameRule.ofRows();
-    private static final String DATASET_DICT_FILE = "dataset_dict.json";
-    private static final String STATE_FILE = "state.json";
-    private static final Set<String> METADATA =
+    static final String DATASET_DICT_FILE = "dataset_dict.json";
+    static final String STATE_FILE = "state.json";
+    static final Set<String> METADATA =
             Set.of("dataset_info.json", "dataset_infos.json", "config.json", DATASET_DICT_FILE);
     private static final int MAX_METADATA_BYTES = 16 << 20;
 
@@ -53,7 +57,7 @@ public final class DatasetFolder {
      */
     public static DatasetFolder of(Path root, SkippedFiles skippedFiles) throws IOException {
         DatasetFolder folder = new DatasetFolder(skippedFiles);
-        folder.assignSplits(root, FolderFiles.of(root, DATA_FILE_NAMES, skippedFiles));
+        folder.assignSplits(root, FolderFiles.of(root, DATA_FILE_NAMES, skippedFiles), Map.of());
         folder.excluded.forEach(skippedFiles::add);
         return folder;
     }
@@ -84,7 +88,8 @@ public final class DatasetFolder {
                 root,
                 files.stream()
                         .filter(file -> DATA_FILE_NAMES.accepts(name(file)))
-                        .toList());
+                        .toList(),
+                Map.of());
         if (!folder.isDeclaredDataset && !folder.has(Split.TRAIN)) {
             return files;
         }
@@ -101,13 +106,24 @@ public final class DatasetFolder {
         return files.stream().filter(file -> !skipped.containsKey(file)).toList();
     }
 
-    private void assignSplits(Path root, List<Path> listed) throws IOException {
+    /**
+     * Assigns files that need not exist yet. Only the metadata files are read.
+     *
+     * @param declared the split names by relative path, or empty to infer them
+     */
+    static DatasetFolder ofListing(Path root, List<Path> files, Map<String, String> declared) throws IOException {
+        DatasetFolder folder = new DatasetFolder(new SkippedFiles());
+        folder.assignSplits(root, files, declared);
+        return folder;
+    }
+
+    private void assignSplits(Path root, List<Path> listed, Map<String, String> declared) throws IOException {
         Map<String, Path> files = new LinkedHashMap<>();
         for (Path file : withoutMetadata(listed)) {
             files.put(root.relativize(file).toString().replace('\\', '/'), file);
         }
         Map<String, String> splitNameByPath =
-                files.isEmpty() ? Map.of() : declaredSplits(root, List.copyOf(files.keySet()));
+                files.isEmpty() || !declared.isEmpty() ? declared : declaredSplits(root, List.copyOf(files.keySet()));
         isDeclaredDataset |= !splitNameByPath.isEmpty();
         boolean hasPlainTrain = splitNameByPath.containsValue("train");
         files.forEach((path, file) -> {
@@ -128,6 +144,12 @@ public final class DatasetFolder {
     }
 
     private Map<String, String> declaredSplits(Path root, List<String> paths) throws IOException {
+        if (Files.isRegularFile(root.resolve(SELECTION_FILE))) {
+            Set<String> validation = Set.copyOf(Files.readAllLines(root.resolve(SELECTION_FILE)));
+            return paths.stream()
+                    .collect(
+                            Collectors.toMap(path -> path, path -> validation.contains(path) ? "validation" : "train"));
+        }
         DatasetCard card = DatasetCard.in(root, skippedFiles);
         Map<String, String> splitNameByPath = card.splits(paths);
         if (!splitNameByPath.isEmpty() && card.configs().size() > 1) {
@@ -234,6 +256,17 @@ public final class DatasetFolder {
                 split -> split == preferredSplit || !has(preferredSplit) || (split == Split.OTHER && !has(Split.TRAIN));
         of(used.negate()).forEach(file -> skippedFiles.add(file, "it is not in the split that is used for validation"));
         return of(used);
+    }
+
+    /** Returns the files of the test split, falling back to {@link #forValidation}. */
+    public List<Path> forTest() {
+        return has(Split.TEST) ? of(Split.TEST) : forValidation();
+    }
+
+    /** Returns the files that {@link #withoutHeldOut} keeps. */
+    List<Path> forCorpus() {
+        boolean hasSplits = isDeclaredDataset || has(Split.TRAIN);
+        return of(split -> !hasSplits || !split.isHeldOut() || split == folderSplit);
     }
 
     /** The files of one split. */

@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 
 /** Lists the input files of a folder recursively. */
 public final class FolderFiles {
-    /** Metadata files that file managers and archivers create. */
-    private static final Set<String> JUNK_NAMES = Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx");
+    /** Metadata files that file managers, archivers and hub downloads create. */
+    private static final Set<String> JUNK_NAMES =
+            Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx", DatasetFolder.SELECTION_FILE);
 
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 

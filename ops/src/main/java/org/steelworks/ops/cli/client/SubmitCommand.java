@@ -10,12 +10,15 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeEpochs;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
@@ -81,6 +84,9 @@ public final class SubmitCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Recipe resolved = dir == null ? recipe.read() : RecipeOptions.forResume(recipe.read(dir), dir);
         HubRecipes.warnIfNotOnHub(spec, resolved);
+        for (HubDataUse use : RecipeReader.hubData(resolved.resolvedYaml(), dir)) {
+            DataArguments.describe(spec, use);
+        }
         ApiClient client = cluster.client();
         Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(resolved));
         ObjectNode body = JsonNodeFactory.instance.objectNode();

@@ -146,15 +146,18 @@ public final class HubArguments {
         try (DownloadProgress progress = new DownloadProgress(command)) {
             return download.from(new Hub(HubSettings.ofProcess(), progress));
         } catch (HubException e) {
-            int exitCode =
-                    switch (e.kind()) {
-                        case NOT_FOUND -> CommandFailure.NOT_FOUND;
-                        case DENIED -> CommandFailure.UNAUTHORISED;
-                        case UNSUPPORTED -> CommandFailure.USAGE;
-                        case FAILED -> CommandFailure.FAILED;
-                    };
+
             String folder = e.mayBePath(name) ? "there is no such folder, and " : "";
-            throw new CommandFailure(exitCode, name + ": " + folder + e.getMessage(), e);
+            throw new CommandFailure(exitCode(e), name + ": " + folder + e.getMessage(), e);
         }
+    }
+
+    static int exitCode(HubException e) {
+        return switch (e.kind()) {
+            case NOT_FOUND -> CommandFailure.NOT_FOUND;
+            case DENIED -> CommandFailure.UNAUTHORISED;
+            case UNSUPPORTED -> CommandFailure.USAGE;
+            case FAILED -> CommandFailure.FAILED;
+        };
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.s3.S3Url;
@@ -26,7 +27,7 @@ public final class S3Arguments {
         @Override
         public Path convert(String text) {
             try {
-                return Path.of(S3Url.isUrl(text) ? S3Url.parse(text).toString() : text);
+                return S3Url.isUrl(text) ? Path.of(S3Url.parse(text).toString()) : localPath(text);
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(e.getMessage());
             }
@@ -35,6 +36,9 @@ public final class S3Arguments {
 
     /** Converts all other path options. Rejects URLs, which would otherwise name a local folder {@code s3:}. */
     public static Path localPath(String text) {
+        if (HubData.isUrl(text)) {
+            throw new TypeConversionException("a hub data set is not supported here: give a local path");
+        }
         if (S3Url.isUrl(text)) {
             throw new TypeConversionException("an S3 URL is not supported here: give a local path");
         }

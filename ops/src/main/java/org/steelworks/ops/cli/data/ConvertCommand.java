@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.data.clean.flow.InputSet;
 import org.steelworks.data.clean.flow.PrepareSpec;
 import org.steelworks.data.finetune.convert.DatasetConverter;
@@ -13,6 +14,7 @@ import org.steelworks.data.finetune.convert.FineTuningDataset;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.jobs.prepare.CleaningRecipe;
@@ -52,7 +54,8 @@ public final class ConvertCommand implements Callable<Integer> {
             required = true,
             arity = "1..*",
             paramLabel = "PATH",
-            description = "Files and folders of the dataset.")
+            converter = DataArguments.PathOrHub.class,
+            description = "Files and folders of the dataset." + DataArguments.HELP)
     private List<Path> in;
 
     @Option(names = "--out", required = true, paramLabel = "D", description = "Output folder.")
@@ -91,6 +94,10 @@ public final class ConvertCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         ReadingRules rules = compat ? ReadingRules.COMPAT : ReadingRules.CORRECTED;
         Optional<FineTuningDataset> tuningDataset = FineTuningDataset.of(format);
+        boolean usesSplits = tuningDataset.isEmpty()
+                && ConvertFormatNames.parseRawFormat(format).isGeneric()
+                && !compat;
+        in = DataArguments.local(spec, in, usesSplits ? DataPart.Kind.TEXT : DataPart.Kind.ALL, out);
         if (tuningDataset.isPresent()) {
             Encoding requestedEncoding = textOptions.read().encoding();
             Encoding encoding = requestedEncoding == null ? Encoding.UTF_8 : requestedEncoding;

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Url;
@@ -118,6 +119,7 @@ public final class DataCommand implements Runnable {
         HubRecipes.warnIfNotOnHub(spec, resolved);
         HubRecipes.downloadTokenizer(spec, resolved);
         S3Arguments.fetchForPreview(spec, run);
+        HubRecipes.downloadData(spec, resolved, null);
         RowsRequest request = TuningExamples.request(run);
         ExamplePreview view = new ExamplePreview(request);
         PrintWriter out = spec.commandLine().getOut();
@@ -149,10 +151,10 @@ public final class DataCommand implements Runnable {
     }
 
     private static Path shardPath(String path) {
-        if (S3Url.isUrl(path)) {
+        if (S3Url.isUrl(path) || HubData.isUrl(path)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "steel data add does not take S3 URLs: download the shards, and name their folder");
+                    "steel data add does not take S3 URLs or hub data sets: download the shards, and name their folder");
         }
         return Path.of(path);
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.data.pack.PackReport;
@@ -25,6 +26,7 @@ import org.steelworks.data.pack.SourceSet;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardInspect;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
@@ -59,8 +61,8 @@ public final class PackCommand implements Callable<Integer> {
             names = "--in",
             arity = "1..*",
             paramLabel = "PATH",
-            converter = S3Arguments.PathOrUrl.class,
-            description = "JSONL files, or folders of them, local or as s3:// URLs.")
+            converter = DataArguments.PathOrUrl.class,
+            description = "JSONL files, or folders of them, local or as s3:// URLs." + DataArguments.HELP)
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -126,6 +128,7 @@ public final class PackCommand implements Callable<Integer> {
                     tokenizer + ": there is no such folder; give one with tokenizer.json with --tokenizer");
         }
         Optional<S3Url> url = S3Url.fromPath(out);
+        in = DataArguments.local(spec, in, DataPart.Kind.TEXT, url.isPresent() ? null : out);
         if (url.isPresent()) {
             packToS3(url.get());
         } else {

@@ -5,7 +5,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.steelworks.core.hub.DataPart;
+import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.clean.flow.DroppedText;
 import org.steelworks.data.clean.flow.PrepareReport;
@@ -15,6 +18,7 @@ import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
@@ -54,8 +58,8 @@ public final class PrepareCommand implements Callable<Integer> {
             names = "--in",
             arity = "1..*",
             paramLabel = "PATH",
-            converter = S3Arguments.PathOrUrl.class,
-            description = "Files and folders of raw text, local or as s3:// URLs.")
+            converter = DataArguments.PathOrUrl.class,
+            description = "Files and folders of raw text, local or as s3:// URLs." + DataArguments.HELP)
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -135,7 +139,9 @@ public final class PrepareCommand implements Callable<Integer> {
                         recipe + ": its kind is " + resolved.spec().kind().key()
                                 + ", a recipe of kind prepare is needed");
             }
-            inputs = resolved.prepare().inputs().stream().map(Path::of).toList();
+            inputs = RecipeReader.prepareInputs(recipe, new Overrides(overrides, System.getenv())).stream()
+                    .map(Path::of)
+                    .toList();
             operatorRecipe = resolved.prepare().operators();
             skipped.addAll(resolved.prepare().skippedOperators());
             recipeTextFiles = recipeTextFiles.withOverrides(
@@ -193,7 +199,7 @@ public final class PrepareCommand implements Callable<Integer> {
         }
         PrepareSpec prepareSpec = PrepareSpec.of(
                         InputNames.sets(
-                                S3Arguments.local(spec, inputs),
+                                S3Arguments.local(spec, DataArguments.local(spec, inputs, DataPart.Kind.TEXT, folder)),
                                 RawFormat.of(format),
                                 new TextField(textField),
                                 files,

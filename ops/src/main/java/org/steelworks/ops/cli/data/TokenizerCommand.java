@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.data.tokenizer.TokenRates;
 import org.steelworks.data.tokenizer.TokenizerTraining;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
@@ -51,7 +53,9 @@ public final class TokenizerCommand implements Runnable {
                             arity = "1..*",
                             required = true,
                             paramLabel = "PATH",
-                            description = "Files and folders of text, as for steel pack, preferably preprocessed.")
+                            converter = DataArguments.PathOrHub.class,
+                            description = "Files and folders of text, as for steel pack, preferably preprocessed."
+                                    + DataArguments.HELP)
                     List<Path> in,
             @Option(
                             names = "--vocab-size",
@@ -78,7 +82,12 @@ public final class TokenizerCommand implements Runnable {
         int threadCount = threads == null ? Runtime.getRuntime().availableProcessors() : threads;
         TokenizerTraining.Outcome outcome;
         try {
-            outcome = train(new TokenizerTraining.Spec(in, out, vocabSize, minFrequency, threadCount));
+            outcome = train(new TokenizerTraining.Spec(
+                    DataArguments.local(spec, in, DataPart.Kind.TEXT, null),
+                    out,
+                    vocabSize,
+                    minFrequency,
+                    threadCount));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
@@ -158,7 +167,9 @@ public final class TokenizerCommand implements Runnable {
                             names = "--in",
                             arity = "1..*",
                             paramLabel = "PATH",
-                            description = "Text to measure on: files and folders, as for steel pack.")
+                            converter = DataArguments.PathOrHub.class,
+                            description =
+                                    "Text to measure on: files and folders, as for steel pack." + DataArguments.HELP)
                     List<Path> in,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
@@ -170,7 +181,10 @@ public final class TokenizerCommand implements Runnable {
             }
             List<TokenRates.Rate> rates = in == null
                     ? List.of()
-                    : TokenRates.of(loadedTokenizers, in, (bytes, total) -> progress.show(bytes, total, ""));
+                    : TokenRates.of(
+                            loadedTokenizers,
+                            DataArguments.local(spec, in, DataPart.Kind.TEXT, null),
+                            (bytes, total) -> progress.show(bytes, total, ""));
             progress.close();
             if (json) {
                 spec.commandLine()

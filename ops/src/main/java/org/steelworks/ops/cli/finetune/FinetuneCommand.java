@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
@@ -32,6 +33,7 @@ import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.ShellArgument;
 import org.steelworks.ops.cli.console.StepArguments;
@@ -79,14 +81,18 @@ public final class FinetuneCommand implements Callable<Integer> {
             required = true,
             arity = "1..*",
             paramLabel = "FILE",
-            description = "Files or folders with examples (CSV, Excel, JSONL, Parquet) or documents.")
+            converter = DataArguments.PathOrHub.class,
+            description =
+                    "Files or folders with examples (CSV, Excel, JSONL, Parquet) or documents." + DataArguments.HELP)
     private List<Path> data;
 
     @Option(
             names = "--validation",
             arity = "1..*",
             paramLabel = "FILE",
-            description = "Your own held-out data, with the columns of --data (default: a part of --data).")
+            converter = DataArguments.PathOrHub.class,
+            description = "Your own held-out data, with the columns of --data (default: a part of --data)."
+                    + DataArguments.HELP)
     private List<Path> validation = new ArrayList<>();
 
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
@@ -239,7 +245,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     private static Path absolute(Path path) {
-        return path.toAbsolutePath().normalize();
+        return HubData.fromPath(path).isPresent() ? path : path.toAbsolutePath().normalize();
     }
 
     private void requireResumable(OutputFolder folder, Request request) throws IOException {
@@ -256,7 +262,7 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     private static void requireExisting(List<Path> paths, String option) throws IOException {
         for (Path path : paths) {
-            if (!Files.exists(path)) {
+            if (!Files.exists(path) && HubData.fromPath(path).isEmpty()) {
                 throw new NoSuchFileException(
                         path + ": there is no such file or folder; check the path given with " + option);
             }

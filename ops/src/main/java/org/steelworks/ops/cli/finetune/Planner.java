@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
@@ -39,6 +40,7 @@ import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.recipe.HubRecipes;
@@ -134,11 +136,15 @@ final class Planner implements FinetuneRule.Machine {
 
     /** Writes the data and the recipe. */
     void plan() throws IOException, InterruptedException {
-        DataLayout layout = DataLayout.of(
-                request.data(), request.columns(), !request.reward().isEmpty());
+        List<Path> data = DataArguments.local(command, request.data(), DataPart.Kind.TRAIN, folder.split());
+        List<Path> validation =
+                DataArguments.local(command, request.validation(), DataPart.Kind.VALIDATION, folder.split());
+        DataLayout layout =
+                DataLayout.of(data, request.columns(), !request.reward().isEmpty());
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
-        FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout) : prepareExamples(layout);
+        FinetuneRule rule =
+                kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation) : prepareExamples(layout, validation);
         double startupSeconds = OverheadPlan.seconds(
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
         FinetuneRule.Choice choice = rule.choose(this, request.seconds(), startupSeconds + elapsedSeconds());
@@ -290,12 +296,12 @@ final class Planner implements FinetuneRule.Machine {
         return RunKind.GRPO;
     }
 
-    private FinetuneRule prepareDocuments(DataLayout layout) throws IOException {
+    private FinetuneRule prepareDocuments(DataLayout layout, List<Path> validation) throws IOException {
         if (overrides.stream().anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING_OVERRIDE_PREFIX))) {
             throw new IllegalArgumentException(
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
-        DocumentSplit split = DocumentSplit.write(layout, request.validation(), folder.split());
+        DocumentSplit split = DocumentSplit.write(layout, validation, folder.split());
         Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
         if (!Files.exists(modelDir.resolve("config.json"))) {
             throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and "
@@ -331,8 +337,9 @@ final class Planner implements FinetuneRule.Machine {
                 new FinetuneRule.Data(kind, index.blocks(), shards.heldOut().blocks(), List.of(length), length));
     }
 
-    private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
-        ExampleSplit split = ExampleSplit.write(layout, request.validation(), kind, folder.split());
+    private FinetuneRule prepareExamples(DataLayout layout, List<Path> validation)
+            throws IOException, InterruptedException {
+        ExampleSplit split = ExampleSplit.write(layout, validation, kind, folder.split());
         split.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,

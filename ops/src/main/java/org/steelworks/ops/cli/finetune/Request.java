@@ -12,8 +12,8 @@ import org.steelworks.core.spec.FieldRole;
  * The user's options for {@code steel finetune}.
  *
  * @param model a hub name or an absolute path
- * @param data absolute paths
- * @param validation absolute paths of the user's held-out data; empty to hold out part of {@code data}
+ * @param data absolute paths or hub URLs
+ * @param validation the same for the user's held-out data; empty to hold out part of {@code data}
  * @param columns the columns that the user named
  * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
  * @param settings recipe overrides, each {@code key=value}

@@ -8,6 +8,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
@@ -19,6 +20,7 @@ import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
@@ -82,7 +84,9 @@ public final class EvalCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Folder with the tasks' datasets. For bpb and examples, it may be a file.")
+            converter = DataArguments.PathOrHub.class,
+            description =
+                    "Folder with the tasks' datasets. For bpb and examples, it may be a file." + DataArguments.HELP)
     private Path data;
 
     @Option(names = "--out", paramLabel = "D", description = "Folder for the results.")
@@ -164,7 +168,9 @@ public final class EvalCommand implements Callable<Integer> {
     @Option(
             names = "--baseline",
             paramLabel = "FILE",
-            description = "With --classes: also score a bag-of-words classifier that is trained on these examples.")
+            converter = DataArguments.PathOrHub.class,
+            description = "With --classes: also score a bag-of-words classifier that is trained on these examples."
+                    + DataArguments.HELP)
     private Path baseline;
 
     @Mixin
@@ -203,6 +209,8 @@ public final class EvalCommand implements Callable<Integer> {
 
     private void evaluateAll(ExampleReward scorer) throws IOException {
         List<EvalTask> evalTasks = tasks.stream().map(EvalTask::of).toList();
+        data = DataArguments.local(spec, data, DataPart.ofEvaluation(tasks, split, fewShot > 0), out);
+        baseline = DataArguments.local(spec, baseline, DataPart.of(DataPart.Kind.TRAIN), out);
         EvalSpec evalSpec = new EvalSpec(
                 model,
                 tokenizer,

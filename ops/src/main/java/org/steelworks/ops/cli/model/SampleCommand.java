@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.reward.RewardFunction.Verdict;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
@@ -24,6 +25,7 @@ import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.run.finetune.RejectionSampler;
 import org.steelworks.ops.run.finetune.SamplePrompts;
@@ -73,7 +75,9 @@ public final class SampleCommand implements Callable<Integer> {
             names = "--prompts",
             required = true,
             paramLabel = "F",
-            description = "JSONL file with the fields prompt and answer.")
+            converter = DataArguments.PathOrHub.class,
+            description =
+                    "JSONL file with the fields prompt and answer." + " Also takes hf://datasets/owner/name/FILE.")
     private Path prompts;
 
     @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
@@ -113,6 +117,10 @@ public final class SampleCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        prompts = DataArguments.local(spec, prompts, DataPart.of(DataPart.Kind.TRAIN), null);
+        if (Files.isDirectory(prompts)) {
+            throw new IOException("--prompts names a folder or a whole data set: name one JSONL file in it");
+        }
         if (completions < 1 || maxNewTokens < 1) {
             throw new CommandFailure(CommandFailure.USAGE, "--completions and --max-new-tokens must be at least 1");
         }

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import org.steelworks.core.hub.DataPart;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.data.clean.flow.DroppedText;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.NodeLog;
@@ -43,7 +46,8 @@ public final class QuickstartCommand implements Callable<Integer> {
             names = "--in",
             arity = "1..*",
             paramLabel = "PATH",
-            description = "Your own text: files and folders in any supported format.")
+            converter = DataArguments.PathOrHub.class,
+            description = "Your own text: files and folders in any supported format." + DataArguments.HELP)
     private List<Path> in;
 
     @Option(
@@ -139,7 +143,7 @@ public final class QuickstartCommand implements Callable<Integer> {
                     "--kills cannot be combined with --in: it applies only to the bundled quickstart");
         }
         for (Path path : in) {
-            if (!Files.exists(path)) {
+            if (!Files.exists(path) && HubData.fromPath(path).isEmpty()) {
                 throw new NoSuchFileException(
                         path + ": there is no such file or folder; check the path given with --in");
             }
@@ -148,7 +152,7 @@ public final class QuickstartCommand implements Callable<Integer> {
         List<GpuBudget> gpus = gpus(folder);
         int devices = gpus.isEmpty() ? Runtime.getRuntime().availableProcessors() : gpus.size();
         OwnTextSpec run = new OwnTextSpec(
-                in,
+                DataArguments.local(spec, in, DataPart.Kind.TEXT, folder),
                 texts.read(),
                 folder,
                 OwnTextSpec.minutes(minutes == null ? DEFAULT_MINUTES : minutes),

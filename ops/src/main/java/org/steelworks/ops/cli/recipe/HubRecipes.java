@@ -6,11 +6,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.Setting;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.DownloadProgress;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.remote.hub.Hub;
@@ -64,6 +67,13 @@ public final class HubRecipes {
     public static void download(CommandSpec command, Recipe recipe) {
         warnIfNotOnHub(command, recipe);
         recipe.hubModels().forEach(use -> HubArguments.fetch(command, use.name(), use.part()));
+    }
+
+    /** @param dir the run's folder, or null for a new run */
+    public static void downloadData(CommandSpec command, Recipe recipe, Path dir) throws IOException {
+        for (HubDataUse use : RecipeReader.hubData(recipe.resolvedYaml(), dir)) {
+            DataArguments.fetch(command, use.data(), use.part());
+        }
     }
 
     /** Downloads only the tokenizer of a fine-tuning recipe. */

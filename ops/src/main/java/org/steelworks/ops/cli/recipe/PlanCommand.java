@@ -139,6 +139,7 @@ public final class PlanCommand implements Callable<Integer> {
                             + " in it, so no fine-tuning run has started there; omit --dir, or correct it");
         }
         S3Arguments.fetchForPreview(spec, run);
+        HubRecipes.downloadData(spec, resolved, dir);
         run = dir == null ? ExampleCount.withEstimatedSteps(run) : TuningRun.read(run, dir);
         if (run.kind().isFineTuning()) {
             // the estimates depend on the examples' lengths in tokens

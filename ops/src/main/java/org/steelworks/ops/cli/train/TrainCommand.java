@@ -71,6 +71,7 @@ public final class TrainCommand implements Callable<Integer> {
         if (parsed.spec().kind() == RunKind.PIPELINE) {
             PipelineStages stages = new PipelineStages(RecipeOptions.forResume(parsed, folder), folder);
             requireNewOrResume(stages.folder(0));
+            HubRecipes.downloadData(spec, parsed, folder);
             HubRecipes.download(spec, parsed);
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
         }
@@ -79,6 +80,7 @@ public final class TrainCommand implements Callable<Integer> {
         Recipe trainingRecipe =
                 RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
         requireNewOrResume(folder);
+        HubRecipes.downloadData(spec, trainingRecipe, folder);
         HubRecipes.download(spec, trainingRecipe);
         return training.run(spec, RecipeOptions.forResume(trainingRecipe, folder), recipe.toString(), folder);
     }

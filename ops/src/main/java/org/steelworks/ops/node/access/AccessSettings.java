@@ -119,7 +119,7 @@ public record AccessSettings(
     private static List<String> hubModels(Config config) {
         List<String> models = List.copyOf(config.getStringList(HUB_MODELS));
         for (String model : models) {
-            if (HubName.parse(model.replaceFirst("/\\*$", "/any"))
+            if (HubName.parse(model.replaceFirst("^datasets/(?=.*/)", "").replaceFirst("/\\*$", "/any"))
                     .filter(name -> name.revision().isEmpty())
                     .isEmpty()) {
                 throw new IllegalArgumentException(
@@ -155,6 +155,6 @@ public record AccessSettings(
 
     boolean allowsHubModel(HubName name) {
         String repository = name.repository();
-        return hubModels.contains(repository) || hubModels.contains(repository.replaceFirst("/.*", "/*"));
+        return hubModels.contains(repository) || hubModels.contains(repository.replaceFirst("/[^/]*$", "/*"));
     }
 }

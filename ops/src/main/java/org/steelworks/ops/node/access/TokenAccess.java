@@ -151,10 +151,11 @@ public final class TokenAccess {
         } catch (HubException e) {
             throw new AccessRefused(
                     e.isTemporary() ? Kind.UNAVAILABLE : Kind.FORBIDDEN,
-                    key + ": the token '" + tokenName + "' may use only public hub models, and " + name
+                    key + ": the token '" + tokenName + "' may use only public hub " + name.noun() + "s, and " + name
                             + " cannot be confirmed as one: " + e.reason(),
                     (e.isTemporary() ? "Try again in a few minutes" : "Check the name")
-                            + ", or ask an administrator to download the model and add " + name.repository() + " to "
+                            + ", or ask an administrator to download the " + name.noun() + " and add "
+                            + name.repository() + " to "
                             + AccessSettings.HUB_MODELS);
         }
     }

@@ -2,6 +2,7 @@ package org.steelworks.ops.node.wiring;
 
 import java.io.IOException;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -11,19 +12,22 @@ import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.remote.hub.FetchDataset;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.DataChangeReplies;
 
 /**
- * Downloads a job's hub models, and then starts the actual run as its child. The download uses a dedicated thread, and
+ * Downloads a job's hub models and data, and then starts the actual run as its child. The download uses a dedicated thread, and
  * its progress is reported as the job's waiting reason. Stopping the job cancels the download, and resuming continues
  * it.
  */
@@ -55,14 +59,25 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         super(context);
         this.request = request;
         ActorRef<Message> self = context.getSelf();
-        download = new Thread(() -> self.tell(download(request, settings, self)), "steel-hub-download");
+        ActorSystem<?> system = context.getSystem();
+        download = new Thread(() -> self.tell(download(request, settings, self, system)), "steel-hub-download");
         download.setDaemon(true);
         download.setUncaughtExceptionHandler((thread, e) -> self.tell(new Downloaded("the download failed: " + e)));
         download.start();
     }
 
-    private static Downloaded download(DownloadRequest request, HubSettings settings, ActorRef<Message> self) {
-        Hub hub = new Hub(request.withoutHubToken() ? settings.anonymous() : settings, new HubProgress() {
+    private static Downloaded download(
+            DownloadRequest request, HubSettings settings, ActorRef<Message> self, ActorSystem<?> system) {
+        HubSettings jobSettings = request.withoutHubToken() ? settings.anonymous() : settings;
+        for (HubDataUse use : request.data()) {
+            try {
+                new FetchDataset(jobSettings, use)
+                        .runIfMissing(ChildTasks.of(system), message -> self.tell(new Progress(message)));
+            } catch (IOException e) {
+                return new Downloaded(use.key() + ": " + use.data() + ": " + e.getMessage());
+            }
+        }
+        Hub hub = new Hub(jobSettings, new HubProgress() {
             private long reportedNs = System.nanoTime() - REPORT_INTERVAL_NS;
 
             @Override
@@ -111,7 +126,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         } else if (command instanceof RunCommand.ChangeData change) {
             change.replyTo()
                     .tell(DataChangeReplies.refused(
-                            new IOException("the job is still downloading its model: ask again once it runs")));
+                            new IOException("the job is still downloading its model or data: ask again once it runs")));
         } else if (!ended) {
             end(new RunUpdate.Stopped(request.step()));
         }

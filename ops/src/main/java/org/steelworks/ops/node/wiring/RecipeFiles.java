@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.recipe.Recipe;
@@ -98,7 +99,9 @@ public final class RecipeFiles {
     }
 
     private void checkExists(String key, String path) {
-        if (path != null && !Files.exists(Path.of(path))) {
+        if (path != null
+                && !Files.exists(Path.of(path))
+                && HubData.ofLocalPath(path).isEmpty()) {
             Optional<Setting> setting = recipe.settings().stream()
                     .filter(entry -> entry.key().equals(key))
                     .findFirst();
@@ -117,9 +120,9 @@ public final class RecipeFiles {
         }
     }
 
-    /** S3 data never counts as missing, because it is downloaded when the job starts. */
+    /** Remote data never counts as missing, because it is downloaded when the job starts. */
     private static boolean isMissing(Path path) {
-        return !Files.exists(path) && !S3Cache.fromEnvironment().contains(path);
+        return !Files.exists(path) && !isRemote(path);
     }
 
     private void checkExamples(String key, List<ExamplesSpec.Source> sources) {
@@ -145,7 +148,7 @@ public final class RecipeFiles {
 
     /** A folder that cannot be listed counts as having shards, so that the shard reader reports the actual error. */
     private static boolean containsShards(Path path) {
-        if (!Files.isDirectory(path) || S3Cache.fromEnvironment().contains(path)) {
+        if (!Files.isDirectory(path) || isRemote(path)) {
             return true;
         }
         try (Stream<Path> files = Files.walk(path, 2)) {
@@ -171,5 +174,10 @@ public final class RecipeFiles {
         RecipeProblem.Code code = RecipeProblem.Code.CONTRADICTION;
         missing.add(new Missing(
                 new RecipeProblem(code, recipe.location(key), element, description, hint), readByDataNodes));
+    }
+
+    private static boolean isRemote(Path path) {
+        return S3Cache.fromEnvironment().contains(path)
+                || HubData.ofLocalPath(path.toString()).isPresent();
     }
 }

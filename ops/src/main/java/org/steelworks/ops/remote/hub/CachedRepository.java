@@ -1,7 +1,6 @@
 package org.steelworks.ops.remote.hub;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,10 +71,14 @@ final class CachedRepository {
     /** Records the commit that a name resolves to. */
     void saveRef(HubName name, HubName pinned) throws IOException {
         if (!pinned(name).equals(Optional.of(pinned))) {
-            Files.createDirectories(ref(name).getParent());
-            Path temporary = Files.writeString(temporary(), pinned.revision(), StandardCharsets.US_ASCII);
-            Disk.publish(temporary, ref(name));
+            write(ref(name), pinned.revision());
         }
+    }
+
+    /** Creates or replaces a file atomically. */
+    void write(Path file, String text) throws IOException {
+        Files.createDirectories(file.getParent());
+        Disk.publish(Files.writeString(temporary(), text), file);
     }
 
     /** Whether the cache has the file, or a marker that the commit has no such file. */
@@ -96,15 +99,20 @@ final class CachedRepository {
 
     /** Links a verified blob into the snapshot, or copies it if symbolic links are unsupported. */
     void link(HubName pinned, RemoteFile file) throws IOException {
-        Path snapshot = Files.createDirectories(snapshot(pinned));
+        link(snapshot(pinned).resolve(file.name()), blob(file));
+    }
+
+    /** Creates or replaces a relative link atomically. */
+    void link(Path link, Path target) throws IOException {
+        Files.createDirectories(link.getParent());
         Path temporary = temporary();
         try {
             try {
-                Files.createSymbolicLink(temporary, snapshot.relativize(blob(file)));
+                Files.createSymbolicLink(temporary, link.getParent().relativize(target));
             } catch (FileSystemException | UnsupportedOperationException noLinks) {
-                Files.copy(blob(file), temporary);
+                Files.copy(target, temporary);
             }
-            Disk.rename(temporary, snapshot.resolve(file.name()));
+            Disk.rename(temporary, link);
         } finally {
             Files.deleteIfExists(temporary);
         }

@@ -88,6 +88,9 @@ public final class Hub implements HubModels {
 
     /** @param allFiles false to download only the files needed to parse a recipe */
     private HubName resolve(HubName name, HubPart part, boolean allFiles, boolean allowAdapters) throws HubException {
+        if (part == HubPart.DATASET) {
+            return name.pinned() ? name : pinDataset(name);
+        }
         CachedRepository cache = cache(name);
         Optional<HubName> cachedCommit = cache.pinned(name)
                 .filter(pinned -> RepositoryFiles.hasAdapter(folder(pinned))
@@ -119,6 +122,25 @@ public final class Hub implements HubModels {
             return commit.name();
         } catch (HubException e) {
             throw e;
+        } catch (IOException e) {
+            throw unwritable(e);
+        }
+    }
+
+    private HubName pinDataset(HubName name) throws HubException {
+        Optional<HubName> cached = cache(name).pinned(name);
+        if (!mayConnect || settings.offline()) {
+            return cached.orElseThrow(() -> notCached(name, HubPart.DATASET));
+        }
+        try {
+            HubName pinned = new RemoteCommit(settings, name, cached.isEmpty(), progress).name();
+            // huggingface_hub reports a reference without a snapshot folder as corruption.
+            Files.createDirectories(folder(pinned));
+            cache(name).saveRef(name, pinned);
+            return pinned;
+        } catch (HubException e) {
+            progress.note("Using the cached " + cached.orElseThrow(() -> e) + ", because " + e.reason());
+            return cached.get();
         } catch (IOException e) {
             throw unwritable(e);
         }
@@ -175,7 +197,7 @@ public final class Hub implements HubModels {
         }
     }
 
-    private void download(RemoteCommit commit, List<String> names) throws IOException {
+    void download(RemoteCommit commit, List<String> names) throws IOException {
         HubName model = commit.name();
         CachedRepository cache = cache(model);
         List<RemoteFile> missing = new ArrayList<>();
@@ -238,7 +260,7 @@ public final class Hub implements HubModels {
                 : String.format(Locale.ROOT, "%.2f GB", bytes / 1e9);
     }
 
-    private HubException unwritable(IOException e) throws HubException {
+    HubException unwritable(IOException e) throws HubException {
         Retries.checkInterrupt();
         String cause = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
         return new HubException(
@@ -247,8 +269,8 @@ public final class Hub implements HubModels {
                 "free some space or fix its permissions and run the command again, or " + OTHER_CACHE_HINT);
     }
 
-    private HubException notCached(HubName name, HubPart part) {
-        String reason = "the cache " + settings.cache() + " has no complete copy of that hub model";
+    HubException notCached(HubName name, HubPart part) {
+        String reason = "the cache " + settings.cache() + " has no complete copy of that hub " + name.noun();
         return withCachedCommitHint(
                 settings.offline()
                         ? new HubException(
@@ -275,7 +297,7 @@ public final class Hub implements HubModels {
                 .orElse(e);
     }
 
-    private CachedRepository cache(HubName name) {
+    CachedRepository cache(HubName name) {
         return new CachedRepository(settings.cache(), name);
     }
 }

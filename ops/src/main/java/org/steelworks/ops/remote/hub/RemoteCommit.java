@@ -6,11 +6,17 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
 import org.steelworks.core.hub.HubName;
@@ -22,11 +28,21 @@ final class RemoteCommit {
     /** Large enough for a listing of 100,000 files, the hub's limit per repository. */
     private static final int MAX_LISTING_BYTES = 32 << 20;
 
+    /** The hub may truncate a commit's listing from this length on. */
+    private static final int RELIABLE_LISTING_FILES = 1000;
+
+    private static final int MAX_FILES = 1_000_000;
+    private static final Pattern NEXT_PAGE =
+            Pattern.compile("<[^>?]*(\\?(?:[\\w=&.~+/:-]|%\\p{XDigit}{2})*+)>; *rel=\"?next");
+
     private final HubHttp http;
     private final HubSettings settings;
     private final HubProgress progress;
     private final Map<String, Optional<RemoteFile>> files = new HashMap<>();
     private HubName name;
+
+    /** @param link the {@code Link} header */
+    private record Page(JsonNode body, String link) {}
 
     private interface Request<T> {
         T send() throws HubException, RetryableException;
@@ -42,11 +58,11 @@ final class RemoteCommit {
         this.settings = settings;
         this.progress = progress;
         this.name = requested;
-        String path = "/api/models/" + requested.repository() + "/revision/"
+        String path = "/api/" + requested.typedRepository() + "/revision/"
                 + requested.revisionOrMain().replace("/", "%2F") + "?blobs=true";
         JsonNode info;
         try {
-            info = retry ? withRetries(() -> json(path)) : json(path);
+            info = (retry ? withRetries(() -> json(path)) : json(path)).body();
         } catch (RetryableException e) {
             throw e.failure;
         }
@@ -80,6 +96,43 @@ final class RemoteCommit {
         return Set.copyOf(files.keySet());
     }
 
+    /** Like {@link #fileNames}, but also complete for a large repository. */
+    Set<String> allFileNames() throws HubException {
+        if (files.isEmpty() || files.size() >= RELIABLE_LISTING_FILES) {
+            readTree();
+        }
+        return fileNames();
+    }
+
+    /** Reads all pages. Only the query of a link is used, because mirrors pass on links to the original hub. */
+    private void readTree() throws HubException {
+        Set<String> seen = new HashSet<>();
+        String query = name.isDataset() ? "?recursive=true" : "";
+        while (seen.size() <= MAX_FILES) {
+            String path = "/api/" + name.typedRepository() + "/tree/" + name.revision() + query;
+            Page page = withRetries(() -> json(path));
+            boolean advanced = false;
+            for (JsonNode entry : page.body()) {
+                advanced |= seen.add(entry.path("path").asText());
+                if (!entry.path("type").asText().equals("directory")) {
+                    addFileEntry(entry, "path", "oid", "oid");
+                }
+            }
+            if (!page.link().matches(".*rel=\"?next.*")) {
+                return;
+            }
+            Matcher next = NEXT_PAGE.matcher(page.link());
+            if (!advanced || !next.find()) {
+                throw notAHub();
+            }
+            query = next.group(1);
+        }
+        throw new HubException(
+                Kind.FAILED,
+                "the repository has more than " + MAX_FILES + " files",
+                "download a part with hf download, and name the local folder");
+    }
+
     /** A file's size and checksum, if they are known without another request. */
     Optional<RemoteFile> cachedMetadata(String file) {
         return files.getOrDefault(file, Optional.empty());
@@ -94,8 +147,7 @@ final class RemoteCommit {
             files.put(file, withRetries(() -> head(file)));
         }
         if (cachedMetadata(file).isEmpty()) {
-            withRetries(() -> json("/api/models/" + name.repository() + "/tree/" + name.revision()))
-                    .forEach(entry -> addFileEntry(entry, "path", "oid", "oid"));
+            readTree();
         }
         return cachedMetadata(file)
                 .orElseThrow(() -> new HubException(
@@ -107,7 +159,10 @@ final class RemoteCommit {
     /** Checks access with a HEAD request for one file, because the file listing of a gated model is public. */
     void requireAccess() throws HubException {
         String file = files.keySet().stream()
-                .filter(listed -> listed.matches("[\\w.-]+\\.(safetensors|json)"))
+                .filter(listed -> name.isDataset()
+                        ? HubData.isSafePath(listed)
+                                && !listed.matches("(?i)\\..*|.*(readme|licen[cs]e).*|.*\\.(md|png|jpe?g|gif|svg|webp)")
+                        : listed.matches("[\\w.-]+\\.(safetensors|json)"))
                 .min(Comparator.comparing((String listed) -> listed.endsWith(".json"))
                         .thenComparing(listed -> listed))
                 .orElse(RepositoryFiles.CONFIG);
@@ -152,10 +207,13 @@ final class RemoteCommit {
     }
 
     private String path(String file) {
-        return "/" + name.repository() + "/resolve/" + name.revision() + "/" + file;
+        return "/" + name.repository() + "/resolve/" + name.revision() + "/"
+                + URLEncoder.encode(file, StandardCharsets.UTF_8)
+                        .replace("+", "%20")
+                        .replace("%2F", "/");
     }
 
-    private JsonNode json(String path) throws HubException, RetryableException {
+    private Page json(String path) throws HubException, RetryableException {
         try (Response response = http.send("GET", path, 0)) {
             if (response.status() != 200) {
                 throw httpError(response, "");
@@ -166,7 +224,7 @@ final class RemoteCommit {
                         < Math.min(MAX_LISTING_BYTES, response.connection().getContentLengthLong())) {
                     throw new IOException("the answer ended early");
                 }
-                return JSON.readTree(bytes);
+                return new Page(JSON.readTree(bytes), response.header("Link"));
             } catch (JsonProcessingException e) {
                 throw notAHub();
             } catch (IOException e) {
@@ -207,7 +265,7 @@ final class RemoteCommit {
         if (code.equals("GatedRepo")) {
             return new HubException(
                     Kind.DENIED,
-                    "the model is gated",
+                    "the " + name.noun() + " is gated",
                     "request access on its page at " + http.hostAndPort() + "/" + name.repository() + ", then "
                             + tokenHint);
         }
@@ -220,14 +278,14 @@ final class RemoteCommit {
         if (file.isEmpty() && (denied || status == 404)) {
             return new HubException(
                     Kind.NOT_FOUND,
-                    http.hostAndPort() + " has no public model of that name"
+                    http.hostAndPort() + " has no public " + name.noun() + " of that name"
                             + (name.revision().isEmpty() ? "" : " and revision"),
-                    "check the spelling, and for a private model " + tokenHint);
+                    "check the spelling, and for a private " + name.noun() + " " + tokenHint);
         }
         String reason =
                 http.hostAndPort() + " refuses " + (file.isEmpty() ? "the request" : file) + " (HTTP " + status + ")";
         return denied
-                ? new HubException(Kind.DENIED, reason, "if the model is gated or private, " + tokenHint)
+                ? new HubException(Kind.DENIED, reason, "if the " + name.noun() + " is gated or private, " + tokenHint)
                 : new HubException(Kind.FAILED, reason, "try again later, or set HF_ENDPOINT to another hub");
     }
 }

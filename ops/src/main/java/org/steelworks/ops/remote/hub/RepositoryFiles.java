@@ -88,6 +88,7 @@ public final class RepositoryFiles {
     public static boolean isComplete(Path snapshot, HubPart part) {
         try {
             return switch (part) {
+                case DATASET -> false;
                 case CONFIG -> Files.isRegularFile(snapshot.resolve(CONFIG));
                 case TOKENIZER -> VOCABULARIES.stream().map(snapshot::resolve).anyMatch(Files::isRegularFile);
                 case MODEL ->

@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.HubData;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.finetune.example.ExampleSurvey;
@@ -43,7 +45,10 @@ public record SubmittedExamples(Recipe recipe) implements ChildTask<List<JsonNod
             if (stages.get(i).spec() instanceof RunSpec.Training run
                     && run.kind().isFineTuning()
                     && run.fork() == null
-                    && S3Input.examples(run).isEmpty()) {
+                    && S3Input.examples(run).isEmpty()
+                    && Stream.concat(run.examples().train().stream(), run.examples().validation().stream())
+                            .allMatch(
+                                    source -> HubData.ofLocalPath(source.path()).isEmpty())) {
                 ObjectNode report = json(ExampleSurvey.of(
                         run.examples(),
                         run.kind(),

@@ -13,7 +13,7 @@ public sealed interface Input {
     /** A file, or a folder with everything in it. */
     record Read(String key, Path path) implements Input {}
 
-    /** A model on the hub, or its copy in the cache. */
+    /** A model or data set on the hub, or its copy in the cache. */
     record HubModel(String key, HubName name) implements Input {}
 
     /** An S3 object or prefix. Its contents cannot refer to further inputs. */

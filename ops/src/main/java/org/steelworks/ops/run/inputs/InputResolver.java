@@ -166,6 +166,8 @@ public final class InputResolver {
     private void follow(RecipeResource use) {
         if (use instanceof RecipeResource.File file) {
             follow(file);
+        } else if (use instanceof RecipeResource.HubDataset data) {
+            add(new Input.HubModel(data.key(), data.name()));
         } else if (use instanceof RecipeResource.S3Location stored) {
             add(new Input.S3Location(stored.key(), stored.url(), stored.writes()));
         } else if (use instanceof RecipeResource.Tracker tracker) {
@@ -350,6 +352,8 @@ public final class InputResolver {
             if (use instanceof RecipeResource.Program program) {
                 add(new Input.Program(
                         new RecipeResource.Program(nestedKey, program.rawArguments(), program.resolvedArguments())));
+            } else if (use instanceof RecipeResource.HubDataset data) {
+                add(new Input.HubModel(nestedKey, data.name()));
             } else if (use instanceof RecipeResource.S3Location stored && !stored.writes()) {
                 add(new Input.S3Location(nestedKey, stored.url(), false));
             } else if (use instanceof RecipeResource.File file && file.purpose() != Purpose.FORKED_RUN) {

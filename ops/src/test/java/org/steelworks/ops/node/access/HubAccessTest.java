@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -122,6 +123,18 @@ class HubAccessTest {
                 .hasMessageStartingWith("steel.access." + setting.substring(0, setting.indexOf(' ')));
     }
 
+    @Test
+    void shouldRefuseAGatedDataSetUnlessItIsListed() {
+        String data = "hf://datasets/acme/tiny";
+        server.push("main", FIRST_COMMIT, Map.of("README.md", new byte[1], "data/train.csv", new byte[2]));
+        checkAccess("model", data, "");
+        server.fault = exchange -> exchange.getRequestURI().getPath().endsWith(".csv")
+                && LocalHub.sendEmptyResponse(exchange, 401, "X-Error-Code", "GatedRepo");
+        assertThatThrownBy(() -> checkAccess("model", data, "hub-models = [\"acme/*\", \"datasets/*\"]"))
+                .hasMessageContaining("the data set is gated");
+        checkAccess("model", data, "hub-models = [\"datasets/acme/*\"]");
+    }
+
     private void assertRefused(String model, String settings, String expectedHint) {
         assertThatThrownBy(() -> checkAccess(model, settings))
                 .isInstanceOfSatisfying(
@@ -129,13 +142,17 @@ class HubAccessTest {
     }
 
     private void checkAccess(String model, String settings) {
+        checkAccess(model, "rows", settings);
+    }
+
+    private void checkAccess(String model, String data, String settings) {
         AccessSettings access = AccessSettings.from(
                 ConfigFactory.parseString("steel.access {read-roots = [\"" + folder + "\"]\n" + settings + "}")
                         .withFallback(ConfigFactory.load()),
                 folder.resolve("node"),
                 folder.resolve("node/jobs"));
-        String recipe =
-                "{kind: sft, model: {init: " + model + "}, data: {train: [{path: rows}]}, train: {global_batch: 8}}";
+        String recipe = "{kind: sft, model: {init: " + model + "}, data: {train: [{path: '" + data
+                + "'}]}, train: {global_batch: 8}}";
         new AccessControl(access, hub, ChildTasks.IN_PROCESS)
                 .of(new JobOwner("ada", 0, 0, "1", true), List.of())
                 .requireRecipe(recipe, "recipe", folder, null);

@@ -275,6 +275,7 @@ class HubJobsTest {
         return KIT.spawn(DownloadingRun.launch(
                 new DownloadRequest(
                         List.of(new HubReference("model.init", new HubName(REPO_ID, commit), HubPart.MODEL)),
+                        List.of(),
                         3,
                         updates.ref(),
                         () -> Behaviors.monitor(RunCommand.class, run.ref(), Behaviors.ignore()),

@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,8 +32,8 @@ import javax.net.ssl.SSLContext;
 import org.steelworks.ops.cli.TinyModel;
 
 /**
- * A mock Hugging Face Hub on loopback that serves the single repository {@link #REPO_ID}. It redirects weight downloads to
- * a mock CDN on a second port.
+ * A mock Hugging Face Hub on loopback that serves the single repository {@link #REPO_ID}, as a model and as a data
+ * set. It redirects downloads of weights and Parquet files to a mock CDN on a second port.
  */
 public final class LocalHub implements AutoCloseable {
     public static final String REPO_ID = "acme/tiny";
@@ -40,8 +41,11 @@ public final class LocalHub implements AutoCloseable {
     public static final String SECOND_COMMIT = "2".repeat(40);
     public static final String WEIGHTS = "model.safetensors";
 
-    private static final Pattern API = Pattern.compile("/api/models/acme/tiny/(revision|tree)/([^/]+)");
-    private static final Pattern FILE = Pattern.compile("/acme/tiny/resolve/([^/]+)/(.+)");
+    /** The entries in a page of the tree, and in a truncated listing. */
+    private static final int PAGE_SIZE = 1000;
+
+    private static final Pattern API = Pattern.compile("/api/(?:models|datasets)/acme/tiny/(revision|tree)/([^/]+)");
+    private static final Pattern FILE = Pattern.compile("(?:/datasets)?/acme/tiny/resolve/([^/]+)/(.+)");
 
     /** Which responses carry file sizes and checksums. */
     public enum ChecksumSource {
@@ -131,7 +135,7 @@ public final class LocalHub implements AutoCloseable {
         return seen.stream()
                 .filter(request ->
                         request.method().equals("GET") && request.path().contains("/resolve/"))
-                .filter(request -> request.cdn() || !request.path().endsWith(".safetensors"))
+                .filter(request -> request.cdn() || !isLfs(request.path()))
                 .toList();
     }
 
@@ -160,7 +164,10 @@ public final class LocalHub implements AutoCloseable {
                 sendFileListing(
                         exchange, api.group(1).equals("tree"), api.group(2).replace("%2F", "/"));
             } else if (file.matches()) {
-                file(exchange, file.group(2), commits.get(file.group(1)).get(file.group(2)), isCdn);
+                String commit = refs.getOrDefault(file.group(1), file.group(1));
+                String name = URI.create("/" + file.group(2)).getPath().substring(1);
+                exchange.getResponseHeaders().add("X-Repo-Commit", commit);
+                file(exchange, name, commits.get(commit).get(name), isCdn);
             } else {
                 sendEmptyResponse(exchange, 401, "X-Error-Code", "RepoNotFound");
             }
@@ -175,24 +182,42 @@ public final class LocalHub implements AutoCloseable {
             sendEmptyResponse(exchange, 404, "X-Error-Code", "RevisionNotFound");
             return;
         }
-        ObjectNode info = JsonNodeFactory.instance.objectNode().put("sha", commit);
+        ObjectNode info =
+                JsonNodeFactory.instance.objectNode().put("id", REPO_ID).put("sha", commit);
         ArrayNode entries = info.putArray("siblings");
-        commits.get(commit).forEach((name, bytes) -> {
-            ObjectNode entry = entries.addObject().put(tree ? "path" : "rfilename", name);
-            if (style == (tree ? ChecksumSource.TREE : ChecksumSource.LISTING)) {
-                entry.put("size", bytes.length).put(tree ? "oid" : "blobId", checksum("small", bytes));
-                if (name.endsWith(".safetensors")) {
-                    entry.putObject("lfs").put(tree ? "oid" : "sha256", checksum(name, bytes));
-                }
-            }
-        });
+        String[] query = String.valueOf(exchange.getRequestURI().getQuery()).split("cursor=", 2);
+        int start = query.length == 2 ? Integer.parseInt(query[1]) : 0;
+        if (tree && start + PAGE_SIZE < commits.get(commit).size()) {
+            exchange.getResponseHeaders()
+                    .add(
+                            "Link",
+                            "<" + url() + exchange.getRequestURI().getRawPath() + "?recursive=true&cursor="
+                                    + (start + PAGE_SIZE) + ">; rel=\"next\"");
+        }
+        commits.get(commit).keySet().stream()
+                .sorted()
+                .skip(start)
+                .limit(PAGE_SIZE)
+                .forEach(name -> {
+                    byte[] bytes = commits.get(commit).get(name);
+                    ObjectNode entry = entries.addObject().put("type", "file").put(tree ? "path" : "rfilename", name);
+                    if (style == ChecksumSource.LISTING || (tree && style == ChecksumSource.TREE)) {
+                        entry.put("size", bytes.length).put(tree ? "oid" : "blobId", checksum("small", bytes));
+                        if (isLfs(name)) {
+                            entry.putObject("lfs")
+                                    .put("size", bytes.length)
+                                    .put("pointerSize", 130)
+                                    .put(tree ? "oid" : "sha256", checksum(name, bytes));
+                        }
+                    }
+                });
         send(exchange, (tree ? entries : info).toString().getBytes(StandardCharsets.UTF_8), Integer.MAX_VALUE);
     }
 
     private void file(HttpExchange exchange, String name, byte[] bytes, boolean isCdn) throws IOException {
         var headers = exchange.getResponseHeaders();
         boolean sendsChecksums = style == ChecksumSource.LISTING || style == ChecksumSource.HEADERS;
-        if (name.endsWith(".safetensors") && !isCdn) {
+        if (isLfs(name) && !isCdn) {
             if (sendsChecksums) {
                 headers.add("X-Linked-Etag", '"' + checksum(name, bytes) + '"');
                 headers.add("X-Linked-Size", String.valueOf(bytes.length));
@@ -234,10 +259,14 @@ public final class LocalHub implements AutoCloseable {
         return true;
     }
 
-    /** SHA-256 for weights, and Git's object id for other files. */
+    private static boolean isLfs(String name) {
+        return name.endsWith(".safetensors") || name.endsWith(".parquet");
+    }
+
+    /** SHA-256 for large files, and Git's object id for other files. */
     static String checksum(String name, byte[] bytes) {
         try {
-            boolean isLfsFile = name.endsWith(".safetensors");
+            boolean isLfsFile = isLfs(name);
             MessageDigest digest = MessageDigest.getInstance(isLfsFile ? "SHA-256" : "SHA-1");
             if (!isLfsFile) {
                 digest.update(("blob " + bytes.length + "\0").getBytes(StandardCharsets.UTF_8));
