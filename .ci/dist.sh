@@ -43,8 +43,7 @@ $usage" 2 ;;
     esac
     mkdir -p "$out" || fail "cannot write to $out"
     out=$(cd "$out" && pwd -P)
-    version=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$home/pom.xml" | head -1)
-    name=steelworks-$version-linux-$arch
+    name=steelworks-$(project_version)-linux-$arch
     work=$(mktemp -d "$out/dist.XXXXXX") || fail "cannot write to $out"
     trap 'rm -rf "$work"' EXIT
     trap 'exit 130' INT TERM
