@@ -68,6 +68,8 @@
     <steel.test.forks>1</steel.test.forks>
     <!-- Each module picks the direction that starts its longest tests early, so that both forks finish together. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
+    <!-- The needs-* tags that steel test leaves out for a user other than root. -->
+    <steel.test.unmet/>
     <surefire.groups/>
     <surefire.excludedGroups>goldens,long,real,cuda</surefire.excludedGroups>
   </properties>
@@ -220,7 +222,7 @@
             <argLine>${steel.test.jvm} -XX:TieredStopAtLevel=${steel.test.tier}</argLine>
             <forkCount>${steel.test.forks}</forkCount>
             <groups>${surefire.groups}</groups>
-            <excludedGroups>${surefire.excludedGroups}</excludedGroups>
+            <excludedGroups>${surefire.excludedGroups},${steel.test.unmet}</excludedGroups>
             <reportsDirectory>${project.basedir}/target/surefire-reports</reportsDirectory>
             <trimStackTrace>false</trimStackTrace>
             <reportFormat>plain</reportFormat>

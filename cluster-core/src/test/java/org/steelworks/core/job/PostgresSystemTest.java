@@ -17,6 +17,7 @@ import java.util.concurrent.CyclicBarrier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.steelworks.core.testkit.Faults;
 
 /** Tests the journal against a real PostgreSQL server, including outages. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("needs-postgresql")
 class PostgresSystemTest {
     @TempDir
     Path folder;

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.job.PostgresServer;
@@ -27,6 +28,7 @@ import org.steelworks.core.testkit.Faults;
 
 /** Tests control nodes that start while their database server is down. */
 @Faults(55)
+@Tag("needs-postgresql")
 class LateJournalSystemTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

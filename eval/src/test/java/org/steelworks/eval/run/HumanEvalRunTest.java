@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.fixture.TinyModel;
@@ -24,6 +25,7 @@ import org.steelworks.eval.task.EvalTask;
  * Tests HumanEval evaluation and rescoring. A model with random weights generates the answers, which the rescoring test
  * replaces with correct ones.
  */
+@Tag("needs-bubblewrap")
 class HumanEvalRunTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FUNCTION_PROMPT = "def grow(n):\n    '''Adds 1.'''\n";

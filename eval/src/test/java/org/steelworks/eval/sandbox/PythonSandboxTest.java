@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the Python sandbox by running hostile programs in it. The tests create the files, sockets and processes that
  * the programs target.
  */
+@Tag("needs-bubblewrap")
 class PythonSandboxTest {
     private static PythonSandbox sandbox;
 

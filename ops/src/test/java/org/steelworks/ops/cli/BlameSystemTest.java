@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -166,6 +167,7 @@ class BlameSystemTest {
 
     @Test
     @Order(2)
+    @Tag("needs-chromium")
     void theButtonForksAndThePagesShowTreeChartAndSamples() throws Exception {
         try (TestBrowser browser = new TestBrowser()) {
             BrowserSession first = signIn(browser, "en-US", 1280);

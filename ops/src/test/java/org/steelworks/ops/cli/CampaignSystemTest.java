@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.steelworks.ops.lab.drill.StepClock;
  */
 @Timeout(7200)
 @Faults({15, 68})
+@Tag("needs-root")
 class CampaignSystemTest {
     private static final int FAULT_COUNT = Integer.getInteger("steel.campaign.faults", 0);
     private static final boolean LONG_MODE = FAULT_COUNT > 0;

@@ -28,6 +28,7 @@ import org.steelworks.core.testkit.Faults;
  * node.
  */
 @Faults(25)
+@Tag("needs-postgresql")
 class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(2);
     private static final String WORKER = "worker";
@@ -265,6 +266,7 @@ class ControlNodesSystemTest {
     }
 
     @Test
+    @Tag("needs-root")
     void shouldContinueARunWhoseControlNodeIsLostWithItsDisk() throws Exception {
         separateDisks = true;
         Path recipe = start(dir.resolve("jobs"), "--jobs-copies");

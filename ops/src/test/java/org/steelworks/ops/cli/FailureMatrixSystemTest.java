@@ -27,6 +27,7 @@ import org.steelworks.core.testkit.Faults;
  * <p>The fast counterparts are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */
 @Tag("long")
+@Tag("needs-root")
 class FailureMatrixSystemTest {
     private static final List<String> SELECTED_FAULTS =
             List.of(System.getProperty("steel.faults", "25").split(","));

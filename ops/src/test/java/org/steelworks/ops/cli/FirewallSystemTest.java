@@ -20,6 +20,7 @@ import org.steelworks.core.testkit.Faults;
  */
 @Tag("long")
 @Faults(42)
+@Tag("needs-root")
 class FirewallSystemTest {
     @TempDir
     Path dir;

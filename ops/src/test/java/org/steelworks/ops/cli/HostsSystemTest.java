@@ -9,12 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code steel hosts} with the system's ssh, a loopback server, and fake releases whose node only sleeps. */
 @Timeout(200)
+@Tag("needs-ssh")
 class HostsSystemTest {
     /** The launcher script of a fake release. The node of a broken release exits early. */
     private static final String LAUNCHER_SCRIPT =

@@ -39,6 +39,7 @@ import org.steelworks.ops.remote.s3.S3Storage;
  */
 @Tag("long")
 @Timeout(1800)
+@Tag("needs-root")
 class LostClusterSystemTest {
     private static final int STEPS = 600;
     private static final Duration DEADLINE = Duration.ofMinutes(10);

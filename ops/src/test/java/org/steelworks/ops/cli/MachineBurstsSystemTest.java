@@ -30,6 +30,7 @@ import org.steelworks.ops.lab.LabCluster;
 @Tag("long")
 @Timeout(3600)
 @Faults({14, 25, 35})
+@Tag("needs-root")
 class MachineBurstsSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int WORKER_MACHINES = 3;

@@ -26,6 +26,7 @@ import org.steelworks.ops.lab.LabControl;
  */
 @Tag("long")
 @Faults({14, 35})
+@Tag("needs-root")
 class MachinesSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -22,6 +22,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
  */
 @Tag("long")
 @Timeout(900)
+@Tag("needs-root")
 class NatSystemTest {
     /** The arguments are the router's number and its public address. */
     private static final String ROUTER_SCRIPT =

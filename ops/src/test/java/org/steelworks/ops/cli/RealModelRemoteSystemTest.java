@@ -27,6 +27,7 @@ import org.steelworks.ops.remote.hub.HubSettings;
  * The expected values are those of {@link RealModelSystemTest}.
  */
 @Tag("real")
+@Tag("needs-root")
 class RealModelRemoteSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Path CASES = Path.of("src/test/resources/real").toAbsolutePath();

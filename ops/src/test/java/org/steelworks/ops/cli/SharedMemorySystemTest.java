@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 @Timeout(600)
+@Tag("needs-root")
 class SharedMemorySystemTest {
     @TempDir
     private Path dir;

@@ -21,6 +21,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
  */
 @Tag("long")
 @Timeout(1500)
+@Tag("needs-root")
 class SlurmSystemTest {
     private static final Path SCRIPT = Path.of(System.getProperty("steel.home"), "ops/kit/steel-workers.sbatch");
 

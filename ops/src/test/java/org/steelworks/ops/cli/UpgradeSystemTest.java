@@ -31,6 +31,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
 @Tag("long")
 @Faults({33, 34})
 @Timeout(1800)
+@Tag("needs-root")
 class UpgradeSystemTest {
     private static final String OLD_REVISION = System.getProperty("steel.upgrade.from", "");
     private static final String INVENTORY =

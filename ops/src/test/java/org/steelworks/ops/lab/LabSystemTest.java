@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the file system isolation and network faults of a {@link Lab}, by running commands on its simulated machines.
  * Needs root.
  */
+@Tag("needs-root")
 class LabSystemTest {
     private static final int CLOSED_PORT = 9;
 

@@ -29,6 +29,7 @@ import org.steelworks.ops.admin.join.JoinBundle;
  */
 @Tag("long")
 @Faults({38, 39})
+@Tag("needs-root")
 class SplitSystemTest {
     private static final int FLAPS = Integer.getInteger("steel.flaps", 1);
     private static final boolean EXTENDED_RUN = FLAPS > 1;

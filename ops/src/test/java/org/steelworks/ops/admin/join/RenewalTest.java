@@ -33,6 +33,7 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class RenewalTest {
     Path dir;
 
     @Test
+    @Tag("needs-openssl")
     void shouldIssueCertificatesThatStrictClientsAccept() throws Exception {
         JoinBundle bundle = issue(CertificateAuthority.create(dir.resolve("new")));
 
@@ -63,6 +65,7 @@ class RenewalTest {
     }
 
     @Test
+    @Tag("needs-openssl")
     void shouldRenewAnOldClusterOneMachineAtATime() throws Exception {
         JoinBundle old = createLegacyCluster();
         JoinBundle issuedBeforeRenewal = issue(CertificateAuthority.open(dir));

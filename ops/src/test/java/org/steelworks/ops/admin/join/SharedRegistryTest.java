@@ -13,6 +13,7 @@ import org.steelworks.core.job.PostgresServer;
 
 /** Runs the scenarios of {@link RegistryTest} against PostgreSQL, the database that several control nodes share. */
 @Tag("long")
+@Tag("needs-postgresql")
 class SharedRegistryTest extends RegistryTest {
     private static PostgresServer postgres;
 

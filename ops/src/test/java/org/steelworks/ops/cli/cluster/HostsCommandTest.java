@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -11,6 +12,7 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.SshMachine;
 
 @Timeout(60)
+@Tag("needs-ssh")
 class HostsCommandTest {
     /** Without -q, ssh warns on standard error that it has added the host's key. */
     @Test

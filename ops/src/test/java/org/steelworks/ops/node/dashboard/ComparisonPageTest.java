@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -27,6 +28,7 @@ import org.steelworks.ops.node.http.RunningServer;
 /** Tests the page that compares two evaluations, in a real browser. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("needs-chromium")
 class ComparisonPageTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     private static final String RECIPE = "kind: eval\neval: {model: model, tasks: [cmmlu], data: exam}\n";

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -57,6 +58,7 @@ import org.steelworks.ops.run.curves.StepMetricsJson;
  */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("needs-chromium")
 class DashboardBrowserTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The maximum delay before a lost worker appears on the page. */

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,15 +66,17 @@ class ProcessLimitsTest {
                 .contains("only 256 files open here", "ulimit -n 4096");
     }
 
-    /** Root is exempt from the thread limit, so run as another user that has permission to read root's files. */
+    /**
+     * The limit counts all threads of a user, and root is exempt. The process therefore runs as an otherwise idle user,
+     * with permission to read root's files.
+     */
     @Test
+    @Tag("needs-root")
     void shouldExitImmediatelyIfTheThreadLimitIsTooLow() throws Exception {
         List<String> commandPrefix = new ArrayList<>();
-        if ("root".equals(System.getProperty("user.name"))) {
-            String capabilities = "+dac_read_search";
-            commandPrefix.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
-            commandPrefix.addAll(List.of("--inh-caps", capabilities, "--ambient-caps", capabilities));
-        }
+        String capabilities = "+dac_read_search";
+        commandPrefix.addAll(List.of("setpriv", "--reuid", "54321", "--clear-groups"));
+        commandPrefix.addAll(List.of("--inh-caps", capabilities, "--ambient-caps", capabilities));
         commandPrefix.addAll(List.of("prlimit", "--nproc=200"));
 
         assertThat(failureOutput(commandPrefix, SteelMain.class))
