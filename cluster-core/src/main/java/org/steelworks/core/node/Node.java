@@ -224,11 +224,14 @@ public final class Node implements AutoCloseable {
     }
 
     private boolean wasRefused() {
-        boolean protocolMismatch = CoordinatedShutdown.get(system)
+        return wasShutDownFor(CoordinatedShutdown.incompatibleConfigurationDetectedReason()) || nameTaken;
+    }
+
+    private boolean wasShutDownFor(CoordinatedShutdown.Reason reason) {
+        return CoordinatedShutdown.get(system)
                 .getShutdownReason()
-                .filter(CoordinatedShutdown.incompatibleConfigurationDetectedReason()::equals)
+                .filter(reason::equals)
                 .isPresent();
-        return protocolMismatch || nameTaken;
     }
 
     private synchronized void startSystem() {
@@ -272,6 +275,8 @@ public final class Node implements AutoCloseable {
     }
 
     private synchronized void onTerminated() {
+        // No actor system can start while the JVM waits for other shutdown hooks.
+        closing |= wasShutDownFor(CoordinatedShutdown.jvmExitReason());
         if (closing) {
             closed.complete(Done.getInstance());
             restartExecutor.shutdown();

@@ -52,6 +52,7 @@ class NotifySystemTest {
                 assertThat(Steel.ok("status", "--json", cluster, token)).doesNotContain(SECRET);
             }
             assertThat(receiver.events("job_ended")).hasSize(1);
+            assertThat(receiver.events("alert_raised").toString()).doesNotContain("control_nodes_missing");
         }
         assertThat(folder.resolve("node/logs/node.log")).content().contains("webhook 1: ", "HTTP 404");
         try (Stream<Path> files = Files.walk(folder.resolve("node"))) {

@@ -21,6 +21,8 @@ final class NotificationMachine {
     private static final long CLEAR_AFTER_MS = 15_000;
     /** Covers the longest burst and the time to detect the sender's crash. */
     private static final long STANDBY_KEEPS_MS = 60_000;
+    /** The time for a starting node to find the other control nodes and the scheduler. */
+    private static final long STARTUP_GRACE_MS = 60_000;
 
     private record Key(Alert.Kind kind, String subject) {}
 
@@ -64,6 +66,11 @@ final class NotificationMachine {
     /** Takes all current alerts. */
     void alerts(List<Alert> alerts, long nowMs) {
         for (Alert alert : alerts) {
+            boolean normalAtStart =
+                    alert.kind() == Alert.Kind.NO_SCHEDULER || alert.kind() == Alert.Kind.CONTROL_NODES_MISSING;
+            if (normalAtStart && nowMs - startMs < STARTUP_GRACE_MS) {
+                continue;
+            }
             Key key = new Key(alert.kind(), alert.subject());
             Active before = active.get(key);
             active.put(key, new Active(alert, nowMs, sender || (before != null && before.ownedHere())));

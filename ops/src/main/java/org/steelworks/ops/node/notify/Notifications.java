@@ -38,7 +38,8 @@ public final class Notifications {
 
     static Notification jobEnded(JobView job) {
         String name = job.name().isEmpty() ? "" : " (" + job.name() + ")";
-        String text = "Job " + job.id().value() + name + " " + key(job.state()) + progress(job) + suffix(job.reason());
+        String text = "Job " + job.id().value() + name + " " + key(job.state()) + progress(job)
+                + (job.reason().isEmpty() ? "" : ". Reason: " + job.reason());
         return new Notification(Type.JOB_ENDED, job.changedMs(), text, StatusJson.job(job));
     }
 

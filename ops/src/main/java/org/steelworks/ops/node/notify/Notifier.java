@@ -4,6 +4,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -96,6 +97,9 @@ public final class Notifier extends AbstractBehavior<Notifier.Command> {
     }
 
     private Behavior<Command> onAlerts(Alerts current) {
+        if (isLeaving()) {
+            return this;
+        }
         machine.role(isSender(), clock.millis());
         machine.alerts(
                 current.alerts().stream()
@@ -109,6 +113,16 @@ public final class Notifier extends AbstractBehavior<Notifier.Command> {
         machine.role(isSender(), clock.millis());
         machine.job(changed.job());
         return this;
+    }
+
+    /** A node that shuts down would report itself as missing. */
+    private boolean isLeaving() {
+        MemberStatus status = Cluster.get(getContext().getSystem()).selfMember().status();
+        return status.equals(MemberStatus.leaving())
+                || status.equals(MemberStatus.exiting())
+                || CoordinatedShutdown.get(getContext().getSystem())
+                        .getShutdownReason()
+                        .isPresent();
     }
 
     /** The sender is the oldest reachable control node. A node that sees none sends for itself. */

@@ -79,6 +79,17 @@ class NotificationMachineTest {
     }
 
     @Test
+    void shouldGiveAStartingNodeAMinuteToFindTheScheduler() {
+        List<Alert> alerts = List.of(new Alert(Alert.Kind.NO_SCHEDULER, "", START_MS, List.of(), Reason.NONE));
+        machine.role(true, START_MS);
+        machine.alerts(alerts, 20_000);
+        assertThat(sent).isEmpty();
+
+        machine.alerts(alerts, 62_000);
+        assertThat(sent).extracting(Notification::type).containsExactly(ALERT_RAISED);
+    }
+
+    @Test
     void shouldSendOnlyRecentEventsWhenAStandbyTakesOver() {
         machine.role(false, START_MS);
         machine.alerts(diskFull("9 MB"), 2_000);
