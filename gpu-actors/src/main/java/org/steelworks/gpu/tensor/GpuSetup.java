@@ -72,6 +72,11 @@ public record GpuSetup(State state, int count, String name, String problem) {
         }
         try {
             Optional<String> unavailable = CudaDriver.unavailableReason();
+            if (System.getProperty("os.arch").equals("aarch64")) {
+                // DJL has no JNI library for CUDA on ARM.
+                State state = unavailable.isPresent() ? State.NO_GPU : State.UNUSABLE;
+                return new GpuSetup(state, 0, "", "GPUs are supported only on x86-64; use the CPU on this machine");
+            }
             if (unavailable.isPresent()) {
                 return withoutDriver(unavailable.get(), PciDevices.LOCAL.hasNvidiaGpu());
             }
