@@ -36,6 +36,17 @@ jobs:
             **/target/fuzz
           include-hidden-files: true
 
+  arm64:
+    timeout-minutes: 60
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init --shm-size=2g
+    steps:
+      - run: apt-get update && apt-get install -y ca-certificates git maven openjdk-17-jdk-headless
+      - uses: actions/checkout@v7
+      - run: .ci/arm64
+
   cuda:
     timeout-minutes: 60
     runs-on: ubuntu-24.04
