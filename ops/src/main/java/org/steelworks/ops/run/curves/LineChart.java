@@ -84,7 +84,7 @@ public final class LineChart {
                 high = Math.max(high, value);
             }
         }
-        this.axis = low > high ? Axis.of(0, 1) : Axis.of(low, high);
+        this.axis = low > high || (low == 0 && high == 0) ? Axis.of(0, 1) : Axis.of(low, high);
     }
 
     /** Value axis with round ticks. */
@@ -106,6 +106,9 @@ public final class LineChart {
         }
 
         String label(double value) {
+            if (Math.abs(value) < step / 2) {
+                return "0";
+            }
             double size = Math.max(Math.abs(low), Math.abs(high));
             if (size >= 100_000 || size < 0.001) {
                 return String.format(Locale.ROOT, "%.1e", value);
