@@ -6,9 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -18,11 +16,10 @@ import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
-import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunQuery;
 import org.steelworks.ops.run.history.Sample;
@@ -35,12 +32,7 @@ public final class HistoryRoutes {
 
     private static final Set<String> FORK_FIELDS = Set.of("at", "set", "skip", "cooldown", "dir", "name", "priority");
 
-    private static final int MAX_CACHED_RUNS = 256;
     private static final Logger LOG = LoggerFactory.getLogger(HistoryRoutes.class);
-
-    /** The data paths of GRPO runs, which never change. A live page asks for them after every step. */
-    private final Map<JobId, CompletableFuture<List<Path>>> promptPaths =
-            Collections.synchronizedMap(new LruMap<>(MAX_CACHED_RUNS));
 
     private final JobClient jobs;
     private final SubmitRoute submit;
@@ -157,13 +149,7 @@ public final class HistoryRoutes {
         if (!caller.owner().confined() || caller.owner().owns(job)) {
             return CompletableFuture.completedFuture(true);
         }
-        return promptPaths
-                .compute(
-                        job.id(),
-                        (id, known) -> known == null || known.isCompletedExceptionally()
-                                ? read(new RunQuery.DataPaths(folder(job))).toCompletableFuture()
-                                : known)
-                .thenCompose(paths -> requireDataAccess(call, job, paths))
+        return requireDataAccess(call, job, List.of(folder(job).resolve(TuningRun.FOLDER)))
                 .thenApply(allowed -> true)
                 .exceptionally(failure -> {
                     LOG.debug("The completions of job {} are hidden from '{}'", job.id(), caller.name(), failure);

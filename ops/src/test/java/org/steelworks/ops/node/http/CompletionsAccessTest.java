@@ -2,6 +2,7 @@ package org.steelworks.ops.node.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -29,13 +30,25 @@ class CompletionsAccessTest {
             for (Role role : List.of(Role.ADMIN, Role.SUBMITTER)) {
                 assertThat(page(node, job.text("id"), node.token(role))).contains("private prompt", "&lt;script&gt;x");
             }
-            // The folder has no recipe, so the access of another submitter cannot be established.
+
             for (String token : List.of(node.token(Role.VIEWER), node.token("other", Role.SUBMITTER))) {
                 assertThat(page(node, job.text("id"), token))
                         .doesNotContain("private prompt", "script&gt;x")
                         .containsSubsequence(
                                 "Reward", "0.6250", "chart-reward", "chart-loss", "chart-entropy", "are hidden");
             }
+
+            Path shared = node.writeRoot.resolve("shared");
+            String sharedJob = node.submit(node.token(Role.ADMIN), node.sftRecipe(data), "dir", shared)
+                    .hasStatus(202)
+                    .text("id");
+            Files.copy(
+                    run.resolve("completions-1.jsonl"),
+                    Files.createDirectories(shared).resolve("completions-1.jsonl"));
+            node.server.pollUntil(
+                    "/api/v1/status", status -> status.path("jobs").size() == 2);
+            assertThat(page(node, sharedJob, node.token(Role.SUBMITTER))).contains("private prompt");
+            assertThat(page(node, sharedJob, node.token(Role.VIEWER))).contains("are hidden");
         }
     }
 
