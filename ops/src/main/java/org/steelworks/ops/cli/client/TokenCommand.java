@@ -36,7 +36,7 @@ public final class TokenCommand implements Runnable {
                 "Create a token and print it. The token is not stored and cannot be shown again.",
                 "Every control node accepts the token within 5 seconds.",
                 "",
-                "viewer     can read everything",
+                "viewer     can read everything except training data",
                 "submitter  can also submit jobs",
                 "operator   can also stop, resume, scale and delete jobs, change their data, restart workers"
                         + " and drain nodes",

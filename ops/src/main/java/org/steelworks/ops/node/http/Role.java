@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** A token's permission level. Each role includes the preceding ones. */
 public enum Role {
-    /** Read everything. */
+    /** Read everything except training data. */
     VIEWER,
     /** Submit jobs. */
     SUBMITTER,
