@@ -89,7 +89,9 @@ class RoleTableTest {
 
     /** Free-text keys that hold neither a path nor a command. */
     private static final Set<String> PLAIN_TEXT_KEYS = Set.of(
+            "track.experiment",
             "data.system",
+            "train.optimizer.groups",
             "train.optimizer.no_decay",
             "eval.tasks",
             "lora.targets",
@@ -217,6 +219,9 @@ class RoleTableTest {
         collectFreeTextKeys("", JSON.readTree(RecipeSchema.json()), freeTextKeys);
         assertThat(freeTextKeys.remove("checkpoint.mirror"))
                 .as("takes only S3 URLs, which JobInputsTest covers")
+                .isTrue();
+        assertThat(freeTextKeys.remove("track.mlflow"))
+                .as("takes only HTTP URLs, which JobInputsTest covers")
                 .isTrue();
         assertThat(freeTextKeys)
                 .as("every key that takes free text needs a line in KEYS or in PLAIN_TEXT")
