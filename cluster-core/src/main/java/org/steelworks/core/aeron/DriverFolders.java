@@ -117,7 +117,8 @@ final class DriverFolders {
     }
 
     private static long ownUid() throws IOException {
-        return uid(Path.of("/proc/self"));
+        // The link itself always belongs to root.
+        return uid(Path.of("/proc/self").toRealPath());
     }
 
     private static long uid(Path path) throws IOException {
