@@ -2,6 +2,9 @@
 # steel test: what it installs, which tests it runs, and what it says of them. Read by the launcher, whose functions
 # and variables it uses.
 
+# shellcheck source=.ci/test-needs.sh
+. "$home/.ci/test-needs.sh"
+
 # install_package PACKAGE WHAT: installs what the tests need, as root on Debian, or names the command to type.
 install_package() {
     advice="$2. Type:  apt-get update && apt-get install -y $1"
@@ -41,9 +44,7 @@ ensure_ssh() {
 
 # The tests start servers of their own: the package must not make one that runs from then on.
 ensure_postgresql() {
-    for server in "$(command -v initdb)" /usr/lib/postgresql/*/bin/initdb /usr/pgsql-*/bin/initdb; do
-        [ -x "$server" ] && return
-    done
+    has_postgresql && return
     choices=/etc/postgresql-common/createcluster.d
     if [ "$(id -u)" -eq 0 ]; then
         mkdir -p "$choices" && echo 'create_main_cluster = off' >"$choices/steelworks-tests.conf"
@@ -62,9 +63,24 @@ ensure_program() {
 
 # .ci/lint and .ci/cuda install into virtual environments.
 ensure_venv() {
-    python3 -c 'import ensurepip, venv' 2>/dev/null && return
+    has_venv && return
     install_package python3-venv "the tests need Python's venv" \
         || fail "installing python3-venv failed, see $state/python3-venv.log; $advice"
+}
+
+# Root installs what the tests of this mode need, so that none is left out.
+install_test_packages() {
+    case $mode in real | quick | cuda) return ;; esac
+    ensure_chromium
+    ensure_postgresql
+    ensure_bubblewrap
+    ensure_ssh
+    ensure_program openssl openssl certificates
+    [ "$mode" != all ] || ensure_venv
+    if [ "$mode" = long ]; then
+        ensure_program nft nftables "address translation"
+        ensure_program sbatch slurm-wlm "the sbatch script"
+    fi
 }
 
 run_tests() {
@@ -80,6 +96,7 @@ run_tests() {
        steel test --fault N [arguments for Maven]
 Checks the Java format, compiles with Error Prone, and runs the tests, long ones in their short form. Also runs .ci/lint on
 Python, shell and JavaScript files. --goldens adds the tests that compare with the reference files in DIR.
+As root, it installs missing packages. For another user, it runs what it can, and lists what it left out and why.
 --quick  checks the Java format and runs the tests in .ci/quick-tests, without Error Prone. Needs only a JDK and Maven.
 --long   runs the long forms of the tests in .ci/long-tests. Takes hours.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
@@ -148,21 +165,14 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
         set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long,real,cuda "$@"
     fi
     need_maven
-    if [ "$mode" != real ] && [ "$mode" != quick ] && [ "$mode" != cuda ]; then
-        ensure_chromium
-        ensure_postgresql
-        ensure_bubblewrap
-        ensure_ssh
-        ensure_program openssl openssl certificates
-    fi
-    [ "$mode" != all ] || ensure_venv
+    [ "$(id -u)" -ne 0 ] || install_test_packages
+    unmet=$(unmet_needs)
+    [ -z "$unmet" ] || set -- "-Dsteel.test.unmet=$(printf '%s\n' "$unmet" | cut -d' ' -f1 | paste -sd,)" "$@"
     if [ "$mode" = cuda ]; then
         ensure_venv
         ensure_program g++ g++ "the stand-in for a GPU"
     fi
     if [ "$mode" = long ]; then
-        ensure_program nft nftables "address translation"
-        ensure_program sbatch slurm-wlm "the sbatch script"
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
         ensure_venv
         "$home/.ci/mlflow-server" || fail "MLflow could not be installed"
@@ -178,7 +188,7 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
         # many tests wait more than they compute, and most compute on one core
         all)
             if format_and_compile -Dsteel.checks "$@"; then
-                "$home/.ci/lint" >"$state/lint.out" 2>&1 || result=1
+                run_lint >"$state/lint.out" 2>&1 || result=1
                 cat "$state/lint.out"
                 maven_tests -Dsteel.checks -Dsteel.test.forks=2 "$@" test
                 tail -n 1 "$state/lint.out"
@@ -196,6 +206,7 @@ Python, shell and JavaScript files. --goldens adds the tests that compare with t
         long) long_tests "$@" ;;
         fault) fault_tests "$@" ;;
     esac
+    [ -z "$unmet" ] || printf '%s\n' "$unmet" | (cd "$home" && list_left_out "$selection")
     summary "$log" "$result" "$(($(date +%s) - started))"
     exit "$result"
 }
@@ -209,6 +220,14 @@ format_and_compile() {
     [ "$result" -eq 0 ]
 }
 
+run_lint() {
+    if [ "$(id -u)" -eq 0 ] || has_venv; then
+        "$home/.ci/lint"
+    else
+        echo "steel test: left out, because Python's venv is missing (apt-get install python3-venv): .ci/lint"
+    fi
+}
+
 quick_tests() {
     tests=$(sed 's/#.*//' "$home/.ci/quick-tests" | awk NF | paste -sd,)
     maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real,cuda \
@@ -216,8 +235,12 @@ quick_tests() {
 }
 
 # maven_tests ARGUMENT...: runs Maven, adds to the log and sets result where it fails. A failed test does not keep the tests
-# of later modules from running.
+# of later modules from running. Sets selection to the value of -Dtest.
 maven_tests() {
+    selection=
+    for argument in "$@"; do
+        case $argument in -Dtest=*) selection=${argument#-Dtest=} ;; esac
+    done
     { (cd "$home" && "$runner" mvn -B -ntp -Dmaven.test.failure.ignore=true "$@" 2>&1); echo $? >"$state/test.status"; } | tee -a "$log"
     ended=$(cat "$state/test.status")
     [ "$ended" -eq 0 ] || result=$ended
