@@ -143,7 +143,7 @@ def main() -> None:
             subprocess.run([STEEL, "finetune", options.model, *data, f"--minutes={options.minutes}"], check=True)
             print(f"{name}: steel finetune took {time.monotonic() - start:.0f} s", flush=True)
             data = ["--data", folder / "test.jsonl", "--out", folder / "scores", *task.eval_options]
-            subprocess.run([STEEL, "eval", folder / "tuned/model", "--tasks=examples", *data], check=True)
+            subprocess.run([STEEL, "eval", "--model", folder / "tuned/model", "--tasks=examples", *data], check=True)
 
 
 if __name__ == "__main__":

@@ -70,8 +70,7 @@ def steelworks(bench: Bench, trial: Trial) -> dict[str, float]:
     folder = bench.empty(f"run-{os.getpid()}")
     recipe = {
         "kind": "pretrain",
-        "model": {"config": "../data/config.json"},
-        "tokenizer": "../data/tokenizer",
+        "model": {"config": "../data/config.json", "tokenizer": "../data/tokenizer"},
         "data": {"train": [{"path": "../data/shards"}], "sequence_length": LENGTH},
         "train": {
             "steps": trial.steps, "global_batch": BATCH, "micro_batch": BATCH, "precision": "fp32",
@@ -136,7 +135,7 @@ def main() -> None:
     options = parser.parse_args()
     bench = Bench(HERE.parent / "steel", options.work.resolve())
     bench.kept("data", lambda data: prepare(bench, options.text, data))
-    adamw = Trial("pytorch", "adamw", TIMED_STEPS, 0.002)
+    adamw = Trial("pytorch", "adamw", TIMED_STEPS, 0.001)
     steps = options.steps or math.ceil(3 / step_seconds(bench, [adamw], 1)[0]) * 100
     adamw = sweep(bench, replace(adamw, steps=steps))
     goal = two_seeds(bench, adamw)

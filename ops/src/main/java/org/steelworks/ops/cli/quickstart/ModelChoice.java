@@ -52,7 +52,7 @@ record ModelChoice(Size size, int sequenceLength, int microBatch, long steps, lo
     /** From small to large. */
     static final List<Size> SIZES = List.of(
             new Size(64, 2, 2),
-            new Size(96, 3, 3),
+            new Size(96, 2, 3),
             new Size(128, 4, 4),
             new Size(192, 6, 6),
             new Size(256, 8, 8),

@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.quickstart;
 
+import org.steelworks.core.spec.AttentionSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,12 +33,18 @@ final class OwnTextRecipe {
     /** A text that would have fewer blocks than this gets short sequences. */
     private static final int MIN_BLOCKS = 64;
 
-    private OwnTextRecipe() {}
+    /** A run of up to this length does not learn to use a long context. */
+private static final double SHORT_RUN_CPU_SECONDS = 600;
 
-    /** Returns the sequence length for a text of the given size. */
-    static int sequenceLength(long textTokens) {
-        return textTokens / DEFAULT_SEQUENCE >= MIN_BLOCKS ? DEFAULT_SEQUENCE : SHORT_SEQUENCE;
-    }
+private static final int EFFICIENT_LEAF_TOKENS = 1024;
+
+private OwnTextRecipe() {}
+
+    /** Returns the sequence length for a text of the given size. See {@link #vocabSize} for {@code cpuSeconds}. */
+static int sequenceLength(long textTokens, double cpuSeconds) {
+if (textTokens / DEFAULT_SEQUENCE < MIN_BLOCKS) { return SHORT_SEQUENCE; }
+return cpuSeconds <= SHORT_RUN_CPU_SECONDS ? DEFAULT_SEQUENCE / 2 : DEFAULT_SEQUENCE;
+}
 
     /**
      * Returns a vocabulary size at which each token occurs often enough in a text of the given size. A short run gets
@@ -46,12 +53,12 @@ final class OwnTextRecipe {
      * @param cpuSeconds the time budget of all workers together; infinite on a GPU
      */
     static int vocabSize(long textBytes, double cpuSeconds) {
-        long target = Math.round(Math.min(2.5 * Math.sqrt(textBytes), 130 * Math.sqrt(cpuSeconds)) / 100) * 100;
+        long target = Math.round(Math.min(2.5 * Math.sqrt(textBytes), 260 * Math.sqrt(cpuSeconds)) / 100) * 100;
         return (int) Math.max(400, Math.min(16_000, target));
     }
 
     static ModelSpec model(ModelChoice.Size size, int vocabSize, int sequenceLength) {
-        return ModelSpec.builder()
+        return ModelSpec.builder().family("qwen3").attentionBias(AttentionSpec.Bias.NONE).qkNorm(true)
                 .vocabSize(vocabSize)
                 .hiddenSize(size.hiddenSize())
                 .layers(size.layers())
@@ -116,7 +123,7 @@ final class OwnTextRecipe {
     /** Merges small leaves, which are inefficient, as long as the workers keep equal shares. */
     private static int leaves(ModelChoice choice, int workers) {
         int leaves = LEAVES;
-        while (leaves / 2 % workers == 0 && LEAVES * choice.microBatch() / leaves < ModelChoice.MAX_MICRO_BATCH) {
+        while (leaves / 2 % workers == 0 && LEAVES * choice.microBatch() / leaves * choice.sequenceLength() < EFFICIENT_LEAF_TOKENS) {
             leaves /= 2;
         }
         return leaves;

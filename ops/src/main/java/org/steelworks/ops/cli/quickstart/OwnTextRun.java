@@ -186,7 +186,11 @@ public final class OwnTextRun {
                         .toList());
     }
 
-    private Path heldOut() {
+    private double cpuSeconds() {
+return device.equals(QuickstartDevice.CPU) ? (double) spec.time().toSeconds() * spec.workers() : Double.POSITIVE_INFINITY;
+}
+
+private Path heldOut() {
         return dir.resolve("held-out.jsonl");
     }
 
@@ -201,8 +205,9 @@ public final class OwnTextRun {
             HeldOutText.split(documents, training, heldOut());
             return tokenizer(List.of(training));
         });
-        // a token holds about four bytes
-        int blockLength = OwnTextRecipe.sequenceLength(Files.size(training) / 4) + 1;
+        Path heldOutShards = dir.resolve(OwnTextRecipe.HELD_OUT);
+// A token holds about four bytes. A resumed command keeps the earlier length, even with other --minutes.
+int blockLength = Files.exists(heldOutShards.resolve(ShardIndex.FILE)) ? ShardIndex.read(heldOutShards).blockLength() :  OwnTextRecipe.sequenceLength(Files.size(training) / 4, cpuSeconds()) + 1;
         ShardIndex index = stages.run(Stage.PACK, () -> {
             if (Files.size(heldOut()) > 0) {
                 stages.pack(List.of(heldOut()), OwnTextRecipe.HELD_OUT, blockLength);
@@ -255,10 +260,7 @@ public final class OwnTextRun {
         for (Path file : documents) {
             bytes += Files.size(file);
         }
-        double cpuSeconds = device.equals(QuickstartDevice.CPU)
-                ? (double) spec.time().toSeconds() * spec.workers()
-                : Double.POSITIVE_INFINITY;
-        int vocabularySize = OwnTextRecipe.vocabSize(bytes, cpuSeconds);
+        int vocabularySize = OwnTextRecipe.vocabSize(bytes, cpuSeconds());
         TokenizerTraining.Outcome outcome = TokenizerTraining.run(
                 new TokenizerTraining.Spec(
                         documents,
