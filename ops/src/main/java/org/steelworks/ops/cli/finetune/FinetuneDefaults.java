@@ -11,7 +11,8 @@ final class FinetuneDefaults {
     static final double LORA_RATE = 6e-4;
     static final double FULL_RATE = 1e-4;
     static final double TINY_MODEL_RATE = 2e-3;
-    static final double DPO_LORA_RATE_FACTOR = 1.0 / 6;
+    static final double UPPER_LAYERS_RATE_FACTOR = 2;
+    static final double DPO_LORA_RATE_FACTOR = 1.0 / 4;
 
     /** In a short GRPO run, few groups have a non-zero advantage, so LoRA needs a higher rate than for DPO. */
     static final double GRPO_LORA_RATE_FACTOR = 1.0 / 2;
@@ -23,9 +24,9 @@ final class FinetuneDefaults {
     static final double WARMUP_FRACTION = 0.05;
 
     /** The step count cannot be corrected during the decay, so a longer decay makes the end time less exact. */
-    static final double DECAY_FRACTION = 0.4;
+    static final double DECAY_FRACTION = 0.5;
 
-    static final double FINAL_RATE_FACTOR = 0.1;
+    static final double FINAL_RATE_FACTOR = 0.02;
 
     /**
      * The step count that the batch size is chosen for. In a short run, many small batches train better than a few

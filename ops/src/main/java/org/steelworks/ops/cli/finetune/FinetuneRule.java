@@ -214,7 +214,7 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
         return new Choice(
                 shape,
                 steps,
-                learningRate(shape.lora()),
+                learningRate(shape),
                 reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep),
                 warnings);
     }
@@ -453,12 +453,15 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
      * Returns the learning rate: lower for wider models, higher for adapters, and lower for DPO and GRPO than for
      * supervised training.
      */
-    private double learningRate(boolean lora) {
+    private double learningRate(StepConfig shape) {
+        boolean lora = shape.lora();
         double widthScale = Math.min(2, FinetuneDefaults.BASE_HIDDEN_SIZE / model.hiddenSize());
         double supervisedRate =
                 lora ? FinetuneDefaults.LORA_RATE * Math.sqrt(widthScale) : FinetuneDefaults.FULL_RATE * widthScale;
         if (model.isTiny()) {
             supervisedRate = FinetuneDefaults.TINY_MODEL_RATE;
+        } else if (shape.upperLayersOnly()) {
+            supervisedRate *= FinetuneDefaults.UPPER_LAYERS_RATE_FACTOR;
         }
         boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
         double loraLrFactor = data.kind() == RunKind.GRPO
@@ -484,8 +487,7 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
                 shape.length(),
                 shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : ""));
         lines.add(format(
-                "Rate:   %.1e, for this method and a model of width %,d",
-                learningRate(shape.lora()), model.hiddenSize()));
+                "Rate:   %.1e, for this method and a model of width %,d", learningRate(shape), model.hiddenSize()));
         lines.add(format(
                 "Steps:  %,d of about %s s, or %.2f epochs; %s",
                 steps,

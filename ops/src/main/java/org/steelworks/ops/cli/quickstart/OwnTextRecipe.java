@@ -1,12 +1,12 @@
 package org.steelworks.ops.cli.quickstart;
 
-import org.steelworks.core.spec.AttentionSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.AttentionSpec;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
@@ -34,17 +34,19 @@ final class OwnTextRecipe {
     private static final int MIN_BLOCKS = 64;
 
     /** A run of up to this length does not learn to use a long context. */
-private static final double SHORT_RUN_CPU_SECONDS = 600;
+    private static final double SHORT_RUN_CPU_SECONDS = 600;
 
-private static final int EFFICIENT_LEAF_TOKENS = 1024;
+    private static final int EFFICIENT_LEAF_TOKENS = 1024;
 
-private OwnTextRecipe() {}
+    private OwnTextRecipe() {}
 
     /** Returns the sequence length for a text of the given size. See {@link #vocabSize} for {@code cpuSeconds}. */
-static int sequenceLength(long textTokens, double cpuSeconds) {
-if (textTokens / DEFAULT_SEQUENCE < MIN_BLOCKS) { return SHORT_SEQUENCE; }
-return cpuSeconds <= SHORT_RUN_CPU_SECONDS ? DEFAULT_SEQUENCE / 2 : DEFAULT_SEQUENCE;
-}
+    static int sequenceLength(long textTokens, double cpuSeconds) {
+        if (textTokens / DEFAULT_SEQUENCE < MIN_BLOCKS) {
+            return SHORT_SEQUENCE;
+        }
+        return cpuSeconds <= SHORT_RUN_CPU_SECONDS ? DEFAULT_SEQUENCE / 2 : DEFAULT_SEQUENCE;
+    }
 
     /**
      * Returns a vocabulary size at which each token occurs often enough in a text of the given size. A short run gets
@@ -58,7 +60,10 @@ return cpuSeconds <= SHORT_RUN_CPU_SECONDS ? DEFAULT_SEQUENCE / 2 : DEFAULT_SEQU
     }
 
     static ModelSpec model(ModelChoice.Size size, int vocabSize, int sequenceLength) {
-        return ModelSpec.builder().family("qwen3").attentionBias(AttentionSpec.Bias.NONE).qkNorm(true)
+        return ModelSpec.builder()
+                .family("qwen3")
+                .attentionBias(AttentionSpec.Bias.NONE)
+                .qkNorm(true)
                 .vocabSize(vocabSize)
                 .hiddenSize(size.hiddenSize())
                 .layers(size.layers())
@@ -123,7 +128,8 @@ return cpuSeconds <= SHORT_RUN_CPU_SECONDS ? DEFAULT_SEQUENCE / 2 : DEFAULT_SEQU
     /** Merges small leaves, which are inefficient, as long as the workers keep equal shares. */
     private static int leaves(ModelChoice choice, int workers) {
         int leaves = LEAVES;
-        while (leaves / 2 % workers == 0 && LEAVES * choice.microBatch() / leaves * choice.sequenceLength() < EFFICIENT_LEAF_TOKENS) {
+        while (leaves / 2 % workers == 0
+                && LEAVES * choice.microBatch() / leaves * choice.sequenceLength() < EFFICIENT_LEAF_TOKENS) {
             leaves /= 2;
         }
         return leaves;

@@ -187,10 +187,12 @@ public final class OwnTextRun {
     }
 
     private double cpuSeconds() {
-return device.equals(QuickstartDevice.CPU) ? (double) spec.time().toSeconds() * spec.workers() : Double.POSITIVE_INFINITY;
-}
+        return device.equals(QuickstartDevice.CPU)
+                ? (double) spec.time().toSeconds() * spec.workers()
+                : Double.POSITIVE_INFINITY;
+    }
 
-private Path heldOut() {
+    private Path heldOut() {
         return dir.resolve("held-out.jsonl");
     }
 
@@ -206,8 +208,10 @@ private Path heldOut() {
             return tokenizer(List.of(training));
         });
         Path heldOutShards = dir.resolve(OwnTextRecipe.HELD_OUT);
-// A token holds about four bytes. A resumed command keeps the earlier length, even with other --minutes.
-int blockLength = Files.exists(heldOutShards.resolve(ShardIndex.FILE)) ? ShardIndex.read(heldOutShards).blockLength() :  OwnTextRecipe.sequenceLength(Files.size(training) / 4, cpuSeconds()) + 1;
+        // A token holds about four bytes. A resumed command keeps the earlier length, even with other --minutes.
+        int blockLength = Files.exists(heldOutShards.resolve(ShardIndex.FILE))
+                ? ShardIndex.read(heldOutShards).blockLength()
+                : OwnTextRecipe.sequenceLength(Files.size(training) / 4, cpuSeconds()) + 1;
         ShardIndex index = stages.run(Stage.PACK, () -> {
             if (Files.size(heldOut()) > 0) {
                 stages.pack(List.of(heldOut()), OwnTextRecipe.HELD_OUT, blockLength);
