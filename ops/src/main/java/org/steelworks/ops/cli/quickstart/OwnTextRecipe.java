@@ -126,9 +126,9 @@ final class OwnTextRecipe {
     }
 
     /** Merges small leaves, which are inefficient, as long as the workers keep equal shares. */
-    private static int leaves(ModelChoice choice, int workers) {
+    static int leaves(ModelChoice choice, int workers) {
         int leaves = LEAVES;
-        while (leaves / 2 % workers == 0
+        while (leaves % (2 * workers) == 0
                 && LEAVES * choice.microBatch() / leaves * choice.sequenceLength() < EFFICIENT_LEAF_TOKENS) {
             leaves /= 2;
         }

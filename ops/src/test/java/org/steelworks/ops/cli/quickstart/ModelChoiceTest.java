@@ -3,6 +3,8 @@ package org.steelworks.ops.cli.quickstart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ModelChoiceTest {
     private static final int SEQUENCE_LENGTH = 256;
@@ -45,6 +47,14 @@ class ModelChoiceTest {
         assertThat(tokens(choice)).isEqualTo(16 * 16_384);
         assertThat(choice.explanation(500_000))
                 .anySatisfy(reason -> assertThat(reason).contains("16 times", "ends early"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"64, 1, 1", "64, 2, 2", "256, 1, 2", "256, 3, 8", "256, 4, 4", "256, 8, 8"})
+    void shouldMergeSmallLeavesWhileEveryWorkerHasAnEqualShare(int length, int workers, int leaves) {
+        ModelChoice choice = new ModelChoice(ModelChoice.SIZES.get(0), length, 1, 100, 100_000);
+
+        assertThat(OwnTextRecipe.leaves(choice, workers)).isEqualTo(leaves);
     }
 
     @Test
