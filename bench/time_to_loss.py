@@ -139,7 +139,7 @@ def main() -> None:
     steps = options.steps or math.ceil(3 / step_seconds(bench, [adamw], 1)[0]) * 100
     adamw = sweep(bench, replace(adamw, steps=steps))
     goal = two_seeds(bench, adamw)
-    muon = sweep(bench, Trial("steelworks", "muon", steps // 2, 0.004))
+    muon = sweep(bench, Trial("steelworks", "muon", steps // 2, 0.008))
     while two_seeds(bench, muon) > goal and muon.steps < steps:
         muon = replace(muon, steps=muon.steps + steps // 10)
     trials = [adamw, replace(muon, trainer="pytorch"), muon]
