@@ -183,7 +183,10 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
         }
         shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
         if (shape.lora() && gainsFromCheaperSteps(totalExamples)) {
-            shape = shape.inUpperLayers();
+            // Cheaper steps may allow a larger batch.
+            double moreExamples = seconds / machine.stepSeconds(shape.inUpperLayers()) * examples(shape);
+            shape = fitShape(machine, true, batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
+                    .inUpperLayers();
         }
         double secondsPerStep = machine.stepSeconds(shape);
         long maxSteps = maxSteps(shape);
