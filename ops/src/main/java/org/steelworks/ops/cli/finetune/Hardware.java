@@ -2,8 +2,11 @@ package org.steelworks.ops.cli.finetune;
 
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
+import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.MemoryPlan;
 import org.steelworks.gpu.tensor.Placement;
@@ -69,5 +72,10 @@ record Hardware(
         }
         return MemoryShortage.onHost(
                 hostBytes(run, workerCount), memoryBytes, local ? "this machine" : "the cluster's smallest machine");
+    }
+
+    Optional<String> gpuRefusal(ModelSpec model, TrainSpec.Precision precision) {
+        return CudaSupportRule.unsupportedReason(
+                model.attention().headSize(), precision, gpus.get(0).capability());
     }
 }
