@@ -45,13 +45,19 @@ final class HoldOutRule {
                 Math.max(MIN_HELD_OUT, Math.min(MAX_HELD_OUT, Math.round(HELD_OUT_FRACTION * groups.size())));
         List<Row> train = new ArrayList<>();
         List<Row> heldOut = new ArrayList<>();
-        int heldOutGroups = 0;
+        List<Row> furtherAnswers = new ArrayList<>();
         for (List<Row> group : groups.values()) {
             // Holding out a very frequent question would remove too much training data.
-            boolean holdOut = heldOutGroups < targetGroups && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES);
-            (holdOut ? heldOut : train).addAll(group);
-            heldOutGroups += holdOut ? 1 : 0;
+            if (heldOut.size() < targetGroups && group.size() <= Math.max(1, rows.size() / MIN_EXAMPLES)) {
+                heldOut.add(group.get(0));
+                furtherAnswers.addAll(group.subList(1, group.size()));
+            } else {
+                train.addAll(group);
+            }
         }
+        // A short validation reads only the first rows, so every prompt comes once before any repeats.
+        furtherAnswers.sort(Comparator.comparingLong(Row::contentHash));
+        heldOut.addAll(furtherAnswers);
         train.sort(Comparator.comparingLong(Row::contentHash));
         return new Splits(train, heldOut, groups.size());
     }

@@ -77,6 +77,16 @@ class ExampleSplitTest {
     }
 
     @Test
+    void shouldListEveryHeldOutPromptBeforeRepeatingOne() throws IOException {
+        DataLayout layout = layout("rows.csv", "question,answer", "Is # even?,%\nIs # even?,maybe\nIs # even?,no");
+
+        ExampleSplit.write(layout, List.of(), RunKind.SFT, folder);
+
+        assertThat(digitsPerRow(ExampleSplit.HELD_OUT)).hasSize(15);
+        assertThat(digitsPerRow(ExampleSplit.HELD_OUT).subList(0, 5)).doesNotHaveDuplicates();
+    }
+
+    @Test
     void shouldKeepEachRowOfSeveralFilesOnce() throws IOException {
         Path many =
                 layout("many.csv", "question,answer", "Is # even?,%").paths().get(0);
