@@ -16,7 +16,7 @@ import org.steelworks.ops.cli.train.TimeRule;
 record TimePlan(
         double planningSeconds, double startSeconds, double restartSeconds, double finishSeconds, long maxSteps) {
     /** The fraction of the budget at which the command should end. */
-    static final double TARGET_FRACTION = 0.98;
+    static final double TARGET_FRACTION = 0.96;
 
     /** Training gets at least this fraction of the budget, even if the command then exceeds it. */
     static final double MIN_TRAINING_FRACTION = 1.0 / 3;

@@ -143,6 +143,10 @@ public final class TimedTraining {
             long reportedStep = metrics.path("step").asLong();
             // After a crash, the job repeats steps whose learning rates the ledger has already fixed.
             step = Math.max(step, reportedStep);
+            if (stopped) {
+                // A stopping job reports its last step early, which would understate the step time.
+                return;
+            }
             double now = clock.getAsDouble();
             stepTimes.add(new StepTime(reportedStep, now));
             double window = Math.max(2 * MIN_SECONDS, WINDOW * rule.budgetSeconds());
@@ -165,10 +169,10 @@ public final class TimedTraining {
             if (stopped || stepTimes.isEmpty() || job.state().ended()) {
                 return;
             }
-            // A correction must still be possible after the step in progress.
+            // A stop completes one more step, and must still be useful after it.
             boolean correctionDue =
                     rule.steps(positionAt(step)) != train.steps() && rule.steps(positionAt(step + 1)) != train.steps();
-            if (correctionDue || rule.timeIsUp(positionAt(step))) {
+            if (correctionDue || rule.timeIsUp(positionAt(step + 1))) {
                 stopped = true;
                 node.ask(replyTo -> new JobScheduler.Stop(job.id(), replyTo));
             }
