@@ -194,6 +194,26 @@ class HubSystemTest {
         assertThat(server.seen).isEmpty();
     }
 
+    @Test
+    @Tag("long")
+    void shardsFromTheHubCanBeAddedToARun() throws Exception {
+        Path recipe = TinyRun.write(Files.createDirectory(folder.resolve("tiny")), 4);
+        String shard = "tiny_process0_0000000000.bin";
+        Path extra = TinyRun.writeExtraShards(folder, "extra", 13);
+        server.push("data", "5".repeat(40), Map.of(shard, Files.readAllBytes(extra.resolve(shard))));
+
+        for (Map.Entry<String, String> source :
+                Map.of("hub", DATA, "local", "extra").entrySet()) {
+            Path run = TrainedRun.reference(recipe, folder.resolve(source.getKey()), 4)
+                    .dir();
+            assertThat(steel(0, "data add --dir " + run + " " + source.getValue()))
+                    .contains("1 shard more, 32 blocks");
+            Steel.ok("continue", run, "--steps", 50, "--workers", 1);
+        }
+
+        assertThat(Steel.hash(folder.resolve("hub@50"))).isEqualTo(Steel.hash(folder.resolve("local@50")));
+    }
+
     private String pushData(String digit) {
         byte[] rows = ("{\"question\": \"1+1\", \"answer\": \"#### 2\", \"text\": \"Version " + digit + "\"}\n")
                 .repeat(16)

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.steelworks.core.hub.HubData;
+import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.s3.S3Url;
@@ -31,6 +31,7 @@ import org.steelworks.ops.cli.client.ChangeFollower;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.UploadOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.S3Arguments;
@@ -45,6 +46,7 @@ import org.steelworks.ops.run.history.Sample;
 import org.steelworks.ops.run.history.StepSamples;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.text.tokens.Tokenizer;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -150,13 +152,18 @@ public final class DataCommand implements Runnable {
         return 0;
     }
 
-    private static Path shardPath(String path) {
-        if (S3Url.isUrl(path) || HubData.isUrl(path)) {
+    private Path shardPath(String path) throws IOException {
+        if (S3Url.isUrl(path)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    "steel data add does not take S3 URLs or hub data sets: download the shards, and name their folder");
+                    "steel data add does not take S3 URLs: download the shards, and name their folder");
         }
-        return Path.of(path);
+        try {
+            return DataArguments.local(
+                    spec, new DataArguments.PathOrHub().convert(path), DataPart.of(DataPart.Kind.SHARDS), null);
+        } catch (CommandLine.TypeConversionException e) {
+            throw new CommandFailure(CommandFailure.USAGE, e.getMessage(), e);
+        }
     }
 
     private void showStep(Path dir, long step, boolean json) throws IOException {
@@ -202,12 +209,14 @@ public final class DataCommand implements Runnable {
             @Parameters(
                             arity = "1..*",
                             paramLabel = "[ID] PATH",
-                            description = "Job ID (omit it with --dir), followed by shard files or folders.")
+                            description = "Job ID (omit it with --dir), followed by shard files or folders."
+                                    + DataArguments.HELP)
                     List<String> arguments)
             throws IOException, InterruptedException {
-        List<Path> paths = arguments.subList(dir == null ? 1 : 0, arguments.size()).stream()
-                .map(path -> shardPath(path).toAbsolutePath().normalize())
-                .toList();
+        List<Path> paths = new ArrayList<>();
+        for (String argument : arguments.subList(dir == null ? 1 : 0, arguments.size())) {
+            paths.add(shardPath(argument).toAbsolutePath().normalize());
+        }
         if (paths.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "name at least one shard file or folder after the job ID");
         }
