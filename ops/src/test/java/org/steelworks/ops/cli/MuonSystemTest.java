@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -70,6 +73,39 @@ class MuonSystemTest {
                         "--set",
                         "train.optimizer={name: adamw}"))
                 .contains("train.optimizer.name cannot change from muon to adamw");
+    }
+
+    @Tag("long")
+    @Test
+    void shouldHaveOneHashAfterLosingTheOnlyReplica() throws Exception {
+        int steps = 400;
+        Path recipe = TinyRun.write(folder, steps);
+        Files.writeString(recipe, Files.readString(recipe).replace("name: adamw", "name: muon"));
+        TrainedRun killed = new TrainedRun(folder.resolve("killed"));
+        Process node = SteelProcess.start(
+                folder.resolve("log"),
+                List.of("-XX:+UseSerialGC"),
+                List.of(
+                        "train",
+                        recipe,
+                        "--dir",
+                        killed.dir(),
+                        "--workers",
+                        2,
+                        "--set",
+                        "cluster.workers={min: 2, max: 2}",
+                        "--set",
+                        "cluster.replicas=1"));
+        try {
+            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> killed.steps() > 120);
+            node.children().findFirst().orElseThrow().destroyForcibly();
+            assertThat(node.waitFor()).isZero();
+        } finally {
+            node.destroyForcibly();
+        }
+
+        assertThat(killed.dir().resolve("events.jsonl")).content().contains("is the newest valid checkpoint");
+        killed.assertSameAs(TrainedRun.reference(recipe, folder.resolve("reference"), steps), steps);
     }
 
     @ParameterizedTest
