@@ -26,6 +26,7 @@ BATCH = 16
 WARMUP = 20
 DECAY_FRACTION = 0.6
 WEIGHT_DECAY = 0.1
+LOW_MOMENTUM = 0.8
 TIMED_STEPS = 60
 MODEL = {
     "model_type": "qwen3", "vocab_size": 2048, "hidden_size": 128, "intermediate_size": 384, "num_hidden_layers": 3,
@@ -40,10 +41,13 @@ ALLOCATOR = {
 
 @dataclass(frozen=True)
 class Trial:
+    """`momentum` is the first beta for AdamW."""
+
     trainer: str
     optimizer: str
     steps: int
     rate: float
+    momentum: float
     seed: int = 1
 
 
@@ -75,7 +79,7 @@ def steelworks(bench: Bench, trial: Trial) -> dict[str, float]:
         "train": {
             "steps": trial.steps, "global_batch": BATCH, "micro_batch": BATCH, "precision": "fp32",
             "seed": trial.seed, "ignore_index": MODEL["bos_token_id"], "validate_every": 0,
-            "optimizer": {"name": trial.optimizer, "lr": trial.rate, "weight_decay": WEIGHT_DECAY},
+            "optimizer": {"name": "muon", "lr": trial.rate, "momentum": trial.momentum, "weight_decay": WEIGHT_DECAY},
             "schedule": {
                 "name": "wsd", "warmup_steps": WARMUP, "decay_steps": trial.steps, "decay_fraction": DECAY_FRACTION,
                 "min_lr": 0, "micro_steps": 1,
@@ -117,6 +121,10 @@ def sweep(bench: Bench, trial: Trial) -> Trial:
         trial = best
 
 
+def better_momentum(bench: Bench, trial: Trial) -> Trial:
+    return min(trial, replace(trial, momentum=LOW_MOMENTUM), key=lambda candidate: bits_per_byte(bench, candidate))
+
+
 def two_seeds(bench: Bench, trial: Trial) -> float:
     return statistics.mean(bits_per_byte(bench, replace(trial, seed=seed)) for seed in (1, 2))
 
@@ -131,23 +139,26 @@ def main() -> None:
     parser.add_argument("--text", type=Path, required=True, help="a folder of .txt files")
     parser.add_argument("--work", type=Path, required=True)
     parser.add_argument("--steps", type=int, help="AdamW's steps (default: as many as take 5 minutes)")
+    parser.add_argument("--muon-steps", type=int, help="the fewest steps to try with Muon (default: half of AdamW's)")
     parser.add_argument("--rounds", type=int, default=3, help="timed runs of each trainer")
     options = parser.parse_args()
     bench = Bench(HERE.parent / "steel", options.work.resolve())
     bench.kept("data", lambda data: prepare(bench, options.text, data))
-    adamw = Trial("pytorch", "adamw", TIMED_STEPS, 0.001)
+    adamw = Trial("pytorch", "adamw", TIMED_STEPS, 0.001, 0.9)
     steps = options.steps or math.ceil(3 / step_seconds(bench, [adamw], 1)[0]) * 100
-    adamw = sweep(bench, replace(adamw, steps=steps))
+    adamw = better_momentum(bench, sweep(bench, replace(adamw, steps=steps)))
     goal = two_seeds(bench, adamw)
-    muon = sweep(bench, Trial("steelworks", "muon", steps // 2, 0.008))
+    muon = sweep(bench, Trial("steelworks", "muon", steps // 2, 0.008, 0.95))
+    muon = better_momentum(bench, replace(muon, steps=options.muon_steps or muon.steps))
     while two_seeds(bench, muon) > goal and muon.steps < steps:
         muon = replace(muon, steps=muon.steps + steps // 10)
     trials = [adamw, replace(muon, trainer="pytorch"), muon]
     losses = [two_seeds(bench, trial) for trial in trials]
     for trial, bits, seconds in zip(trials, losses, step_seconds(bench, trials, options.rounds), strict=True):
         print(
-            f"{trial.trainer} with {trial.optimizer} at rate {trial.rate}: {bits:.3f} bits per byte after"
-            f" {trial.steps} steps of {1000 * seconds:.0f} ms, {trial.steps * seconds:.0f} s"
+            f"{trial.trainer} with {trial.optimizer} at rate {trial.rate} and momentum {trial.momentum}:"
+            f" {bits:.3f} bits per byte after {trial.steps} steps of {1000 * seconds:.0f} ms,"
+            f" {trial.steps * seconds:.0f} s"
         )
 
 

@@ -38,11 +38,11 @@ def score(model: torch.nn.Module, data: Path) -> dict[str, float]:
     return {"bits_per_byte": nats / math.log(2) / bytes_per_token}
 
 
-def muon_step(weight: torch.Tensor, momentum: torch.Tensor, rate: float) -> None:
+def muon_step(weight: torch.Tensor, momentum: torch.Tensor, rate: float, beta: float) -> None:
     """Muon with fp32 products. torch.optim.Muon multiplies in bf16, which is much slower on most CPUs."""
-    momentum.lerp_(weight.grad, 0.05)
+    momentum.lerp_(weight.grad, 1 - beta)
     tall = weight.shape[0] > weight.shape[1]
-    update = weight.grad.lerp(momentum, 0.95)
+    update = weight.grad.lerp(momentum, beta)
     x = (update.T if tall else update) / update.norm().clamp(min=1e-7)
     for _ in range(5):
         gram = x @ x.T
@@ -59,7 +59,7 @@ def train(trial: Trial, data: Path) -> dict[str, float]:
         {"params": [p for p in model.parameters() if p not in momenta and p.dim() == dim], "weight_decay": decay}
         for dim, decay in ((1, 0), (2, WEIGHT_DECAY))
     ]
-    adamw = torch.optim.AdamW(groups, betas=(0.9, 0.95), fused=True)
+    adamw = torch.optim.AdamW(groups, betas=(0.9 if matrices else trial.momentum, 0.95), fused=True)
     rows, _ = blocks(data, "train")
     order = torch.cat([torch.randperm(len(rows)) for _ in range(math.ceil(trial.steps * BATCH / len(rows)))])
     seconds = []
@@ -72,7 +72,7 @@ def train(trial: Trial, data: Path) -> dict[str, float]:
             group["lr"] = rate
         adamw.step()
         for matrix, momentum in momenta.items():
-            muon_step(matrix, momentum, rate)
+            muon_step(matrix, momentum, rate, trial.momentum)
         model.zero_grad()
         seconds.append(time.perf_counter() - start)
     return score(model, data) | {"step_seconds": statistics.median(seconds)}

@@ -163,7 +163,7 @@ final class OwnTextRecipe {
                   steps: %d                    # when you change it, change the schedule's decay_steps too
                   global_batch: %d
                   micro_batch: %d              # %d leaves: up to %d workers have work
-                  optimizer: {name: muon, lr: %.1e, grad_clip: 1.0}
+                  optimizer: {name: muon, lr: %.1e, momentum: 0.8, grad_clip: 1.0}
                   schedule: {name: wsd, warmup_steps: %d, decay_steps: %d, decay_fraction: 0.6, min_lr: %.1e}
                   %s
                   seed: %d
