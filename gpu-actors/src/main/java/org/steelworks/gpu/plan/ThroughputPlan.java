@@ -1,5 +1,6 @@
 package org.steelworks.gpu.plan;
 
+import java.util.function.Supplier;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
@@ -75,7 +76,27 @@ public record ThroughputPlan(
      * @param largeVocab the baseline with the large vocabulary
      * @param twoLeaves the baseline with two leaves
      */
-    public record Times(double baseline, double twoLayers, double largeVocab, double twoLeaves) {}
+    public record Times(double baseline, double twoLayers, double largeVocab, double twoLeaves) {
+        private static final double STABLE_RATIO = 0.8;
+
+        /** Keeps the minimum of each time, until a repeat improves none of them much. */
+        public Times fastestOfRepeats(Supplier<Times> measurement, int maxRepeats) {
+            if (maxRepeats == 0) {
+                return this;
+            }
+            Times next = measurement.get();
+            Times fastest = new Times(
+                    Math.min(baseline, next.baseline),
+                    Math.min(twoLayers, next.twoLayers),
+                    Math.min(largeVocab, next.largeVocab),
+                    Math.min(twoLeaves, next.twoLeaves));
+            boolean stable = next.baseline >= STABLE_RATIO * baseline
+                    && next.twoLayers >= STABLE_RATIO * twoLayers
+                    && next.largeVocab >= STABLE_RATIO * largeVocab
+                    && next.twoLeaves >= STABLE_RATIO * twoLeaves;
+            return stable ? fastest : fastest.fastestOfRepeats(measurement, maxRepeats - 1);
+        }
+    }
 
     /**
      * The size of one validation.

@@ -3,6 +3,7 @@ package org.steelworks.gpu.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.model.ParameterTable;
@@ -136,5 +137,17 @@ class ThroughputPlanTest {
         assertThat(BenchmarkShape.of(train(24, 0), model, 4096)).isEqualTo(new BenchmarkShape(2, 512, 75, 300));
         assertThat(BenchmarkShape.of(train(24, 0), model.withSize(7, 150_000), 8))
                 .isEqualTo(new BenchmarkShape(4, 8, 2048, 8192));
+    }
+
+    @Test
+    void shouldRepeatADisturbedMeasurementUntilItStopsImproving() {
+        Iterator<ThroughputPlan.Times> repeats = List.of(
+                        new ThroughputPlan.Times(10, 20, 90, 21),
+                        new ThroughputPlan.Times(11, 20, 15, 20),
+                        new ThroughputPlan.Times(50, 19, 15, 20))
+                .iterator();
+
+        assertThat(new ThroughputPlan.Times(10, 120, 90, 21).fastestOfRepeats(repeats::next, 10))
+                .isEqualTo(new ThroughputPlan.Times(10, 19, 15, 20));
     }
 }

@@ -49,6 +49,8 @@ public final class ThroughputProbe {
     /** The maximum number of concurrent probes. Each needs the memory of a few layers. */
     private static final int MAX_CONCURRENT_PROBES = 4;
 
+    private static final int MAX_REPEATS = 3;
+
     private static final long SEED = 1;
 
     private final RunSpec.Training run;
@@ -57,7 +59,8 @@ public final class ThroughputProbe {
     private final TrainSpec train;
 
     private final BenchmarkShape shape;
-    private final Times times;
+    private final int concurrency;
+    private Times times;
     /** The time for all completions of one prompt; 0 unless the run generates. */
     private final double generationSeconds;
 
@@ -75,12 +78,20 @@ public final class ThroughputProbe {
         this.shape = BenchmarkShape.of(train, run.model().spec(), workload.length());
         int maxConcurrency =
                 Runtime.getRuntime().availableProcessors() / run.cluster().threadsPerWorker();
-        int concurrency = train.device() == TrainSpec.Device.CUDA
+        this.concurrency = train.device() == TrainSpec.Device.CUDA
                 ? 1
-                : Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency);
-        this.times = measure(run, shape, Math.max(1, concurrency));
+                : Math.max(1, Math.min(Math.min(workers, MAX_CONCURRENT_PROBES), maxConcurrency));
+        this.times = measure(run, shape, concurrency);
         this.generationSeconds =
                 objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
+    }
+
+    /** Repeats a multi-threaded CPU measurement until it stops improving. While the JIT compiler or another program takes a core, a multi-threaded step can be several times slower. */
+    public ThroughputProbe repeatUntilStable() {
+        if (train.device() != TrainSpec.Device.CUDA && run.cluster().threadsPerWorker() > 1) {
+            times = times.fastestOfRepeats(() -> measure(run, shape, concurrency), MAX_REPEATS);
+        }
+        return this;
     }
 
     /** Runs {@code concurrency} probes concurrently to simulate contention between workers, and returns their mean times. */
