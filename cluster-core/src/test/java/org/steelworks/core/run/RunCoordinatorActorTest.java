@@ -495,9 +495,9 @@ class RunCoordinatorActorTest {
                 workers.get(1).id() + " and " + workers.get(0).id() + " have different weights of bucket 0 after"
                         + " step 4: the memory of one of them was corrupted after step 3";
         assertThat(withDiskLock(() -> disk.chapter)).isEqualTo(new Chapter(2, 0, FINGERPRINT, reason));
-        assertThat(withDiskLock(() -> disk.generations.get(disk.generations.size() - 1))
-                        .base())
-                .isEqualTo(Base.initial());
+        List<Base> bases = withDiskLock(
+                () -> disk.generations.stream().skip(1).map(g -> g.base()).toList());
+        assertThat(bases).startsWith(Base.initial()).allMatch(base -> base.step() == 0);
         assertThat(withDiskLock(() -> disk.events.stream().map(RunNotice::type).toList()))
                 .containsOnlyOnce(RunNotice.Type.DIFFERS, RunNotice.Type.CHAPTER, RunNotice.Type.ROLLBACK);
         assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
