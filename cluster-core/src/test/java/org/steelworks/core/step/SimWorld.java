@@ -24,7 +24,8 @@ import org.steelworks.core.leaf.LeafRange;
 final class SimWorld {
     private static final long MS = 1_000_000L;
     private static final long FLAP_MS = 2000;
-    private static final boolean TRACE = Long.getLong("steel.seed") != null;
+    /** Whether a single schedule is replayed with a trace. */
+    static final boolean REPLAY = Long.getLong("steel.seed") != null && Integer.getInteger("steel.schedules") == null;
     /** The duration of a long leaf, as a multiple of a normal step. */
     static final int LONG_LEAF_FACTOR = 50;
     /** The number of steps between long leaves. It exceeds the number needed to estimate the normal step time. */
@@ -140,6 +141,7 @@ final class SimWorld {
     private final Map<Link, Long> controlBusyUntil = new HashMap<>();
     private final Set<Link> blockedLinks = new HashSet<>();
     private final Map<Integer, Long> blockedUntilNs = new HashMap<>();
+    private final long seed;
     private final double lossRate;
     private final double duplicateRate;
     private final double faultRate;
@@ -197,6 +199,7 @@ final class SimWorld {
     }
 
     private SimWorld(long seed, boolean injectFaults, boolean slow, boolean waitForAllWorkers) {
+        this.seed = seed;
         durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
         slots = 1 + random.nextInt(6);
@@ -354,6 +357,15 @@ final class SimWorld {
 
     /** Simulates until training ends. Throws if an invariant is violated. */
     void run() {
+        try {
+            simulate();
+        } catch (RuntimeException | AssertionError e) {
+            throw new AssertionError(
+                    "replay with -Dsteel.seed=" + seed + " and without -Dsteel.schedules: " + e.getMessage(), e);
+        }
+    }
+
+    private void simulate() {
         long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.faultIntervalScale());
         while (!ended) {
             Event event = queue.poll();
@@ -432,9 +444,9 @@ final class SimWorld {
         queue.add(new Event(nowNs + delayNs, order++, action));
     }
 
-    /** Prints a trace line if {@code -Dsteel.seed} is set. */
+    /** Prints a trace line during a {@link #REPLAY}. */
     void trace(java.util.function.Supplier<String> line) {
-        if (TRACE) {
+        if (REPLAY) {
             System.out.println(nowNs / MS + " ms " + line.get());
         }
     }

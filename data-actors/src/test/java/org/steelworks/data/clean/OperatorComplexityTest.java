@@ -41,6 +41,7 @@ final class OperatorComplexityTest {
     private static final long MIN_RELIABLE_NS = 200_000_000;
 
     private static final int WARMUP_RUNS = 16;
+    private static final long SEED = Long.getLong("steel.seed", 31);
 
     /** Each operator is tested on every Nth fragment and on a mix of all. Set this to 1 to test every fragment. */
     private static final int STRIDE = Integer.getInteger("steel.growth.stride", 6);
@@ -271,7 +272,8 @@ final class OperatorComplexityTest {
         assertLinearGrowth(name + " of different words", operator, OperatorComplexityTest::differentWords);
         assertLinearGrowth(name + " of different macros", operator, OperatorComplexityTest::differentMacros);
         assertLinearGrowth(name + " of different tags", operator, OperatorComplexityTest::differentTags);
-        assertLinearGrowth(name + " of fragments", operator, OperatorComplexityTest::randomFragments);
+        assertLinearGrowth(
+                name + " of fragments with -Dsteel.seed=" + SEED, operator, OperatorComplexityTest::randomFragments);
         assertLinearGrowth(name + " of a deep nest", operator, n -> "<div>".repeat(n / 11) + "</div>".repeat(n / 11));
         assertLinearGrowth(name + " of brackets", operator, n -> "ab:c" + "(".repeat(n / 2) + ")".repeat(n / 2));
         assertLinearGrowth(name + " of one long line", operator, n -> "x".repeat(n) + "\n");
@@ -310,7 +312,7 @@ final class OperatorComplexityTest {
     }
 
     private static String randomFragments(int length) {
-        Random random = new Random(31);
+        Random random = new Random(SEED);
         StringBuilder text = new StringBuilder(length);
         while (text.length() < length) {
             text.append(FRAGMENTS.get(random.nextInt(FRAGMENTS.size())));

@@ -40,7 +40,9 @@ class PatternGrammarTest {
         Automaton.State state = automaton.start();
         while (!state.mustEnd()) {
             int[] allowed = automaton.tokenMask(state).stream().toArray();
-            assertThat(allowed).as("the bytes after %s, seed %d", text, SEED).isNotEmpty();
+            assertThat(allowed)
+                    .as("the bytes after %s, -Dsteel.seed=%d", text, SEED)
+                    .isNotEmpty();
             byte[] next = {(byte) allowed[random.nextInt(allowed.length)]};
             text.writeBytes(next);
             state = automaton.advance(state, next).orElseThrow();
@@ -85,7 +87,7 @@ class PatternGrammarTest {
             Pattern reference = Pattern.compile(pattern);
             int minLength = random.nextInt(3);
             int maxLength = minLength + random.nextInt(3);
-            String label = pattern + " with " + minLength + " to " + maxLength + " characters, seed " + SEED;
+            String label = pattern + " with " + minLength + " to " + maxLength + " characters, -Dsteel.seed=" + SEED;
             List<String> expected = texts.stream()
                     .filter(text -> text.length() >= minLength && text.length() <= maxLength)
                     .filter(reference.asPredicate())

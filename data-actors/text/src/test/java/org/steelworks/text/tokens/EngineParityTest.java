@@ -11,17 +11,24 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.text.Goldens;
 import org.steelworks.text.bpe.WordSplit;
 
 /**
  * Compares the built-in encoder with Hugging Face tokenizers on random texts. {@code -Dsteel.fuzz.texts=N} sets the
- * number of texts per tokenizer (default {@value #TEXTS}), and {@code -Dsteel.fuzz.seed=S} sets the seed.
+ * number of texts per tokenizer (default {@value #TEXTS}), and {@code -Dsteel.seed=S} sets the seed.
  */
 class EngineParityTest {
     private static final int TEXTS = 1500;
-    private static final long SEED = Long.getLong("steel.fuzz.seed", 20_240_917);
+    private static final long SEED = Long.getLong("steel.seed", 20_240_917);
+
+    @RegisterExtension
+    static final TestExecutionExceptionHandler REPORT_SEED = (test, failure) -> {
+        throw new AssertionError("with -Dsteel.seed=" + SEED + ": " + failure.getMessage(), failure);
+    };
 
     @TempDir
     private Path folder;
