@@ -53,7 +53,8 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
         chosen = chosen.with("train.schedule.name", "wsd")
                 .with("train.schedule.warmup_steps", (long) (FinetuneDefaults.WARMUP_FRACTION * steps))
                 .with("train.schedule.decay_fraction", FinetuneDefaults.DECAY_FRACTION)
-                .with("train.schedule.decay_steps", 0)
+                // Only fine-tuning recipes accept 0 for the last step.
+                .with("train.schedule.decay_steps", run.kind().isFineTuning() ? 0 : steps)
                 .with(
                         "train.schedule.min_lr",
                         String.format(
