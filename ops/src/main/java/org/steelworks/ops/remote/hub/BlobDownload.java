@@ -25,6 +25,9 @@ import org.steelworks.ops.remote.hub.HubHttp.RetryableException;
  */
 final class BlobDownload {
     private static final int BUFFER_BYTES = 256 << 10;
+    /** The Hugging Face Hub does not serve more than 50 GB to one request. */
+    private static final long MAX_REQUEST_BYTES = 10_000_000_000L;
+
     private static final Duration LOCK_POLL = Duration.ofMillis(100);
     /**
      * The lock timeout as a multiple of the read timeout. It exceeds all retries of a live process, and its checksum
@@ -32,9 +35,9 @@ final class BlobDownload {
      */
     private static final int LOCK_TIMEOUT_FACTOR = 20;
 
-    /** Requests the file's bytes from an offset. The response has the status 200 or 206. */
+    /** Requests a range of the file. The response has the status 200 or 206. */
     interface RangeRequest {
-        Response open(long offset) throws HubException, RetryableException;
+        Response open(ByteRange range) throws HubException, RetryableException;
     }
 
     private final HubSettings settings;
@@ -71,6 +74,11 @@ final class BlobDownload {
 
     /** @throws IOException a {@link HubException} for a hub failure, any other type for a disk failure */
     void run() throws IOException {
+        run(MAX_REQUEST_BYTES);
+    }
+
+    /** @param maxRequestBytes a larger file is requested in ranges of this size */
+    void run(long maxRequestBytes) throws IOException {
         BlobLock lock = lock();
         try (lock) {
             for (boolean first = true; !file.existsWithSize(blob); first = false) {
@@ -80,7 +88,7 @@ final class BlobDownload {
                     partials.deleteExcept(partial);
                 }
                 try {
-                    downloadAndVerify();
+                    downloadAndVerify(maxRequestBytes);
                 } catch (IOException e) {
                     boolean deletedByOtherProcess = !(e instanceof HubException) && Files.notExists(partial);
                     if (!deletedByOtherProcess) {
@@ -92,10 +100,10 @@ final class BlobDownload {
         }
     }
 
-    private void downloadAndVerify() throws IOException {
+    private void downloadAndVerify(long maxRequestBytes) throws IOException {
         // the resumed bytes may be the corrupt ones, so a mismatch gets one attempt from scratch
         for (int attempt = 0; attempt < 2; attempt++) {
-            transfer();
+            transfer(maxRequestBytes);
             if (verified()) {
                 Disk.publish(partial, blob);
                 return;
@@ -136,13 +144,13 @@ final class BlobDownload {
         }
     }
 
-    private void transfer() throws IOException {
+    private void transfer(long maxRequestBytes) throws IOException {
         try (FileChannel out = FileChannel.open(partial, StandardOpenOption.WRITE)) {
             Retries retries = new Retries(settings, progress);
             long maxBytesReceived = out.size();
             while (out.size() < file.size()) {
                 try {
-                    receive(out);
+                    receive(out, ByteRange.next(out.size(), file.size(), maxRequestBytes));
                 } catch (RetryableException e) {
                     if (out.size() > maxBytesReceived) {
                         maxBytesReceived = out.size();
@@ -156,9 +164,9 @@ final class BlobDownload {
     }
 
     /** Reads one response into the file. */
-    private void receive(FileChannel out) throws IOException, RetryableException {
-        long offset = out.size();
-        try (Response response = rangeRequest.open(offset)) {
+    private void receive(FileChannel out, ByteRange range) throws IOException, RetryableException {
+        long offset = range.from();
+        try (Response response = rangeRequest.open(range)) {
             if (response.status() == 200) {
                 offset = 0;
             } else if (!response.header("Content-Range").startsWith("bytes " + offset + "-")) {
@@ -167,7 +175,8 @@ final class BlobDownload {
             }
             out.truncate(offset).position(offset);
             byte[] buffer = new byte[BUFFER_BYTES];
-            while (offset < file.size()) {
+            long end = response.status() == 200 ? file.size() : Math.min(range.end(), file.size());
+            while (offset < end) {
                 onProgress.accept(offset);
                 Retries.checkInterrupt();
                 ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read(response, buffer, offset));

@@ -220,7 +220,7 @@ public final class Hub implements HubModels {
             new BlobDownload(
                             settings,
                             commit.http(),
-                            from -> commit.content(file.name(), from),
+                            range -> commit.content(file.name(), range),
                             cache.blob(file),
                             cache.lock(file),
                             file,

@@ -104,17 +104,16 @@ final class HubHttp {
      * and size.
      *
      * @param path the URL-encoded path relative to the endpoint
-     * @param from the start offset for a range request, or 0
      * @return a response with any status except 408, 429 and 5xx
      */
-    Response send(String method, String path, long from) throws HubException, RetryableException {
-        return send(method, URI.create(endpoint + path), from);
+    Response send(String method, String path, ByteRange range) throws HubException, RetryableException {
+        return send(method, URI.create(endpoint + path), range);
     }
 
-    Response send(String method, URI initialUri, long from) throws HubException, RetryableException {
+    Response send(String method, URI initialUri, ByteRange range) throws HubException, RetryableException {
         URI address = initialUri;
         for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-            Response response = sendOnce(method, address, from);
+            Response response = sendOnce(method, address, range);
             boolean hasFileMetadata = method.equals("HEAD")
                     && !response.header("X-Linked-Etag").isEmpty()
                     && !response.header("X-Linked-Size").isEmpty();
@@ -147,14 +146,14 @@ final class HubHttp {
                 "check " + origin.variable());
     }
 
-    private Response sendOnce(String method, URI address, long from) throws HubException, RetryableException {
+    private Response sendOnce(String method, URI address, ByteRange range) throws HubException, RetryableException {
         ProxyChoice proxy = ProxyChoice.of(settings, address);
         boolean connected = false;
         try {
             HttpURLConnection connection = open(address);
             connection.setRequestMethod(method);
-            if (from > 0) {
-                connection.setRequestProperty("Range", "bytes=" + from + "-");
+            if (range.isPartial()) {
+                connection.setRequestProperty("Range", range.header());
             }
             connection.connect();
             connected = true;

@@ -75,7 +75,7 @@ public final class PackageIndex {
         URI page = URI.create(http.origin().address() + "/" + project + "/");
         Retries retries = new Retries(settings, progress);
         while (true) {
-            try (Response response = get(page, wheel, 0)) {
+            try (Response response = get(page, wheel, ByteRange.ALL)) {
                 return link(response, wheel).orElseThrow(() -> notOffered(wheel, ""));
             } catch (RetryableException e) {
                 retries.backOff(e);
@@ -108,7 +108,7 @@ public final class PackageIndex {
         new BlobDownload(
                         settings,
                         http,
-                        from -> get(address, name, from),
+                        range -> get(address, name, range),
                         target,
                         target.resolveSibling(name + ".lock"),
                         new RemoteFile(name, size, sha256),
@@ -117,8 +117,8 @@ public final class PackageIndex {
                 .run();
     }
 
-    private Response get(URI address, String wheel, long from) throws HubException, RetryableException {
-        Response response = http.send("GET", address, from);
+    private Response get(URI address, String wheel, ByteRange range) throws HubException, RetryableException {
+        Response response = http.send("GET", address, range);
         int status = response.status();
         if (status == 200 || status == 206) {
             return response;

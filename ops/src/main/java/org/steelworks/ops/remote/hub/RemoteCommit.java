@@ -166,7 +166,7 @@ final class RemoteCommit {
                 .min(Comparator.comparing((String listed) -> listed.endsWith(".json"))
                         .thenComparing(listed -> listed))
                 .orElse(RepositoryFiles.CONFIG);
-        try (Response response = http.send("HEAD", path(file), 0)) {
+        try (Response response = http.send("HEAD", path(file), ByteRange.ALL)) {
             if (response.status() >= 400) {
                 throw httpError(response, file);
             }
@@ -176,7 +176,7 @@ final class RemoteCommit {
     }
 
     private Optional<RemoteFile> head(String file) throws HubException, RetryableException {
-        try (Response response = http.send("HEAD", path(file), 0)) {
+        try (Response response = http.send("HEAD", path(file), ByteRange.ALL)) {
             if (response.status() == 401 || response.status() == 403) {
                 throw httpError(response, file);
             }
@@ -193,12 +193,12 @@ final class RemoteCommit {
     }
 
     /**
-     * Requests a file from offset {@code from}. The status is 206 for that range, 200 for the whole file, or 416 if the
+     * Requests a range of a file. The status is 206 for that range, 200 for the whole file, or 416 if the
      * range is unsatisfiable.
      */
-    Response content(String file, long from) throws HubException, RetryableException {
-        Response response = http.send("GET", path(file), from);
-        if (response.status() == 200 || (from > 0 && (response.status() == 206 || response.status() == 416))) {
+    Response content(String file, ByteRange range) throws HubException, RetryableException {
+        Response response = http.send("GET", path(file), range);
+        if (response.status() == 200 || (range.isPartial() && (response.status() == 206 || response.status() == 416))) {
             return response;
         }
         try (response) {
@@ -214,7 +214,7 @@ final class RemoteCommit {
     }
 
     private Page json(String path) throws HubException, RetryableException {
-        try (Response response = http.send("GET", path, 0)) {
+        try (Response response = http.send("GET", path, ByteRange.ALL)) {
             if (response.status() != 200) {
                 throw httpError(response, "");
             }

@@ -240,13 +240,14 @@ public final class LocalHub implements AutoCloseable {
     /** Sends the requested range of a file, but at most {@code limit} bytes of it. */
     public static boolean send(HttpExchange exchange, byte[] bytes, int limit) throws IOException {
         String range = exchange.getRequestHeaders().getFirst("Range");
-        int from = range == null ? 0 : Integer.parseInt(range.replaceAll("\\D", ""));
+        String[] bounds = (range == null ? "bytes=0-" : range).split("[=-]");
+        int from = Integer.parseInt(bounds[1]);
+        int end = bounds.length > 2 ? Integer.parseInt(bounds[2]) + 1 : bytes.length;
         if (range != null) {
-            exchange.getResponseHeaders()
-                    .add("Content-Range", "bytes " + from + "-" + (bytes.length - 1) + "/" + bytes.length);
+            exchange.getResponseHeaders().add("Content-Range", "bytes " + from + "-" + (end - 1) + "/" + bytes.length);
         }
-        exchange.sendResponseHeaders(range == null ? 200 : 206, bytes.length - from);
-        exchange.getResponseBody().write(bytes, from, Math.min(limit, bytes.length - from));
+        exchange.sendResponseHeaders(range == null ? 200 : 206, end - from);
+        exchange.getResponseBody().write(bytes, from, Math.min(limit, end - from));
         exchange.getResponseBody().flush();
         return true;
     }
