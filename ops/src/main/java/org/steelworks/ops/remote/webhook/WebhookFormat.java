@@ -7,6 +7,7 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.spec.Keyed;
 
@@ -21,6 +22,8 @@ enum WebhookFormat implements Keyed {
 
     private static final int MAX_LINE_CODE_POINTS = 700;
     private static final int MAX_CHAT_EVENTS = 20;
+    /** The messages with which Feishu's code 9499 counts as a rate limit. */
+    private static final Pattern RATE_LIMIT = Pattern.compile("(?i)^$|too many|frequen|rate.?limit");
 
     /** Recognizes the URLs that Slack, Feishu and Lark issue. */
     static WebhookFormat of(URI url) {
@@ -49,9 +52,12 @@ enum WebhookFormat implements Keyed {
         return this == FEISHU ? response.path("code").asInt() : 0;
     }
 
-    /** Feishu reports its rate limits with these codes instead of HTTP 429. */
+    /** Feishu reports its rate limits with these codes instead of HTTP 429. It also uses 9499 for a bad request. */
     boolean isRateLimited(JsonNode response) {
-        return errorCode(response) == 9499 || errorCode(response) == 11232;
+        int code = errorCode(response);
+        return code == 11232
+                || (code == 9499
+                        && RATE_LIMIT.matcher(response.path("msg").asText()).find());
     }
 
     private static JsonNode json(String source, List<Notification> events, long dropped) {

@@ -60,7 +60,7 @@ class WebhooksTest {
     @Test
     void shouldRetryTemporaryFailuresOnlyAndWarnWithoutTheUrl() throws IOException {
         try (Receiver limited = new Receiver(new Reply(429, SECRET, 1));
-                Receiver busyBot = new Receiver(new Reply(400, "{\"code\": 9499}", 0));
+                Receiver busyBot = new Receiver(new Reply(400, "{\"code\": 9499, \"msg\": \"too many request\"}", 0));
                 Receiver revoked = new Receiver(new Reply(404, SECRET, 0));
                 Receiver signedBot = new Receiver(new Reply(200, "{\"code\": 19021}", 0))) {
             withOneEvent(limited.url(), "feishu:" + busyBot.url(), revoked.url(), "feishu:" + signedBot.url())
@@ -167,5 +167,16 @@ class WebhooksTest {
                 .hasMessageStartingWith("line 2 is not a webhook URL")
                 .hasMessageNotContaining(SECRET)
                 .hasNoCause();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 400})
+    void shouldNotRetryFeishusBadRequest(int status) throws IOException {
+        try (Receiver bot = new Receiver(new Reply(status, "{\"code\": 9499, \"msg\": \"Bad Request\"}", 0))) {
+            withOneEvent("feishu:" + bot.url()).close(PATIENT);
+
+            assertThat(bot.messages).hasSize(1);
+            assertThat(warnings).singleElement().asString().contains("the message is dropped");
+        }
     }
 }
