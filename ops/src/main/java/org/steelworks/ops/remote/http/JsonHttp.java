@@ -24,9 +24,16 @@ public final class JsonHttp {
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
 
     private final HttpConnections connections;
+    private final Map<String, String> headers;
 
     /** @param environment the variables that name proxies and certificate authorities */
     public JsonHttp(Map<String, String> environment) {
+        this(environment, Map.of());
+    }
+
+    /** @param headers sent with every request */
+    public JsonHttp(Map<String, String> environment, Map<String, String> headers) {
+        this.headers = Map.copyOf(headers);
         this.connections = new HttpConnections(new HubSettings(environment, Duration.ZERO), IDLE_TIMEOUT);
     }
 
@@ -43,6 +50,7 @@ public final class JsonHttp {
         try {
             connection = connections.open(address);
             connection.setRequestMethod(method);
+            headers.forEach(connection::setRequestProperty);
             if (authorization != null) {
                 connection.setRequestProperty("Authorization", authorization);
             }

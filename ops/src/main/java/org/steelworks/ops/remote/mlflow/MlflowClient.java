@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.steelworks.ops.remote.http.HttpFailure;
 import org.steelworks.ops.remote.http.JsonHttp;
 
@@ -22,8 +23,11 @@ public final class MlflowClient {
     private static final int MAX_PAIRS = 100;
 
     private static final int MAX_MESSAGE_LENGTH = 300;
+    private static final Pattern DATABRICKS = Pattern.compile(
+            "(?i)https://[^/]+\\.(databricks\\.(com|us|azure\\.(cn|us))|azuredatabricks\\.net)([:/].*)?");
 
     private final String url;
+    private final String workspace;
     private final MlflowCredentials credentials;
     private final JsonHttp http;
 
@@ -36,11 +40,25 @@ public final class MlflowClient {
         }
         this.url = url;
         this.credentials = new MlflowCredentials(environment);
-        this.http = new JsonHttp(variables);
+        this.workspace = environment.getOrDefault("MLFLOW_WORKSPACE", "").strip();
+        if (!workspace.matches("\\p{Graph}*")) {
+            throw new IOException("MLFLOW_WORKSPACE contains spaces or characters outside ASCII: check the name");
+        }
+        this.http = new JsonHttp(variables, workspace.isEmpty() ? Map.of() : Map.of("X-MLFLOW-WORKSPACE", workspace));
     }
 
     /** Returns an experiment's ID, and creates the experiment if it is missing. */
     public String experiment(String name) throws IOException {
+        try {
+            return findOrCreateExperiment(name);
+        } catch (HttpFailure e) {
+            requireCode(e, "INVALID_PARAMETER_VALUE");
+            throw e.withDetail(
+                    ": check track.experiment; Databricks needs an absolute path, such as /Shared/steelworks");
+        }
+    }
+
+    private String findOrCreateExperiment(String name) throws IOException {
         try {
             return existingExperiment(name);
         } catch (HttpFailure e) {
@@ -122,7 +140,9 @@ public final class MlflowClient {
 
     /** The address of a run's page. */
     public String page(MlflowRun run) {
-        return url + "/#/experiments/" + encode(run.experimentId()) + "/runs/" + encode(run.id());
+        String experiments = DATABRICKS.matcher(url).matches() ? "/ml/experiments/" : "/#/experiments/";
+        String query = workspace.isEmpty() || workspace.equals("default") ? "" : "?workspace=" + encode(workspace);
+        return url + experiments + encode(run.experimentId()) + "/runs/" + encode(run.id()) + query;
     }
 
     /** Sends a POST, or a GET if {@code body} is null. */
