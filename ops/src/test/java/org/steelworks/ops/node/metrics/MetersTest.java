@@ -2,6 +2,8 @@ package org.steelworks.ops.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import java.lang.module.ModuleDescriptor.Version;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -119,5 +121,12 @@ class MetersTest {
         meters.onEnded("pretrain-0001");
 
         assertThat(meters.scrape(EMPTY)).doesNotContain("pretrain-0001");
+    }
+
+    /** Earlier versions are affected by CVE-2026-59296. */
+    @Test
+    void shouldUseAFixedMicrometer() {
+        assertThat(Version.parse(MeterRegistry.class.getPackage().getImplementationVersion()))
+                .isGreaterThanOrEqualTo(Version.parse("1.16.7"));
     }
 }
