@@ -179,4 +179,11 @@ class MonitoringKitTest {
         assertThat(job.path("scheme").asText()).isEqualTo("https");
         assertThat(job.at("/tls_config/ca_file").asText()).endsWith("ca.pem");
     }
+
+    @Test
+    void shouldReadTheServicesVariablesFromAnOptionalFile() throws IOException {
+        assertThat(Files.readAllLines(KIT.resolve("steel-node.service")))
+                .containsSubsequence("[Service]", "EnvironmentFile=-/etc/steelworks/env", "[Install]");
+        assertThat(HOME.resolve("docs/guides/installation.md")).content().contains("/etc/steelworks/env");
+    }
 }
