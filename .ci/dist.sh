@@ -50,6 +50,8 @@ $usage" 2 ;;
     top=$work/$name
     mkdir -p "$top/lib/tokenizer" "$top/share/man/man1" "$top/share/completion" || fail "cannot write to $work"
     copy_jars
+    "$jdk/bin/java" -cp "$class_path" org.steelworks.ops.admin.notices.ThirdPartyNotices \
+        "$home/licenses" "$third_party" "$top/THIRD-PARTY-NOTICES.txt" || fail "the third-party notices could not be written"
     cp "$home/steel" "$home/README.md" "$home/README.zh.md" "$home/LICENSE" "$home/NOTICE" "$top/" \
         && cp -R "$home/docs" "$top/" \
         && cp -R "$home/ops/kit" "$top/share/" \
@@ -66,15 +68,18 @@ $usage" 2 ;;
     exit 0
 }
 
-# All jars of the class path, in its order.
+# All jars of the class path, in its order. Sets $third_party to the libraries' paths in Maven's repository.
 copy_jars() {
     listed=
+    third_party=
     rest=$class_path:
     while [ -n "$rest" ]; do
         jar=${rest%%:*}
+        folder=${jar%/*}
         case ${jar##*/} in pytorch-native-cpu-*) [ "$arch" = "$build_arch" ] || fetch_libtorch ;; esac
         cp -L "$jar" "$top/lib/" || fail "cannot copy $jar"
         listed=${listed:+$listed:}@/${jar##*/}
+        [ "$folder" = "$build_dir" ] || third_party=${third_party:+$third_party:}$folder/${jar##*/}
         rest=${rest#*:}
     done
     printf '%s' "$listed" >"$top/lib/classpath"
