@@ -20,6 +20,7 @@ import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.SystemMemory;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
@@ -204,7 +205,7 @@ public final class WorkerEngine implements AutoCloseable {
                 setup.objective(),
                 SteelDecoder.headChunkRows(
                         setup.model().vocabSize(), setup.train().device()),
-                MachineMemory.bytes());
+                SystemMemory.limit());
         if (!refusal.isEmpty()) {
             throw new Refusal(refusal);
         }

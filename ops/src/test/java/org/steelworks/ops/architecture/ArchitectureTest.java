@@ -360,6 +360,16 @@ class ArchitectureTest {
                 .allMatch(name -> productionClasses.contain(name) || productionClasses.containPackage(name));
     }
 
+    /** Some JVMs miss the limit of a parent cgroup, and report the host's memory. */
+    @Test
+    void shouldReadTheMemoryLimitOnlyThroughSystemMemory() {
+        check(noClasses()
+                .that()
+                .doNotHaveSimpleName("SystemMemory")
+                .should()
+                .callMethod(com.sun.management.OperatingSystemMXBean.class, "getTotalMemorySize"));
+    }
+
     private void check(ArchRule rule) {
         rule.check(productionClasses);
     }

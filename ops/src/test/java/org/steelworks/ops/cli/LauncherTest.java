@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ class LauncherTest {
         write("lib/archives/place", dir + "/lib " + dir + "/jdk");
         write("jdk/release", "JAVA_VERSION=\"17.0.1\"\n");
         writeExecutable("jdk/bin/java", "printf '%s\\n' \"$@\"");
+        writeExecutable("bin/id", "echo steel");
         write("proc/meminfo", "MemTotal:       25165824 kB\n");
     }
 
@@ -173,5 +175,51 @@ class LauncherTest {
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", (3L << 30) + "\n");
         write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "400000\n");
         assertThat(jvmFlags(64, "pack")).contains("-Xmx1024m", "-Xmn32m");
+    }
+
+    @Test
+    void shouldTellTheJvmAboutTheCpuQuotaOfAParentCgroup() throws Exception {
+        write("proc/self/cgroup", "0::/job/step\n");
+        assertThat(jvmFlags(64, "node")).noneMatch(flag -> flag.contains("ActiveProcessorCount"));
+
+        write("sys/fs/cgroup/job/cpu.max", "350000 100000\n");
+        assertThat(jvmFlags(64, "node")).contains("-XX:ActiveProcessorCount=4");
+    }
+
+    private void removePasswdEntry() throws IOException {
+        writeExecutable("bin/id", "echo 54321; [ \"$1\" = -u ]");
+        environment.put("TMPDIR", dir.toString());
+    }
+
+    @Test
+    void shouldPassHomeToEveryJvmOfAUserWithoutAPasswdEntry() throws Exception {
+        Path home = dir.resolve("my home");
+        environment.put("HOME", home.toString());
+        assertThat(jvmFlags(2, "version")).noneMatch(flag -> flag.contains("user.home"));
+
+        removePasswdEntry();
+        Files.delete(dir.resolve("lib/archives/place"));
+        writeExecutable("jdk/bin/java", "echo \"$*\" >>'" + dir.resolve("calls") + "'");
+        assertThat(start(2, "version").waitFor()).isZero();
+
+        assertThat(Files.readAllLines(dir.resolve("calls")))
+                .as("three class archives and the command")
+                .hasSize(4)
+                .allMatch(call -> call.contains("-Duser.home=" + home + " "));
+    }
+
+    @Test
+    void shouldUseAPrivateFolderForAUserWithoutAPasswdEntryOrAWritableHome() throws Exception {
+        removePasswdEntry();
+        Path substitute = dir.resolve("steelworks-54321");
+        assertThat(jvmFlags(2, "version")).contains("-Duser.home=" + substitute);
+        assertThat(Files.getPosixFilePermissions(substitute)).isEqualTo(PosixFilePermissions.fromString("rwx------"));
+
+        environment.put("HOME", write("file", "").resolve("home").toString());
+        assertThat(jvmFlags(2, "version")).contains("-Duser.home=" + substitute);
+
+        Files.delete(substitute);
+        Files.createSymbolicLink(substitute, dir);
+        assertThat(refusal()).contains(substitute.toString(), "set HOME");
     }
 }

@@ -1,9 +1,7 @@
 package org.steelworks.ops.cli.model;
 
-import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.io.SystemMemory;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
@@ -235,10 +234,7 @@ public final class ServeCommand implements Callable<Integer> {
             return memory == null ? Long.MAX_VALUE : ServeSystemSettings.bytes(memory);
         }
         if (memory == null) {
-            return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
-                            .getTotalMemorySize()
-                    / 3
-                    * 2;
+            return SystemMemory.limit() / 3 * 2;
         }
         // weights and KV caches of the CPU decoder are on the heap
         return Math.min(ServeSystemSettings.bytes(memory), Runtime.getRuntime().maxMemory());

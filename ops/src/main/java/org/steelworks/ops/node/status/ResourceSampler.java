@@ -23,11 +23,11 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.io.SystemMemory;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
-import org.steelworks.ops.platform.machine.SystemMemory;
 import org.steelworks.ops.platform.machine.SystemStatsParser;
 import org.steelworks.ops.platform.version.ProductVersion;
 

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.SystemMemory;
 import org.steelworks.ops.platform.machine.OomScore;
-import org.steelworks.ops.platform.machine.SystemStatsParser;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** A child JVM that runs one task at a time. The thread that waits for the task also watches the child's memory. */
@@ -62,7 +62,7 @@ final class TaskProcess {
                 "-XX:-UsePerfData",
                 "-Dsteel.log.format=text",
                 "-Dsteel.log.level=WARN"));
-        for (String name : List.of("java.io.tmpdir", "user.home", "file.encoding")) {
+        for (String name : List.of("java.io.tmpdir", "file.encoding")) {
             flags.add("-D" + name + "=" + System.getProperty(name));
         }
         if (runsUnits) {
@@ -208,7 +208,7 @@ final class TaskProcess {
     /** Heap and native memory. Mapped files do not count, because the kernel can drop their pages. */
     private long usedMb() {
         String status = readProcFile("status");
-        return (SystemStatsParser.memory(status, "RssAnon") + SystemStatsParser.memory(status, "VmSwap")) >> 20;
+        return (SystemMemory.procEntry(status, "RssAnon") + SystemMemory.procEntry(status, "VmSwap")) >> 20;
     }
 
     private String readProcFile(String file) {

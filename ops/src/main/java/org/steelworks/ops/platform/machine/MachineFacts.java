@@ -1,5 +1,7 @@
 package org.steelworks.ops.platform.machine;
 
+import org.steelworks.core.io.SystemMemory;
+
 /**
  * This machine's CPU and memory resources.
  *

@@ -31,17 +31,6 @@ public final class SystemStatsParser {
     }
 
     /**
-     * Returns an entry of {@code /proc/meminfo}, such as {@code MemAvailable}, in bytes. Returns 0 if it is missing.
-     */
-    public static long memory(String meminfo, String name) {
-        return meminfo.lines()
-                .filter(line -> line.startsWith(name + ":"))
-                .map(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10)
-                .findFirst()
-                .orElse(0L);
-    }
-
-    /**
      * Parses {@code nvidia-smi} CSV without units, with the columns index, utilization.gpu, memory.total and
      * memory.used.
      */

@@ -1,13 +1,13 @@
 package org.steelworks.ops.platform.machine;
 
 import java.lang.management.ManagementFactory;
-import java.lang.management.OperatingSystemMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.io.SystemMemory;
 
 /** Builds the JVM command line and environment of worker and other child processes. */
 public final class WorkerJvm {
@@ -43,6 +43,11 @@ public final class WorkerJvm {
         arguments.add("-XX:MinHeapFreeRatio=10");
         arguments.addAll(cdsFlags());
         arguments.add("-Djava.net.preferIPv4Stack=true");
+        // the launcher corrects these two where the JVM would get them wrong
+        arguments.add("-Duser.home=" + System.getProperty("user.home"));
+        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(flag -> flag.startsWith("-XX:ActiveProcessorCount="))
+                .forEach(arguments::add);
         arguments.addAll(jvmFlags);
         arguments.add("-cp");
         arguments.add(System.getProperty("java.class.path"));
@@ -88,10 +93,7 @@ public final class WorkerJvm {
      * uses.
      */
     public static long machineMb() {
-        OperatingSystemMXBean os = ManagementFactory.getOperatingSystemMXBean();
-        return os instanceof com.sun.management.OperatingSystemMXBean machine
-                ? machine.getTotalMemorySize() >> 20
-                : 16 << 10;
+        return SystemMemory.limit() >> 20;
     }
 
     /**

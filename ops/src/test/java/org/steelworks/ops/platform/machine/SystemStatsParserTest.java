@@ -20,12 +20,7 @@ class SystemStatsParserTest {
     }
 
     @Test
-    void shouldReadMemoryAndDevices() {
-        String meminfo = "MemTotal:       24576 kB\nMemFree: 1 kB\nMemAvailable:   12288 kB\n";
-
-        assertThat(SystemStatsParser.memory(meminfo, "MemTotal")).isEqualTo(24L << 20);
-        assertThat(SystemStatsParser.memory(meminfo, "MemAvailable")).isEqualTo(12L << 20);
-        assertThat(SystemStatsParser.memory("", "MemTotal")).isZero();
+    void shouldReadDevices() {
         assertThat(SystemStatsParser.devices("0, 97, 143771, 70000\n1, [N/A], 143771, 4\nNo devices were found\n"))
                 .containsExactly(
                         new NodeFigures.Device("cuda:0", 0.97, 143771L << 20, 70000L << 20),

@@ -1,4 +1,4 @@
-package org.steelworks.ops.platform.machine;
+package org.steelworks.core.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,6 +36,9 @@ class SystemMemoryTest {
         write("sys/fs/cgroup/job/memory.current", 10 * GIB);
         write("sys/fs/cgroup/job/memory.stat", "anon 1\nactive_file " + GIB + "\ninactive_file " + 2 * GIB);
         assertThat(SystemMemory.read(root)).isEqualTo(new SystemMemory(16 * GIB, 9 * GIB));
+
+        write("sys/fs/cgroup/job/memory.max", GIB / 8);
+        assertThat(SystemMemory.limit(root)).isEqualTo(GIB / 8);
     }
 
     @Test
@@ -48,5 +51,11 @@ class SystemMemoryTest {
         write("sys/fs/cgroup/memory/memory.usage_in_bytes", 3 * GIB);
         write("sys/fs/cgroup/memory/memory.stat", "inactive_file 5\ntotal_inactive_file " + GIB);
         assertThat(SystemMemory.read(root)).isEqualTo(new SystemMemory(4 * GIB, 2 * GIB));
+    }
+
+    @Test
+    void shouldAskTheJvmForTheLimitWithoutProc() {
+        assertThat(SystemMemory.read(root.resolve("empty")).total()).isZero();
+        assertThat(SystemMemory.limit(root.resolve("empty"))).isPositive();
     }
 }

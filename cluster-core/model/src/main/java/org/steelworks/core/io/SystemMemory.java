@@ -1,6 +1,8 @@
-package org.steelworks.ops.platform.machine;
+package org.steelworks.core.io;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,8 +29,7 @@ public record SystemMemory(long total, long available) {
     /** Reads {@code proc} and {@code sys} below {@code root}. */
     static SystemMemory read(Path root) {
         String meminfo = text(root.resolve("proc/meminfo"));
-        SystemMemory memory = new SystemMemory(
-                SystemStatsParser.memory(meminfo, "MemTotal"), SystemStatsParser.memory(meminfo, "MemAvailable"));
+        SystemMemory memory = new SystemMemory(procEntry(meminfo, "MemTotal"), procEntry(meminfo, "MemAvailable"));
         for (String line : text(root.resolve("proc/self/cgroup")).lines().toList()) {
             // hierarchy, controllers (none in version 2), path
             String[] fields = line.split(":", 3);
@@ -42,6 +43,30 @@ public record SystemMemory(long total, long available) {
             }
         }
         return memory;
+    }
+
+    /** The bytes that this process may use. Never 0. */
+    public static long limit() {
+        return limit(Path.of("/"));
+    }
+
+    /** Some JVMs miss a parent cgroup's limit, but the JVM also finds cgroups that are mounted elsewhere. */
+    static long limit(Path root) {
+        long ofJvm =
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+        long total = read(root).total();
+        return total == 0 ? ofJvm : Math.min(total, ofJvm);
+    }
+
+    /**
+     * Returns an entry of {@code /proc/meminfo}, such as {@code MemAvailable}, in bytes. Returns 0 if it is missing.
+     */
+    public static long procEntry(String meminfo, String name) {
+        return meminfo.lines()
+                .filter(line -> line.startsWith(name + ":"))
+                .map(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) << 10)
+                .findFirst()
+                .orElse(0L);
     }
 
     private SystemMemory cappedBy(Path cgroup, Layout layout) {
