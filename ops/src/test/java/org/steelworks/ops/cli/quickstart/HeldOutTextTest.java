@@ -65,6 +65,25 @@ class HeldOutTextTest {
         assertThat(split.heldOut().get(0)).startsWith("第1950天");
     }
 
+    /** The end of a book is often a licence or an index, whose loss says nothing about the rest. */
+    @Test
+    void shouldHoldOutLinesFromEveryPartOfABook() throws IOException {
+        List<String> lines = IntStream.range(10_000, 20_000)
+                .mapToObj(i -> "Line " + i + " of the book.")
+                .toList();
+
+        Split split = split(List.of(String.join("\n", lines)));
+
+        assertThat(split.training()).as("a gap is not the end of a document").hasSize(1);
+        assertThat(split.heldOut()).hasSize(1);
+        String heldOut = split.heldOut().get(0);
+        // 5 %, rounded to a whole line
+        assertThat(heldOut.lines()).hasSizeBetween(499, 501);
+        IntStream.range(10, 20).forEach(tenth -> assertThat(heldOut).contains("Line " + tenth));
+        assertThat((split.training().get(0) + heldOut).lines().sorted().toList())
+                .isEqualTo(lines);
+    }
+
     @Test
     void shouldNotSplitSurrogatePairs() throws IOException {
         String line = "𠀀".repeat(1010);
