@@ -2,6 +2,7 @@ package org.steelworks.data.finetune.example;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -91,7 +92,7 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         if (standardContent.isPresent() && !omitsContextColumns) {
             return new DataLayout(paths, standardContent.get(), userColumns);
         }
-        if (userColumns.isEmpty() && !allTabular(spec)) {
+        if (userColumns.isEmpty() && (!allTabular(spec) || paths.stream().anyMatch(DataLayout::isPrepared))) {
             return new DataLayout(paths, Content.DOCUMENTS, Map.of());
         }
         ColumnRule.Roles roles = ColumnRule.of(rows, userColumns.get(FieldRole.ANSWER));
@@ -214,6 +215,11 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
     private static boolean allTabular(ExamplesSpec spec) throws IOException {
         List<Path> files = files(spec);
         return !files.isEmpty() && files.stream().allMatch(DataLayout::isTable);
+    }
+
+    /** Whether {@code steel prepare} wrote this folder, so that it holds reports beside its documents. */
+    private static boolean isPrepared(Path path) {
+        return Files.exists(path.resolve("report.json")) && Files.exists(path.resolve("report.html"));
     }
 
     private static boolean isTable(Path file) {

@@ -26,7 +26,7 @@ record HeldOutLoss(double initialLoss, long step, double loss, double finalLoss)
      */
     static Optional<HeldOutLoss> lowest(NavigableMap<Long, Double> losses, Collection<Long> checkpoints) {
         return losses.entrySet().stream()
-                .filter(entry -> checkpoints.contains(entry.getKey()))
+                .filter(entry -> checkpoints.contains(entry.getKey()) && Double.isFinite(entry.getValue()))
                 .min(Map.Entry.comparingByValue())
                 .map(best -> new HeldOutLoss(
                         losses.firstEntry().getValue(),

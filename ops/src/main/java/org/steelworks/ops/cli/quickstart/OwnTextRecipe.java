@@ -168,6 +168,7 @@ final class OwnTextRecipe {
                   %s
                   seed: %d
                   ignore_index: %d             # the tokenizer's padding token
+                  loss: {normalize: token}
                   validate_every: %d
                 checkpoint: {every_steps: %d, keep: %d}
                 cluster: {workers: {min: 1, max: %d}, threads_per_worker: 1, replicas: 1}

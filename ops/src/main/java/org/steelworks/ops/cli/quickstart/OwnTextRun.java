@@ -64,6 +64,7 @@ public final class OwnTextRun {
     private final QuickstartPipeline run;
     private QuickstartDevice device = QuickstartDevice.CPU;
     private List<String> skippedOperators = List.of();
+    private DoubleSupplier trainingClock;
 
     public OwnTextRun(OwnTextSpec spec, QuickstartConsole console) {
         this.spec = spec;
@@ -71,6 +72,7 @@ public final class OwnTextRun {
         this.dir = spec.dir().toAbsolutePath().normalize();
         this.stages = new Stages(dir, console);
         this.run = new QuickstartPipeline(dir, spec.workers(), console, stages);
+        this.trainingClock = stages::elapsedSeconds;
     }
 
     /** Leaves these operators out of the cleaning recipe. */
@@ -82,6 +84,12 @@ public final class OwnTextRun {
     /** Sets the device of a new recipe. */
     OwnTextRun withDevice(QuickstartDevice chosen) {
         device = chosen;
+        return this;
+    }
+
+    /** Replaces the clock that corrects the step count. It supplies the seconds since the command started. */
+    OwnTextRun withTrainingClock(DoubleSupplier clock) {
+        trainingClock = clock;
         return this;
     }
 
@@ -153,7 +161,7 @@ public final class OwnTextRun {
             long tokensPerStep =
                     (long) train.globalBatch() * recipe.training().data().sequenceLength();
             // a resumed run counts the time of its earlier steps
-            DoubleSupplier clock = () -> history.seconds() + stages.elapsedSeconds();
+            DoubleSupplier clock = () -> history.seconds() + trainingClock.getAsDouble();
             TimeRule rule =
                     timeRule(clock.getAsDouble(), finishSeconds, ModelChoice.maxSteps(index.tokens(), tokensPerStep));
             if (rule.budgetSeconds() > spec.time().toSeconds()) {

@@ -13,6 +13,12 @@ class HeldOutLossTest {
             new TreeMap<>(Map.of(0L, 7.0, 10L, 4.5, 20L, 4.0, 30L, 5.0));
 
     @Test
+    void shouldNotChooseByLossesThatAreNotNumbers() {
+        assertThat(HeldOutLoss.lowest(new TreeMap<>(Map.of(10L, Double.NaN, 20L, Double.NaN)), List.of(10L, 20L)))
+                .isEmpty();
+    }
+
+    @Test
     void shouldChooseTheLowestLossAndSayThatLaterStepsWereWorse() {
         HeldOutLoss loss =
                 HeldOutLoss.lowest(LOSSES, List.of(10L, 20L, 25L, 30L)).orElseThrow();

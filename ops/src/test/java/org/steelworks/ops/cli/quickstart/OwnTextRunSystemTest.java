@@ -6,21 +6,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.console.FittedLine;
+import org.steelworks.ops.cli.train.RunRecord;
 
 /** Tests the quickstart on a user's own text: trains a model on files in mixed formats, with real worker processes. */
 @Timeout(300)
@@ -103,6 +107,14 @@ class OwnTextRunSystemTest {
         assertThat(runDir.resolve("model/tokenizer.json")).exists();
         assertThat(runDir.resolve("recipe.yaml")).content().contains("path: shards", "tokenizer: tokenizer");
 
+        List<String> suggestedDocuments = new ArrayList<>();
+        DataLayout suggested = DataLayout.of(List.of(runDir.resolve("clean")), Map.of(), false);
+        assertThat(suggested.content())
+                .as("the data of the suggested finetune command")
+                .isEqualTo(DataLayout.Content.DOCUMENTS);
+        assertThat(suggested.forEachDocument(suggestedDocuments::add)).isZero();
+        assertThat(suggestedDocuments).hasSize(summary.path("documents_kept").asInt());
+
         List<String> again = run(folder.resolve("texts"), "mine", true);
         assertThat(again)
                 .as("resuming a finished run still prints the loss")
@@ -113,9 +125,13 @@ class OwnTextRunSystemTest {
                 .isEqualTo(summary.path("weights_sha256"));
     }
 
-    /** The planned step count is overwritten with one that is far too low, so the run is extended at least once. */
+    /**
+     * The planned step count is overwritten with one that is far too low, so the run is extended at least once. The
+     * clock counts steps. {@code TimeRuleTest} checks when such a run ends.
+     */
     @Test
     @Tag("long")
+    @Timeout(1200)
     void shouldUseTheTimeBudgetDespiteABadEstimateAndStayReproducible() throws Exception {
         Random random = new Random(1);
         List<String> lines = new ArrayList<>();
@@ -134,13 +150,17 @@ class OwnTextRunSystemTest {
                 new OwnTextSpec(List.of(in), TextFileOptions.DEFAULT, runDir, Duration.ofMinutes(1), 1, true, 0, 5L);
         assertThatThrownBy(() -> new OwnTextRun(spec, new CancelAfterPlanningConsole()).run())
                 .isInstanceOf(CancellationException.class);
-        OwnTextRecipe.steps(runDir).change(150, 150);
+        OwnTextRecipe.steps(runDir).change(250, 250);
 
-        long startNs = System.nanoTime();
         List<String> output = new ArrayList<>();
-        new OwnTextRun(spec, new RecordingConsole(output)).run();
+        OwnTextSpec resumed =
+                new OwnTextSpec(List.of(in), TextFileOptions.DEFAULT, runDir, Duration.ofMinutes(10), 1, true, 0, 5L);
+        // After 40 % of the budget, a large error is corrected at once, long before the decay starts.
+        new OwnTextRun(resumed, new RecordingConsole(output))
+                .withTrainingClock(() -> 240 + 0.6 * recordedSteps(runDir))
+                .run();
 
-        assertThat((System.nanoTime() - startNs) / 60e9).as("%s", output).isBetween(0.85, 1.0);
+        assertThat(recordedSteps(runDir)).as("%s", output).isGreaterThan(250);
         assertThat(output).anyMatch(line -> line.contains("steps fit the time"));
         Path again = folder.resolve("again");
         CliRun train = CliRun.of("train", runDir.resolve("recipe.yaml"), "--dir", again, "--workers", "1");
@@ -149,6 +169,14 @@ class OwnTextRunSystemTest {
                 .contains("sha256")
                 .isEqualTo(
                         CliRun.of("checkpoint", "hash", runDir.resolve("run")).out());
+    }
+
+    private static long recordedSteps(Path dir) {
+        try {
+            return RunRecord.read(dir.resolve("run")).steps();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static final class CancelAfterPlanningConsole implements QuickstartConsole {
