@@ -191,7 +191,7 @@ public final class PackRun {
 
     /** Returns the pad token ID, or the EOS ID if the tokenizer has none, as with Llama and Mistral. */
     private int padTokenId() throws InvalidTokenizer {
-        return tokenizer.specialTokens().pad().orElse(eosTokenId());
+        return spec.padId().orElse(tokenizer.specialTokens().pad().orElse(eosTokenId()));
     }
 
     private InvalidTokenizer missingSpecialToken(String key, String purpose) {

@@ -2,6 +2,7 @@ package org.steelworks.data.pack;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * The configuration of a packing job.
@@ -14,6 +15,7 @@ import java.util.List;
  *     fits in one shard. Under Steel-LLM's rules it selects {@value #STEEL_LLM_BLOCKS}.
  * @param rules how rows become documents and how bad rows are handled
  * @param parallelism the number of threads that parse and tokenize, which does not affect the result
+ * @param padId the padding token, or empty for the tokenizer's own
  */
 public record PackSpec(
         List<Path> inputs,
@@ -22,7 +24,8 @@ public record PackSpec(
         int blockLength,
         int blocksPerShard,
         PackRules rules,
-        int parallelism) {
+        int parallelism,
+        OptionalInt padId) {
     /** Chooses the shard size automatically. */
     public static final int AUTO_SIZE = 0;
 
@@ -45,6 +48,18 @@ public record PackSpec(
         if (parallelism < 1) {
             throw new IllegalArgumentException("at least one encoding thread is needed, got " + parallelism);
         }
+    }
+
+    /** Pads with the tokenizer's own token. */
+    public PackSpec(
+            List<Path> inputs,
+            Path tokenizer,
+            Path out,
+            int blockLength,
+            int blocksPerShard,
+            PackRules rules,
+            int parallelism) {
+        this(inputs, tokenizer, out, blockLength, blocksPerShard, rules, parallelism, OptionalInt.empty());
     }
 
     /** Tokens of a full shard. */

@@ -8,11 +8,15 @@ import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
@@ -26,6 +30,7 @@ import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.cli.quickstart.HeldOutText;
 import org.steelworks.text.chat.ChatMessage;
+import org.steelworks.text.tokens.Tokenizer;
 
 /**
  * Splits plain documents into training and held-out shards for continued pretraining, and removes duplicates.
@@ -46,6 +51,7 @@ record DocumentSplit(Path folder, long droppedCount) {
     private static final long MIN_CORPUS_BYTES = 2_500;
 
     private static final int MAX_PROMPT_CHARS = 80;
+    private static final int PASSAGE_CHARS = 1_000;
 
     record Shards(ShardIndex train, ShardIndex heldOut) {}
 
@@ -105,15 +111,44 @@ record DocumentSplit(Path folder, long droppedCount) {
         }
     }
 
-    /** Packs both splits. */
-    Shards pack(Path tokenizer, int contextLength) throws IOException {
+    /**
+     * Packs both splits.
+     *
+     * @param userLength the sequence length that the user has set, if any
+     */
+    Shards pack(Path tokenizer, int contextLength, OptionalLong userLength) throws IOException {
         boolean small = Files.size(folder.resolve(ExampleSplit.TRAIN)) < SMALL_CORPUS_BYTES;
-        int blockLength = Math.min(contextLength, small ? SHORT_SEQUENCE_LENGTH : SEQUENCE_LENGTH) + 1;
-        ShardIndex heldOut = pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, blockLength);
-        return new Shards(pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, blockLength), heldOut);
+        int blockLength =
+                (int) userLength.orElse(Math.min(contextLength, small ? SHORT_SEQUENCE_LENGTH : SEQUENCE_LENGTH)) + 1;
+        Shards shards = packBlocks(tokenizer, blockLength);
+        long trainTokens = shards.train().tokens();
+        long heldOutTokens = shards.heldOut().tokens();
+        int betterLength = PaddingRule.blockLength(trainTokens, heldOutTokens, blockLength);
+        if (userLength.isEmpty() && betterLength != blockLength) {
+            Disk.delete(folder.resolve(TRAIN_SHARDS));
+            Disk.delete(folder.resolve(HELD_OUT_SHARDS));
+            return packBlocks(tokenizer, betterLength);
+        }
+        if (PaddingRule.leavesLoneToken(trainTokens, blockLength)
+                || PaddingRule.leavesLoneToken(heldOutTokens, blockLength)) {
+            throw new IllegalArgumentException("sequences of " + (blockLength - 1)
+                    + " tokens leave the last token of this text alone in a sequence, which then has no loss:"
+                    + " give --set data.sequence_length=" + (betterLength - 1));
+        }
+        return shards;
     }
 
-    private ShardIndex pack(String from, String to, Path tokenizer, int blockLength) throws IOException {
+    private Shards packBlocks(Path tokenizer, int blockLength) throws IOException {
+        OptionalInt padId;
+        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
+            padId = PaddingRule.token(opened);
+        }
+        ShardIndex heldOut = pack(ExampleSplit.HELD_OUT, HELD_OUT_SHARDS, tokenizer, blockLength, padId);
+        return new Shards(pack(ExampleSplit.TRAIN, TRAIN_SHARDS, tokenizer, blockLength, padId), heldOut);
+    }
+
+    private ShardIndex pack(String from, String to, Path tokenizer, int blockLength, OptionalInt padId)
+            throws IOException {
         PackSpec spec = new PackSpec(
                 List.of(folder.resolve(from)),
                 tokenizer,
@@ -121,15 +156,32 @@ record DocumentSplit(Path folder, long droppedCount) {
                 blockLength,
                 PackSpec.AUTO_SIZE,
                 new PackRules.Corrected(FieldRule.TEXT),
-                Runtime.getRuntime().availableProcessors());
+                Runtime.getRuntime().availableProcessors(),
+                padId);
         return PackRun.run(spec, progress -> {}).index();
     }
 
-    /** Splits each held-out passage into a prompt (its first characters) and a reference continuation. */
+    /**
+     * Splits the first passage of each held-out document into a prompt (its first characters) and a reference
+     * continuation. If there are too few documents to show, their next passages follow.
+     */
     static List<ExampleSplit.Question> completionPrompts(Path folder) throws IOException {
         List<ExampleSplit.Question> completionPrompts = new ArrayList<>();
+        Queue<String> texts = new ArrayDeque<>();
         for (String line : Files.readAllLines(folder.resolve(ExampleSplit.HELD_OUT))) {
-            String text = JSON.readTree(line).path("text").asText().strip();
+            texts.add(JSON.readTree(line).path("text").asText());
+        }
+        while (!texts.isEmpty()) {
+            String text = texts.remove().strip();
+            if (text.codePointCount(0, text.length()) > PASSAGE_CHARS) {
+                int limit = text.offsetByCodePoints(0, PASSAGE_CHARS);
+                int lineEnd = text.lastIndexOf('\n', limit);
+                int end = lineEnd > limit / 2 ? lineEnd : limit;
+                if (completionPrompts.size() + 1 + texts.size() < HeldOutAnswers.DISPLAY_COUNT) {
+                    texts.add(text.substring(end));
+                }
+                text = text.substring(0, end);
+            }
             int splitIndex =
                     text.offsetByCodePoints(0, Math.min(MAX_PROMPT_CHARS, text.codePointCount(0, text.length()) / 2));
             int space = text.lastIndexOf(' ', splitIndex);

@@ -15,20 +15,24 @@ import picocli.CommandLine.Model.CommandSpec;
  * @param overrides the user's settings, including those derived from {@code --workers} and {@code --threads}
  */
 record DraftReader(CommandSpec command, Request request, OutputFolder folder, List<String> overrides) {
-    /**
-     * Parses a draft as if it were the output folder's recipe, after adding placeholders for required keys and the
-     * user's overrides.
-     */
-    Recipe read(RecipeDraft candidate) {
-        RecipeDraft complete = candidate
+    /** Returns only the user's settings. */
+    RecipeDraft userDraft() {
+        return new RecipeDraft().withAll(overrides);
+    }
+
+    /** Adds placeholders for required keys and the user's overrides, and adapts the batch to them. */
+    RecipeDraft complete(RecipeDraft candidate) {
+        return BatchRule.adapt(candidate, userDraft())
                 .withDefault("train.steps", request.sets("train.epochs") ? 0 : 1)
-                .withDefault("train.global_batch", 1)
-                .withDefault("train.micro_batch", 1)
                 .withAll(overrides);
+    }
+
+    /** Completes a draft, and parses it as if it were the output folder's recipe. */
+    Recipe read(RecipeDraft candidate) {
         Path file = folder.dir().resolve(".recipe.yaml");
         try {
             try {
-                Files.writeString(file, complete.yaml());
+                Files.writeString(file, complete(candidate).yaml());
                 return RecipeOptions.read(command, file, List.of(), null);
             } finally {
                 Files.deleteIfExists(file);

@@ -28,6 +28,15 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int 
 
     /** @throws IllegalArgumentException if training would refuse the examples */
     static ExampleLengths of(RunSpec.Training run) throws IOException {
+        return measure(run, true);
+    }
+
+    /** Measures the usable examples, however many others there are. */
+    static ExampleLengths ofUsable(RunSpec.Training run) throws IOException {
+        return measure(run, false);
+    }
+
+    private static ExampleLengths measure(RunSpec.Training run, boolean mustBeTrainable) throws IOException {
         RowsRequest limited = TuningExamples.request(run);
         RowsRequest request = new RowsRequest(
                 limited.examples(),
@@ -52,7 +61,7 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int 
                         .count());
             });
         }
-        if (!view.rejectionReason().isEmpty()) {
+        if (mustBeTrainable && !view.rejectionReason().isEmpty()) {
             throw new IllegalArgumentException("the examples cannot be trained on: "
                     + InputReport.escapeControlCharacters(
                             lengths.isEmpty() && !view.firstInvalidRow().isEmpty()

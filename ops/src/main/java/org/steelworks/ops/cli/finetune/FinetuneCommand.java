@@ -31,6 +31,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.DataArguments;
@@ -446,11 +447,23 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
         String id = run("submit", new SubmitCommand(), arguments);
         spec.commandLine().getOut().println(id);
+        String outcome = resume ? resumeJob(id) : "Submitted.";
         spec.commandLine()
                 .getErr()
-                .println("Submitted. With the same --cluster, steel logs " + id
+                .println(outcome + " With the same --cluster, steel logs " + id
                         + " shows its progress, and steel download " + id + " fetches the model.");
         return 0;
+    }
+
+    /** Resumes the job if it is stopped or failed, and returns a sentence about it. */
+    private String resumeJob(String id) throws IOException {
+        ApiClient client = cluster.client();
+        String state = client.job(id).path("state").asText();
+        if (state.equals("stopped") || state.equals("failed")) {
+            client.change(id, "resume", JSON.createObjectNode());
+            return "Resumed the " + state + " job.";
+        }
+        return "Submitted; the job's state is " + state + ".";
     }
 
     /** Runs another command of {@code steel}, and returns its standard output. */

@@ -84,11 +84,18 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
      * @param lengths the token counts of a sample of the examples, ascending
      * @param answerTokens the mean answer length
      * @param sharedPrefix the number of leading tokens that all examples have in common
+     * @param heldOutLengths the token counts of the held-out examples, ascending; empty for documents
      */
     record Data(
-            RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens, int sharedPrefix) {
+            RunKind kind,
+            long examples,
+            long heldOut,
+            List<Integer> lengths,
+            double answerTokens,
+            int sharedPrefix,
+            List<Integer> heldOutLengths) {
         Data(RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens) {
-            this(kind, examples, heldOut, lengths, answerTokens, 0);
+            this(kind, examples, heldOut, lengths, answerTokens, 0, List.of());
         }
 
         int lengthQuantile(double quantile) {
@@ -119,6 +126,11 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
             return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true);
         }
 
+        StepConfig withBatch(int newRows, int newMicroBatch) {
+            return new StepConfig(
+                    lora, length, newRows, newMicroBatch, packed, activationCheckpointing, upperLayersOnly);
+        }
+
         /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
         StepConfig withBatchOf(RunSpec.Training run) {
             return new StepConfig(
@@ -138,6 +150,11 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
 
         /** Empty if the shape fits into memory. */
         Optional<MemoryShortage> shortage(StepConfig shape);
+
+        /** Returns the shape with the batch that the user's settings lead to. */
+        default StepConfig withUserBatch(StepConfig shape) {
+            return shape;
+        }
 
         /** Returns the number of GPUs available for data parallelism, or 0 for CPU training. */
         int gpus();
@@ -288,15 +305,22 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
                     model.contextLength(), data.lengthQuantile(0.5)));
         }
         int outlierLimit = Math.max(ALWAYS_KEPT_TOKENS, data.lengthQuantile(0.95) * 3 / 2);
-        int limit = Math.min(outlierLimit, model.contextLength());
+        int shortestHeldOut = data.heldOutLengths().stream().findFirst().orElse(0);
+        if (shortestHeldOut > model.contextLength()) {
+            throw new IllegalArgumentException(format(
+                    "every held-out example is longer than the model's context of %,d tokens: give shorter ones with --validation",
+                    model.contextLength()));
+        }
+        int limit = Math.min(Math.max(outlierLimit, shortestHeldOut), model.contextLength());
         int maxLength = data.lengths().stream()
                 .filter(length -> length <= limit)
                 .max(Integer::compare)
                 .orElseThrow();
         // examples outside the sample may be a little longer
-        return data.kind() == RunKind.PRETRAIN || data.lengths().size() >= data.examples()
+        int trainLength = data.kind() == RunKind.PRETRAIN || data.lengths().size() >= data.examples()
                 ? maxLength
                 : Math.min(limit, maxLength * 5 / 4);
+        return data.heldOutLengths().stream().filter(length -> length <= limit).reduce(trainLength, Math::max);
     }
 
     private double meanLength() {
@@ -382,6 +406,7 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
             preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
         }
         return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
+                .map(machine::withUserBatch)
                 .filter(shape -> fits(machine, shape))
                 .findFirst()
                 .orElseThrow(() -> outOfMemoryError(machine, lora, false));

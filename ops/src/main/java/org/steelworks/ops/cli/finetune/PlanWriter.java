@@ -85,7 +85,7 @@ record PlanWriter(DraftReader reader, StepCosts costs, boolean local, DoubleSupp
                 folder.recipe(),
                 "# Written by steel finetune. Paths are relative to this file. To train with changes:\n"
                         + "#   steel train recipe.yaml --dir another-run\n"
-                        + chosen.withAll(reader.overrides()).yaml());
+                        + reader.complete(chosen).yaml());
     }
 
     /** Keeps the checkpoint of every validation if the disk allows it, because any of them may be the best. */

@@ -228,9 +228,10 @@ final class Planner {
                 .model()
                 .spec();
         chooseDevice(model);
-        DocumentSplit.Shards shards = split.pack(modelDir, model.maxPositions());
+        DocumentSplit.Shards shards =
+                split.pack(modelDir, model.maxPositions(), reader.userDraft().count("data.sequence_length"));
         ShardIndex index = shards.train();
-        draft = draft.with("train.ignore_index", index.padId()).with("train.loss.normalize", "token");
+        draft = draft.with("train.ignore_index", PaddingRule.ignoreIndex(index)).with("train.loss.normalize", "token");
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   plain text with %,d tokens, so continued pretraining; %s held out%s",
@@ -240,10 +241,12 @@ final class Planner {
                         ? ""
                         : ", and " + split.droppedCount() + " duplicate or unreadable documents are left out"));
         int length = index.blockLength() - 1;
+        // The index also counts the blocks that only fill up the last of several shards.
+        long blocks = (index.tokens() + length) / index.blockLength();
         return rule(
                 model,
                 true,
-                new FinetuneRule.Data(kind, index.blocks(), shards.heldOut().blocks(), List.of(length), length));
+                new FinetuneRule.Data(kind, blocks, shards.heldOut().blocks(), List.of(length), length));
     }
 
     private FinetuneRule prepareExamples(DataLayout layout, List<Path> validation)
@@ -264,7 +267,7 @@ final class Planner {
         writeSample();
         probeOverrides =
                 List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
-        Recipe recipe = sampleRecipe();
+        Recipe recipe = measuringRecipe(SAMPLE);
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
         ExampleLengths lengths = ExampleLengths.of(recipe.training());
@@ -277,7 +280,7 @@ final class Planner {
             log.accept("Format: plain, because the model was not trained on the end token "
                     + untrainedEos.get().token() + " of its chat format");
             draft = draft.with("data.template", ExamplesSpec.PLAIN);
-            recipe = sampleRecipe();
+            recipe = measuringRecipe(SAMPLE);
             lengths = ExampleLengths.of(recipe.training());
             untrainedEos = Optional.empty();
         }
@@ -298,15 +301,20 @@ final class Planner {
                         split.heldOut(),
                         lengths.sortedLengths(),
                         lengths.meanTargetTokens(),
-                        lengths.sharedPrefix()));
+                        lengths.sharedPrefix(),
+                        ExampleLengths.ofUsable(
+                                        measuringRecipe(ExampleSplit.HELD_OUT).training())
+                                .sortedLengths()));
         if (kind == RunKind.GRPO) {
             chooseSampling(rule.maxLength(), lengths);
         }
         return rule;
     }
 
-    private Recipe sampleRecipe() {
+    /** Returns a recipe whose only data is one file of the split. */
+    private Recipe measuringRecipe(String file) {
         return reader.read(draft.withAll(probeOverrides)
+                .withPath("data.train", OutputFolder.SPLIT + "/" + file)
                 .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
                 .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
     }
@@ -475,6 +483,9 @@ final class Planner {
             threads = Math.max(
                     1,
                     Math.min(ClusterSpec.CUDA_THREADS, threads / hardware.gpus().size()));
+        } else {
+            threads = (int) Math.max(
+                    1, threads / reader.userDraft().count(BatchRule.MIN_WORKERS).orElse(1));
         }
         draft = draft.with("train.precision", mixedPrecision ? "bf16-mixed" : "fp32");
         if (local) {

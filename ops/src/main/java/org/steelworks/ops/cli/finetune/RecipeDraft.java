@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** An immutable builder for a recipe, which maps dotted keys to YAML values. */
 final class RecipeDraft {
@@ -49,6 +50,12 @@ final class RecipeDraft {
             draft = draft.with(parts[0], parts[1]);
         }
         return draft;
+    }
+
+    /** Returns a key's value if it is a whole number from 1 to 9,999,999, and otherwise empty. */
+    OptionalLong count(String key) {
+        String value = values.getOrDefault(key, "").strip();
+        return value.matches("[1-9]\\d{0,6}") ? OptionalLong.of(Long.parseLong(value)) : OptionalLong.empty();
     }
 
     String yaml() {

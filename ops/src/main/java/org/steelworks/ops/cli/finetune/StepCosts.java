@@ -97,6 +97,14 @@ final class StepCosts implements FinetuneRule.Machine {
     }
 
     @Override
+    public FinetuneRule.StepConfig withUserBatch(FinetuneRule.StepConfig shape) {
+        RecipeDraft complete = reader.complete(draftForShape(shape, 1));
+        long rows = complete.count(BatchRule.GLOBAL_BATCH).orElse(shape.rows());
+        long microBatch = complete.count(BatchRule.MICRO_BATCH).orElse(shape.microBatch());
+        return shape.withBatch((int) rows, (int) Math.min(rows, microBatch));
+    }
+
+    @Override
     public double stepSeconds(FinetuneRule.StepConfig shape) {
         return stepSecondsCache.computeIfAbsent(shape, key -> {
             RunSpec.Training run =
@@ -131,7 +139,7 @@ final class StepCosts implements FinetuneRule.Machine {
 
     int workers(RunSpec.Training run) {
         return Math.min(
-                Math.max(cpuWorkers, hardware.workers()),
+                Math.max(run.cluster().minWorkers(), Math.max(cpuWorkers, hardware.workers())),
                 Math.min(run.cluster().maxWorkers(), run.train().leaves()));
     }
 

@@ -14,6 +14,25 @@ import org.steelworks.data.finetune.example.ExampleSplit;
 
 class DocumentSplitTest {
     @Test
+    void shouldTakeThreePromptsFromASingleBook(@TempDir Path dir) throws IOException {
+        Path book = SampleData.DOCUMENT.writeTraining(dir, 2000);
+
+        DocumentSplit.write(DataLayout.of(List.of(book), Map.of(), false), List.of(), dir);
+
+        assertThat(dir.resolve(ExampleSplit.TRAIN))
+                .content()
+                .startsWith("{\"text\":\"On day 0,")
+                .doesNotContain("\\r");
+        assertThat(DocumentSplit.completionPrompts(dir))
+                .hasSize(3)
+                .doesNotHaveDuplicates()
+                .allSatisfy(question -> {
+                    assertThat(question.prompt().get(0).text()).startsWith("On day");
+                    assertThat(question.answer()).hasSizeLessThan(1000);
+                });
+    }
+
+    @Test
     void shouldHoldOutTheUsersDocumentsAndNotTrainOnThem(@TempDir Path dir) throws IOException {
         Path story = Files.writeString(dir.resolve("story.txt"), "The miller sold flour. ".repeat(200));
         Path own = Files.writeString(dir.resolve("own.txt"), "The baker sold bread.");

@@ -78,7 +78,8 @@ class FinetuneRuleTest {
     @CsvSource({"32, 0, 16, false", "2, 0, 8, true", "32, 2, 8, false"})
     void shouldPutManyExamplesWithALongSystemPromptIntoOneMicroBatch(
             int rowLimit, int gpus, int microBatch, boolean checkpointing) {
-        FinetuneRule.Data data = new FinetuneRule.Data(RunKind.SFT, 5000, 200, Collections.nCopies(5000, 630), 5, 600);
+        FinetuneRule.Data data =
+                new FinetuneRule.Data(RunKind.SFT, 5000, 200, Collections.nCopies(5000, 630), 5, 600, List.of());
 
         FinetuneRule.Choice choice = new FinetuneRule(SMALL, data, FinetuneRule.Method.LORA, false)
                 .choose(new RowLimit(rowLimit, gpus), 600, 20);

@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,10 +46,7 @@ class FinetuneSystemTest {
 
     @Test
     void shouldImproveAModelOnATableWithUnusualColumnsAndResume() throws IOException {
-        String rows = IntStream.range(0, 60)
-                .mapToObj(i -> i + ",Parcel " + i + (i % 2 == 0 ? " came,good" : " broke,bad"))
-                .collect(Collectors.joining("\n", "id,remark,mood\n", "\n"));
-        Path data = Files.writeString(folder.resolve("remarks.csv"), rows);
+        Path data = SampleData.OTHER_COLUMNS.writeTraining(folder, 60);
         Path model = TinyModel.write(folder.resolve("start"));
         Path out = folder.resolve("out");
 
@@ -108,7 +103,7 @@ class FinetuneSystemTest {
                 "finetune",
                 TinyModel.write(folder.resolve("start")),
                 "--data",
-                parcels(60),
+                SampleData.QUESTIONS.writeTraining(folder, 60),
                 "--validation",
                 own,
                 "--out",
@@ -131,9 +126,9 @@ class FinetuneSystemTest {
         assertThat(new OutputFolder(out).timePlan()).doesNotExist();
     }
 
-    /** The run is resumed with far too many steps. In the second case, its time is already used up. */
+    /** The run is resumed with far too many steps. It has ample time in the first case, and none in the second. */
     @ParameterizedTest
-    @CsvSource({"0, steps fit the time", "-1000, the time is up"})
+    @CsvSource({"1000, steps fit the time", "-1000, the time is up"})
     @Tag("long")
     void shouldReproduceARunWhoseStepsWereCorrected(double startSeconds, String message) throws IOException {
         OutputFolder out = new OutputFolder(folder.resolve("out"));
@@ -141,7 +136,7 @@ class FinetuneSystemTest {
                 "finetune",
                 TinyModel.write(folder.resolve("start")),
                 "--data",
-                parcels(400),
+                SampleData.QUESTIONS.writeTraining(folder, 400),
                 "--out",
                 out.dir(),
                 "--minutes=1",
@@ -167,13 +162,5 @@ class FinetuneSystemTest {
         assertThat(CliRun.of("checkpoint", "hash", again).out())
                 .contains("sha256")
                 .isEqualTo(CliRun.of("checkpoint", "hash", out.run()).out());
-    }
-
-    private Path parcels(int count) throws IOException {
-        return Files.writeString(
-                folder.resolve("parcels.csv"),
-                IntStream.range(0, count)
-                        .mapToObj(i -> "Parcel " + i + (i % 2 == 0 ? " came,good" : " broke,bad"))
-                        .collect(Collectors.joining("\n", "question,answer\n", "\n")));
     }
 }
