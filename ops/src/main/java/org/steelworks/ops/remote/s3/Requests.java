@@ -15,20 +15,19 @@ import java.util.function.LongSupplier;
 import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.hub.TrustedCertificates;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -78,7 +77,8 @@ final class Requests implements AutoCloseable {
         Optional<URI> endpoint = settings.endpoint();
         server = endpoint.map(URI::toString).orElse("S3");
         credentials = credentials(settings);
-        http = new WatchedHttp(httpClientBuilder(settings).build(), settings.idleTimeout());
+        http = new WatchedHttp(
+                new ProxiedHttp(httpClientBuilder(settings), settings.environment()), settings.idleTimeout());
         // many compatible servers refuse the SDK's newer checksums, so uploads carry Content-MD5
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(http)
@@ -101,15 +101,9 @@ final class Requests implements AutoCloseable {
                 .maxConnections(MAX_CONCURRENT)
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(settings.idleTimeout());
-        boolean loopback = settings.endpoint()
-                .filter(uri -> String.valueOf(uri.getHost()).matches("localhost|127[0-9.]+"))
-                .isPresent();
-        builder.proxyConfiguration(ProxyConfiguration.builder()
-                .useEnvironmentVariableValues(!loopback)
-                .useSystemPropertyValues(!loopback)
-                .build());
         settings.firstVariable("AWS_CA_BUNDLE")
-                .ifPresent(bundle -> builder.tlsTrustManagersProvider(() -> trustManagers(bundle)));
+                .map(Requests::trustManagers)
+                .ifPresent(managers -> builder.tlsTrustManagersProvider(() -> managers));
         return builder;
     }
 
@@ -127,7 +121,7 @@ final class Requests implements AutoCloseable {
     private static AwsCredentialsProvider credentials(S3Settings settings) {
         Optional<String> id = settings.firstVariable("AWS_ACCESS_KEY_ID");
         if (id.isEmpty()) {
-            return DefaultCredentialsProvider.builder().build();
+            return new CredentialChain();
         }
         String secret = settings.firstVariable("AWS_SECRET_ACCESS_KEY")
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -185,7 +179,7 @@ final class Requests implements AutoCloseable {
             throw stopped(url);
         }
         try {
-            requireCredentials(url);
+            credentials.resolveCredentials();
             return request.send(client);
         } catch (IOException | SdkException | UncheckedIOException e) {
             if (Thread.currentThread().isInterrupted()) {
@@ -194,24 +188,16 @@ final class Requests implements AutoCloseable {
             for (Throwable cause = e; cause != null; cause = cause.getCause()) {
                 if (cause instanceof DiskFailure disk) {
                     throw disk.getCause();
+                } else if (cause instanceof CredentialChain.Unavailable unavailable) {
+                    throw unavailable.at(url);
+                } else if (cause instanceof HubException invalidProxy) {
+                    throw new S3Failure(S3Failure.Kind.REFUSED, url, invalidProxy.reason(), invalidProxy.hint());
                 }
             }
             throw e instanceof S3Failure known ? known : SdkFailures.of(url, server, e);
         } finally {
             http.stopWatching();
             slots.release();
-        }
-    }
-
-    private void requireCredentials(S3Url url) throws S3Failure {
-        try {
-            credentials.resolveCredentials();
-        } catch (SdkException e) {
-            throw new S3Failure(
-                    S3Failure.Kind.DENIED,
-                    url,
-                    "this machine has no usable credentials for S3",
-                    SdkFailures.CREDENTIALS_HINT);
         }
     }
 

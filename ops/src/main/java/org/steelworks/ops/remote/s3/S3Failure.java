@@ -15,6 +15,8 @@ public final class S3Failure extends IOException {
         CHANGED,
         /** The network or the server has failed. The same request may succeed later. */
         UNREACHABLE,
+        /** The server does not implement the operation, or one of its headers. */
+        UNSUPPORTED,
         /** Any other error. It is not retryable. */
         REFUSED
     }

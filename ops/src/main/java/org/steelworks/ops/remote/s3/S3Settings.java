@@ -45,6 +45,10 @@ public record S3Settings(
         return new S3Settings(environment, count, initialBackoff, idleTimeout, partBytes);
     }
 
+    public S3Settings withIdleTimeout(Duration timeout) {
+        return new S3Settings(environment, maxAttempts, initialBackoff, timeout, partBytes);
+    }
+
     /** The value of the first of these variables that is set. */
     Optional<String> firstVariable(String... names) {
         return Stream.of(names)

@@ -19,8 +19,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.remote.s3.S3Failure.Kind;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.EncodingType;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
@@ -43,6 +45,10 @@ public final class S3Storage implements AutoCloseable {
 
     private final Requests requests;
     private final long partBytes;
+    /** Set once the server has refused a conditional write as not implemented, as Aliyun OSS does. */
+    private volatile boolean lacksConditions;
+    /** Set once the server has accepted an ETag only without its quotes, as Ceph RGW does. */
+    private volatile boolean needsBareEtags;
 
     private S3Storage(S3Settings settings) {
         requests = new Requests(settings);
@@ -111,11 +117,13 @@ public final class S3Storage implements AutoCloseable {
 
     /** Returns an object's metadata, or empty if the object or its bucket does not exist. */
     public Optional<S3Object> head(S3Url url) throws IOException {
-        return ifFound(url, client -> {
-            HeadObjectResponse head =
-                    client.headObject(get -> get.bucket(url.bucket()).key(url.key()));
-            return object(url, head.contentLength(), head.eTag(), head.lastModified());
-        });
+        return ifFound(url, client -> head(client, url));
+    }
+
+    private static S3Object head(S3Client client, S3Url url) {
+        HeadObjectResponse head =
+                client.headObject(get -> get.bucket(url.bucket()).key(url.key()));
+        return object(url, head.contentLength(), head.eTag(), head.lastModified());
     }
 
     /**
@@ -170,33 +178,91 @@ public final class S3Storage implements AutoCloseable {
 
     /** Creates or replaces an object, and returns its ETag. */
     public String put(S3Url url, byte[] bytes) throws IOException {
-        return put(url, bytes, PutObjectRequest.builder());
+        return write(url, bytes, client -> PutObjectRequest.builder());
     }
 
     /** Creates an object, or fails with {@link Kind#CHANGED} if it exists. */
     public String putIfAbsent(S3Url url, byte[] bytes) throws IOException {
-        return put(url, bytes, PutObjectRequest.builder().ifNoneMatch("*"));
+        return putConditionally(url, bytes, null);
     }
 
     /** Replaces an object, or fails with {@link Kind#CHANGED} unless it has this ETag. */
     public String putIfMatch(S3Url url, byte[] bytes, String etag) throws IOException {
         try {
-            return put(url, bytes, PutObjectRequest.builder().ifMatch(etag));
+            return putConditionally(url, bytes, etag);
         } catch (S3Failure e) {
             throw e.kind() == Kind.NOT_FOUND ? S3Failure.changed(url) : e;
         }
     }
 
-    private String put(S3Url url, byte[] bytes, PutObjectRequest.Builder condition) throws IOException {
-        PutObjectRequest request = condition
-                .bucket(url.bucket())
-                .key(url.key())
-                .contentMD5(Md5Utils.md5AsBase64(bytes))
-                .build();
+    /**
+     * On a server without conditional writes, each attempt compares the ETag first. That is not atomic.
+     *
+     * @param etag null if the object must not exist
+     */
+    private String putConditionally(S3Url url, byte[] bytes, String etag) throws IOException {
+        if (!lacksConditions) {
+            try {
+                return etag == null
+                        ? write(url, bytes, client -> PutObjectRequest.builder().ifNoneMatch("*"))
+                        : replace(url, bytes, etag);
+            } catch (S3Failure e) {
+                if (e.kind() != Kind.UNSUPPORTED) {
+                    throw e;
+                }
+                lacksConditions = true;
+            }
+        }
+        return write(url, bytes, client -> {
+            if (!Objects.equals(etag, etagOrNull(client, url))) {
+                throw S3Failure.changed(url);
+            }
+            return PutObjectRequest.builder();
+        });
+    }
+
+    private static String etagOrNull(S3Client client, S3Url url) {
+        try {
+            return head(client, url).etag();
+        } catch (AwsServiceException e) {
+            if (e.statusCode() != 404) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    /** Tries the other spelling of the ETag if the server rejects a condition that holds. */
+    private String replace(S3Url url, byte[] bytes, String etag) throws IOException {
+        boolean bareFirst = needsBareEtags;
+        for (boolean bare : List.of(bareFirst, !bareFirst)) {
+            try {
+                String written = write(
+                        url, bytes, client -> PutObjectRequest.builder().ifMatch(bare ? etag.replace("\"", "") : etag));
+                needsBareEtags = bare;
+                return written;
+            } catch (S3Failure e) {
+                if (e.kind() != Kind.CHANGED || !head(url).map(S3Object::etag).equals(Optional.of(etag))) {
+                    throw e;
+                }
+            }
+        }
+        throw new S3Failure(Kind.UNSUPPORTED, url, "the server rejects a condition that holds", "Use another server");
+    }
+
+    /** @param condition runs before each attempt, and returns a request with its conditional headers */
+    private String write(S3Url url, byte[] bytes, Requests.Request<PutObjectRequest.Builder> condition)
+            throws IOException {
         AtomicInteger attempts = new AtomicInteger();
         try {
             return requests.send(url, client -> {
                 attempts.incrementAndGet();
+                PutObjectRequest request = condition
+                        .send(client)
+                        .bucket(url.bucket())
+                        .key(url.key())
+                        .contentMD5(Md5Utils.md5AsBase64(bytes))
+                        .build();
                 return quoted(
                         client.putObject(request, RequestBody.fromBytes(bytes)).eTag());
             });
@@ -222,6 +288,13 @@ public final class S3Storage implements AutoCloseable {
     /** Uploads a range of a file, and returns the ETag. */
     public String upload(Path file, long offset, long length, S3Url url) throws IOException {
         return upload(file, offset, length, url, bytes -> {});
+    }
+
+    /** Uploads a small file as a multipart upload of one part, to check that the server accepts large files. */
+    public void uploadAsMultipart(Path file, S3Url url) throws IOException {
+        try (FileChannel channel = FileChannel.open(file)) {
+            new Upload(requests, file, channel, url, bytes -> {}).multipart(0, channel.size(), partBytes);
+        }
     }
 
     private String upload(Path file, long offset, long length, S3Url url, LongConsumer progress) throws IOException {

@@ -48,6 +48,13 @@ final class SdkFailures {
                 : response.awsErrorDetails().errorCode();
         String code = rawCode != null && rawCode.matches("[\\w.]{1,64}") ? rawCode : "";
         String statusText = " (" + (status + " " + code).strip() + ")";
+        if (status == 501 || code.equals("NotImplemented")) {
+            return new S3Failure(
+                    Kind.UNSUPPORTED,
+                    url,
+                    server + " does not implement the request" + statusText,
+                    "Check AWS_ENDPOINT_URL, or use another server");
+        }
         return switch (code) {
             case "NoSuchBucket" ->
                 new S3Failure(
@@ -79,6 +86,12 @@ final class SdkFailures {
                                 url,
                                 server + " denies access" + statusText,
                                 CREDENTIALS_HINT + ", and their permissions for this prefix");
+                    case 407 ->
+                        new S3Failure(
+                                Kind.DENIED,
+                                url,
+                                "the proxy requires a valid login" + statusText,
+                                "Check the user and password in https_proxy or http_proxy");
                     case 404 ->
                         new S3Failure(Kind.NOT_FOUND, url, "there is no such object" + statusText, "Check the URL");
                     case 412, 416 -> S3Failure.changed(url);

@@ -43,6 +43,10 @@ record Upload(Requests requests, Path path, FileChannel file, S3Url url, LongCon
             progress.accept(length);
             return etag;
         }
+        return multipart(offset, length, minPartBytes);
+    }
+
+    String multipart(long offset, long length, long minPartBytes) throws IOException {
         long partBytes = Math.max(minPartBytes, (length + MAX_PARTS - 1) / MAX_PARTS);
         CompletedPart[] parts = new CompletedPart[(int) ((length + partBytes - 1) / partBytes)];
         String uploadToken = UUID.randomUUID().toString();
