@@ -155,19 +155,22 @@ public record CheckpointCatalog(Store store) {
         List<String> names = new ArrayList<>();
         for (Listing listing : list()) {
             if (listing.step() > maxStep) {
-                String folder = CheckpointMetadata.folder(listing.step());
-                String name = folder + QUARANTINE_SUFFIX;
-                if (store.exists(name)) {
-                    store.delete(name);
-                }
-                store.rename(folder, name);
-                names.add(name);
+                names.add(quarantine(listing.step()));
             }
         }
-        if (!names.isEmpty()) {
-            store.syncFolder("");
-        }
         return names;
+    }
+
+    /** Renames one checkpoint so that it is no longer listed. Returns its new name. */
+    public String quarantine(long step) throws IOException {
+        String folder = CheckpointMetadata.folder(step);
+        String name = folder + QUARANTINE_SUFFIX;
+        if (store.exists(name)) {
+            store.delete(name);
+        }
+        store.rename(folder, name);
+        store.syncFolder("");
+        return name;
     }
 
     /** Verifies a whole checkpoint. Returns the first error message, or null if it is intact. */

@@ -67,7 +67,7 @@ public final class CheckpointPublisher {
     /**
      * Returns whether a checkpoint belongs to an earlier chapter and lies after the current chapter's starting step.
      */
-    static boolean isSuperseded(CheckpointMetadata facts, Chapter current) {
+    public static boolean isSuperseded(CheckpointMetadata facts, Chapter current) {
         return current.number() > 1
                 && current.fingerprint() != null
                 && facts.step() > current.step()

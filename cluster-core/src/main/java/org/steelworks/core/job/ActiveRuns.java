@@ -90,7 +90,8 @@ final class ActiveRuns {
                                 self,
                                 job.newChapter(),
                                 confined,
-                                job.inputs())));
+                                job.inputs(),
+                                job.owner())));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));

@@ -19,6 +19,7 @@ import org.steelworks.core.recipe.Recipe;
  *     set on every launch until a step is recorded
  * @param confined see {@link JobOwner#confined}
  * @param inputs the inputs that the job may use, or null for no restriction
+ * @param owner the token that submitted the job, or null for a local command
  */
 public record RunRequest(
         JobId job,
@@ -31,7 +32,8 @@ public record RunRequest(
         ActorRef<JobScheduler.Command> scheduler,
         boolean newChapter,
         boolean confined,
-        JobInputs inputs) {
+        JobInputs inputs,
+        JobOwner owner) {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -44,11 +46,11 @@ public record RunRequest(
             ActorRef<JobScheduler.Command> scheduler,
             boolean newChapter,
             boolean confined) {
-        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null);
+        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null, null);
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
         return new RunRequest(
-                job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs);
+                job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs, owner);
     }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -27,8 +28,11 @@ import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 
-/** Applies a short, seeded random sequence of user actions (continue, fork, move, delete) to a tiny run. */
-final class RandomRunHistory {
+/**
+ * Applies a short, seeded random sequence of user actions (continue, fork, move, delete) to a tiny run. Two of
+ * three seeds have a {@link RandomMirror}.
+ */
+final class RandomRunHistory implements AutoCloseable {
     private enum Event {
         CONTINUE,
         FORK,
@@ -54,6 +58,7 @@ final class RandomRunHistory {
     private final boolean bf16Reduction;
     private final List<String> log = new ArrayList<>();
     private final List<Path> ancestors = new ArrayList<>();
+    private final Optional<RandomMirror> mirror;
     private Path run;
     private int steps;
     private int names;
@@ -78,10 +83,18 @@ final class RandomRunHistory {
         // sequence.
         this.bf16Reduction = (seed + seed / KINDS.size()) % 2 != 0;
         this.run = nextFolder();
+        this.mirror = seed % 3 == 0
+                ? Optional.empty()
+                : Optional.of(new RandomMirror(new SplittableRandom(~seed), folder, log));
+    }
+
+    @Override
+    public void close() {
+        mirror.ifPresent(RandomMirror::close);
     }
 
     /** Runs the sequence and checks the result. */
-    void runAndVerify() throws IOException {
+    void runAndVerify() throws IOException, InterruptedException {
         steps = random.nextInt(3, 6);
         Path recipe = writeRecipe();
         if (random.nextInt(3) == 0) {
@@ -93,6 +106,9 @@ final class RandomRunHistory {
             apply(Event.values()[random.nextInt(Event.values().length)]);
         }
         resumeIfInterrupted();
+        if (mirror.isPresent()) {
+            mirror.get().assertRestores(run);
+        }
         assertReproducible();
     }
 
@@ -231,14 +247,14 @@ final class RandomRunHistory {
         }
     }
 
-    private void resumeIfInterrupted() {
+    private void resumeIfInterrupted() throws IOException, InterruptedException {
         if (resumeCommand != null) {
             train(1, resumeCommand.apply(run).toArray());
             resumeCommand = null;
         }
     }
 
-    private void apply(Event event) throws IOException {
+    private void apply(Event event) throws IOException, InterruptedException {
         switch (event) {
             case MOVE, COPY -> relocate(event == Event.COPY);
             case DELETE_INPUTS -> delete(List.of(inputs));
@@ -252,7 +268,7 @@ final class RandomRunHistory {
         }
     }
 
-    private void trainFurther(Event event) {
+    private void trainFurther(Event event) throws IOException, InterruptedException {
         int currentThreads = threadsByStep.get(steps - 1);
         if (event == Event.FORK) {
             fork(pick(
@@ -282,7 +298,7 @@ final class RandomRunHistory {
         }
     }
 
-    private void fork(String change) {
+    private void fork(String change) throws IOException, InterruptedException {
         lastChangeStep = random.nextInt(steps);
         int inheritedThreads = threadsByStep.get(Math.max(0, lastChangeStep - 1));
         threadsByStep.subList(lastChangeStep, steps).clear();
@@ -347,9 +363,14 @@ final class RandomRunHistory {
         return out.resolve("model.safetensors");
     }
 
-    private void train(int threadCount, Object... arguments) {
-        command(Stream.concat(Stream.of(arguments), Stream.of("--workers", pick(1, 1, 2)))
-                .toArray());
+    private void train(int threadCount, Object... arguments) throws IOException, InterruptedException {
+        Object[] all = Stream.concat(Stream.of(arguments), Stream.of("--workers", pick(1, 1, 2)))
+                .toArray();
+        if (mirror.isPresent()) {
+            mirror.get().train(run, steps, all);
+        } else {
+            command(all);
+        }
         threadsByStep.addAll(Collections.nCopies(steps - threadsByStep.size(), threadCount));
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Runs CLI commands in subprocesses, because environment variables select the S3 server.
@@ -23,9 +24,12 @@ record S3Commands(Map<String, String> serverEnvironment, Path dir) {
         return run(false, arguments);
     }
 
-    private String run(boolean expectSuccess, Object... arguments) throws IOException, InterruptedException {
-        Path log = dir.resolve("command.log");
-        ProcessBuilder command = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of(arguments));
+    /** Starts a command that the caller ends. */
+    Process start(Path log, List<String> jvmFlags, Object... arguments) throws IOException {
+        ProcessBuilder command = SteelProcess.builder(
+                Stream.concat(LabRun.SMALL_JVM_FLAGS.stream(), jvmFlags.stream())
+                        .toList(),
+                List.of(arguments));
         command.environment().putAll(serverEnvironment);
         command.environment()
                 .putAll(Map.of(
@@ -33,8 +37,12 @@ record S3Commands(Map<String, String> serverEnvironment, Path dir) {
                         "2",
                         "STEEL_S3_CACHE",
                         dir.resolve("cache").toString()));
-        Process process =
-                command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+        return command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    }
+
+    private String run(boolean expectSuccess, Object... arguments) throws IOException, InterruptedException {
+        Path log = dir.resolve("command.log");
+        Process process = start(log, List.of(), arguments);
         try {
             assertThat(process.waitFor() == 0).as("%s", Files.readString(log)).isEqualTo(expectSuccess);
         } finally {

@@ -297,6 +297,10 @@ public enum ReasonCode {
     MIRROR_WATCHED("checking that no other run is writing to {0}"),
     MIRROR_RESTORING("restoring the run from {0}: {1} so far"),
     MIRROR_RESTORED("step {0} was restored from {1}"),
+    MIRROR_NOT_CONSULTED("no newer checkpoint can be restored from {0}: {1}. The run continues with what its disk has"),
+    MIRROR_SET_ASIDE("the checkpoints of steps {0} are superseded or damaged, and were set aside in {1}"),
+    MIRROR_RESTORE_ONLY(
+            "this job is not mirrored, because its token may only restore from {0}. To mirror it, fork it with another checkpoint.mirror"),
 
     // Workers that may still hold the training state
     AWAITS_HOLDERS("the run waits up to {0} s for {1}, which may hold the state of step {2}; after that"

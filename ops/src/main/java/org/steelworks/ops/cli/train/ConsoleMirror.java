@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.Invocation;
@@ -30,7 +31,9 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.transfer.mirror.Mirror;
 import org.steelworks.ops.transfer.mirror.MirrorConflict;
+import org.steelworks.ops.transfer.mirror.MirrorProbe;
 import org.steelworks.ops.transfer.mirror.MirrorRestore;
+import org.steelworks.ops.transfer.mirror.MirrorResume;
 import org.steelworks.ops.transfer.mirror.MirrorWriter;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -59,7 +62,7 @@ record ConsoleMirror(CommandSpec command) {
 
     /**
      * Returns the stages to restore: those before the first locally started stage, in reverse order. Rerunning the
-     * command therefore completes an interrupted restore, and a normal resume does not access S3.
+     * command therefore completes an interrupted restore.
      */
     static List<Path> restoreOrder(Collection<Path> stages) {
         List<Path> order = new ArrayList<>(stages.stream()
@@ -80,6 +83,25 @@ record ConsoleMirror(CommandSpec command) {
                                 + " holds no complete checkpoint, so the run starts from its beginning"));
             } else if (restore.isReachable()) {
                 restore.requireUnused();
+            }
+        }
+    }
+
+    /** Probes the mirror of a new run, or restores what the folder of a started run has lost. */
+    void beforeRun(RunSpec.Training run, Path folder) throws IOException {
+        Optional<Mirror> mirror = Mirror.of(folder, run.checkpoint());
+        if (mirror.isEmpty()) {
+            return;
+        }
+        if (!RunInputCopies.hasStarted(folder)) {
+            MirrorProbe.of(mirror.get(), run.model().spec()).run(S3Settings.ofEnvironment());
+            return;
+        }
+        try (StatusLine status = Invocation.of(command).status()) {
+            Reason restored = new MirrorResume(mirror.get(), S3Settings::ofEnvironment)
+                    .repair(run.train().steps(), progress -> show(status, progress));
+            if (!restored.isEmpty()) {
+                status.println(restored.english());
             }
         }
     }
@@ -146,6 +168,7 @@ record ConsoleMirror(CommandSpec command) {
         PrintWriter err = command.commandLine().getErr();
         try (FolderLock lock = FolderLock.acquireUnfenced(dir);
                 MirrorWriter writer = new MirrorWriter(mirror, spec, S3Settings.ofEnvironment(), "", 0)) {
+            writer.onSetAside(reason -> err.println("  " + reason.english()));
             long newestStep = writer.sync(step -> err.println("  step " + step + " is mirrored"));
             writer.release();
             err.println(

@@ -112,6 +112,7 @@ public final class LocalTraining {
                     .cpuNotice("start a new run with --set train.device=cuda")
                     .ifPresent(Invocation.of(command)::note);
         }
+        new ConsoleMirror(command).beforeRun(recipe.training(), folder);
         S3Arguments.fetchForRun(command, recipe.training(), folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);

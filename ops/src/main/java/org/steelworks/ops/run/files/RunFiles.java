@@ -87,6 +87,7 @@ public final class RunFiles implements RunStorage {
     private final CompletionFiles completions;
     private CheckpointSaves saves;
     private volatile Host host;
+    private volatile CheckpointBackup backup = CheckpointBackup.NONE;
     private boolean closing;
     private volatile Supplier<CompletionStage<Void>> beforeClosing = () -> CompletableFuture.completedFuture(null);
     /** The chapter being replayed in replay-only mode, or null. */
@@ -229,8 +230,31 @@ public final class RunFiles implements RunStorage {
     private CheckpointMetadata newestValid() throws IOException {
         return catalog.newest(checkpoint ->
                         checkpoint.manifest().facts().recipeDigest().equals(folder.recipeDigest())
+                                && !CheckpointPublisher.isSuperseded(
+                                        checkpoint.manifest().facts(), files.chapter())
                                 && checkpointCheckCache.verificationError(checkpoint) == null)
                 .orElse(null);
+    }
+
+    /** Makes the run look in the backup too, whenever it returns to a checkpoint. */
+    public void restoreFrom(CheckpointBackup source) {
+        backup = source;
+    }
+
+    /** Returns the step of the newest valid checkpoint, or 0, after {@link CheckpointBackup#fetchNewer}. */
+    private long newestValidStep(long maxStep, boolean backupRequired) throws IOException {
+        CheckpointMetadata newest = newestValid();
+        long step = newest == null ? 0 : newest.step();
+        if (step < Math.min(maxStep, files.lastLedgerStep())
+                && backup.fetchNewer(step, maxStep, backupRequired, this::add)) {
+            checkpointCheckCache.clear();
+            newest = newestValid();
+            if (newest != null) {
+                requireSameData(newest);
+                return newest.step();
+            }
+        }
+        return step;
     }
 
     /**
@@ -454,6 +478,7 @@ public final class RunFiles implements RunStorage {
     @Override
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         return submit(() -> {
+            newestValidStep(Long.MAX_VALUE, false);
             CheckpointCatalog.Recovery recovery = catalog.recover(
                     RecoveryRule.Requirements.of(folder.recipeDigest(), chapter), Long.MAX_VALUE, checkpointCheckCache);
             checkpointCheckCache.clear();
@@ -471,8 +496,9 @@ public final class RunFiles implements RunStorage {
     public CompletionStage<Chapter> beginChapter(Chapter current, Fingerprint fingerprint) {
         return submitReplicated(() -> {
             endChapter();
-            CheckpointMetadata startCheckpoint = newestValid();
-            return begin(current.next(startCheckpoint == null ? 0 : startCheckpoint.step(), fingerprint));
+            long step = newestValidStep(Long.MAX_VALUE, true);
+            catalog.quarantineAfter(step);
+            return begin(current.next(step, fingerprint));
         });
     }
 
@@ -484,12 +510,13 @@ public final class RunFiles implements RunStorage {
                 catalog.quarantineAfter(Math.max(trustedStep, replayedChapter.step()));
                 throw new IOException("the replay starts again from a checkpoint: " + reason);
             }
-            List<String> quarantined = catalog.quarantineAfter(
-                    Math.max(trustedStep, folder.retention().forkStep()));
-            CheckpointMetadata startCheckpoint = newestValid();
+            long maxStep = Math.max(trustedStep, folder.retention().forkStep());
+            List<String> quarantined = new ArrayList<>(catalog.quarantineAfter(maxStep));
+            long step = newestValidStep(maxStep, false);
+            quarantined.addAll(0, catalog.quarantineAfter(step));
             String fullReason =
                     quarantined.isEmpty() ? reason : reason + "; set aside: " + String.join(", ", quarantined);
-            long step = startCheckpoint == null ? 0 : startCheckpoint.step();
+
             return begin(new Chapter(current.number() + 1, step, current.fingerprint(), fullReason));
         });
     }

@@ -85,7 +85,7 @@ final class FileUploads {
             if (!Disk.read(file, bytes, from)) {
                 throw new IOException(dir.resolve(name) + " became shorter while it was read");
             }
-            String sha256 = HexFormat.of().formatHex(Sha256.digest().digest(bytes.array()));
+            String sha256 = sha256(bytes.array());
             if (i < previous.size() && sha256.equals(previous.get(i).sha256())) {
                 blocks[i] = previous.get(i);
                 restUnchanged = MirrorNames.LOGS.contains(name) && i < previous.size() - 1;
@@ -137,7 +137,8 @@ final class FileUploads {
                 Files.exists(checkpointDir.resolve(CheckpointPublisher.TIMED_MARKER_FILE)),
                 revision,
                 checkpoint.bytes() + Files.size(manifest),
-                sha256(manifest));
+                sha256(manifest),
+                false);
         S3Url folder = store.url().resolve(entry.key());
         Map<S3Url, Path> parts = new HashMap<>();
         for (String name : checkpoint.manifest().files().keySet()) {
@@ -146,6 +147,10 @@ final class FileUploads {
         store.storage().uploadAll(parts, bytes -> {});
         store.storage().upload(manifest, folder.resolve(Manifest.FILE));
         return entry;
+    }
+
+    static String sha256(byte[] bytes) {
+        return HexFormat.of().formatHex(Sha256.digest().digest(bytes));
     }
 
     static String sha256(Path path) throws IOException {

@@ -26,6 +26,7 @@ import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 
 /** Reads the local checkpoints of a run that may publish and delete them concurrently. Not thread-safe. */
 final class LocalCheckpoints {
@@ -41,7 +42,7 @@ final class LocalCheckpoints {
 
     /** Deletes the temporary hard-link folders left by an earlier mirror writer. */
     LocalCheckpoints(Path folder) throws IOException {
-        this.folder = folder;
+        this.folder = Files.createDirectories(folder);
         this.linkFolder = folder.resolve("mirror-" + UUID.randomUUID() + ".tmp");
         for (Path leftover :
                 Disk.list(folder, path -> path.getFileName().toString().matches("mirror-[0-9a-f-]{36}\\.tmp"))) {
@@ -82,8 +83,20 @@ final class LocalCheckpoints {
         return digestsByStep;
     }
 
-    boolean isQuarantined(long step) {
-        return Files.exists(folder.resolve(CheckpointMetadata.folder(step) + CheckpointCatalog.QUARANTINE_SUFFIX));
+    /** Whether the folder has a quarantined copy of this checkpoint. */
+    static boolean isQuarantined(Path folder, StoredCheckpoint checkpoint) {
+        return isCopyOf(
+                folder.resolve(CheckpointMetadata.folder(checkpoint.step()) + CheckpointCatalog.QUARANTINE_SUFFIX),
+                checkpoint);
+    }
+
+    /** Whether a checkpoint's folder has the manifest of a mirrored checkpoint. */
+    static boolean isCopyOf(Path checkpointDir, StoredCheckpoint checkpoint) {
+        try {
+            return FileUploads.sha256(checkpointDir.resolve(Manifest.FILE)).equals(checkpoint.manifest());
+        } catch (IOException unreadable) {
+            return false;
+        }
     }
 
     /**

@@ -18,8 +18,13 @@ import org.steelworks.core.io.Disk;
 
 /** Reads a run's append-only JSONL logs while they may still be growing. */
 final class LogFiles {
-    private static final Pattern CHAPTER = Pattern.compile("\\{\"chapter\":[0-9]+,\"after_step\":([0-9]{1,18})");
+    private static final Pattern CHAPTER = Pattern.compile("\\{\"chapter\":[0-9]+,\"after_step\":([0-9]{1,18})"
+            + "(?:,\"supersedes\":\\{\"from\":[0-9]+,\"to\":([0-9]{1,18}))?");
+    private static final Pattern STEP = Pattern.compile("\"(?:after_)?step\":([0-9]{1,18})");
     private static final int CHUNK_BYTES = 4096;
+
+    /** A chapter line at a byte offset of the ledger. It supersedes the steps in {@code (afterStep, supersededTo]}. */
+    record ChapterStart(long offset, long afterStep, long supersededTo) {}
 
     private LogFiles() {}
 
@@ -35,8 +40,24 @@ final class LogFiles {
     }
 
     static long completeLinesLength(Path log) throws IOException {
+        return completeLinesLength(log, Long.MAX_VALUE);
+    }
+
+    /** Returns the step that a ledger has reached with the line that ends at {@code end}, or 0 if there is none. */
+    static long stepAt(Path ledger, long end) throws IOException {
+        long start = completeLinesLength(ledger, end - 1);
+        ByteBuffer line = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, end - start));
+        try (FileChannel file = FileChannel.open(ledger)) {
+            Disk.read(file, line, start);
+        }
+        Matcher step = STEP.matcher(new String(line.array(), StandardCharsets.ISO_8859_1));
+        return step.find() ? Long.parseLong(step.group(1)) : 0;
+    }
+
+    /** The length of the complete lines within the first {@code maxBytes}. */
+    static long completeLinesLength(Path log, long maxBytes) throws IOException {
         try (FileChannel file = FileChannel.open(log)) {
-            for (long end = file.size(); end > 0; end -= CHUNK_BYTES) {
+            for (long end = Math.min(maxBytes, file.size()); end > 0; end -= CHUNK_BYTES) {
                 long from = Math.max(0, end - CHUNK_BYTES);
                 ByteBuffer chunk = ByteBuffer.allocate((int) (end - from));
                 Disk.read(file, chunk, from);
@@ -51,11 +72,11 @@ final class LogFiles {
     }
 
     /**
-     * Returns the {@code after_step} of each chapter record in the ledger's byte range {@code [from, to)}. The range
+     * Returns the chapter lines in the ledger's byte range {@code [from, to)}. The range
      * must consist of complete lines.
      */
-    static List<Long> chapterStartSteps(Path dir, long from, long to) throws IOException {
-        List<Long> steps = new ArrayList<>();
+    static List<ChapterStart> chapterStarts(Path dir, long from, long to) throws IOException {
+        List<ChapterStart> starts = new ArrayList<>();
         // ISO 8859-1 maps each byte to one character, so line lengths are byte counts.
         try (FileChannel file = FileChannel.open(dir.resolve(MirrorNames.LEDGER));
                 BufferedReader lines =
@@ -64,10 +85,13 @@ final class LogFiles {
             for (long offset = from; offset < to && (line = lines.readLine()) != null; offset += line.length() + 1) {
                 Matcher chapter = CHAPTER.matcher(line);
                 if (chapter.lookingAt()) {
-                    steps.add(Long.parseLong(chapter.group(1)));
+                    starts.add(new ChapterStart(
+                            offset,
+                            Long.parseLong(chapter.group(1)),
+                            chapter.group(2) == null ? 0 : Long.parseLong(chapter.group(2))));
                 }
             }
         }
-        return steps;
+        return starts;
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
@@ -18,6 +19,7 @@ import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.format.ManifestCodec;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -77,8 +79,21 @@ final class MirrorDownload {
         Disk.delete(scratch);
     }
 
-    void checkpoint(StoredCheckpoint checkpoint, Path checkpoints) throws IOException {
-        Path folder = Files.createDirectories(checkpoints.resolve(CheckpointMetadata.folder(checkpoint.step())));
+    /** Downloads a checkpoint to resume from, and rejects one that the chapter has superseded. */
+    void checkpoint(StoredCheckpoint checkpoint, Path checkpoints, Chapter chapter) throws IOException {
+        download(checkpoint, checkpoints.resolve(CheckpointMetadata.folder(checkpoint.step())), chapter);
+    }
+
+    /** Downloads a checkpoint that was set aside, under the name of a quarantined one. */
+    void setAside(StoredCheckpoint checkpoint, Path checkpoints) throws IOException {
+        download(
+                checkpoint,
+                checkpoints.resolve(CheckpointMetadata.folder(checkpoint.step()) + CheckpointCatalog.QUARANTINE_SUFFIX),
+                Chapter.first(null));
+    }
+
+    private void download(StoredCheckpoint checkpoint, Path folder, Chapter chapter) throws IOException {
+        Files.createDirectories(folder);
         try {
             Path manifest = folder.resolve(Manifest.FILE);
             String key = checkpoint.key() + "/" + Manifest.FILE;
@@ -87,11 +102,14 @@ final class MirrorDownload {
             }
             fetch(Map.of(manifest, object(key)), folder);
             requireDigest(manifest, checkpoint.manifest(), key);
+            Manifest parsed = ManifestCodec.parse(Files.readAllBytes(manifest), key);
+            // An index of format 1 still lists a superseded checkpoint whose local copy was damaged.
+            if (CheckpointPublisher.isSuperseded(parsed.facts(), chapter)) {
+                throw new FormatException("chapter " + chapter.number() + " has superseded it");
+            }
             Map<Path, S3Object> parts = new HashMap<>();
             // The manifest parser accepts only plain file names, which prevents path traversal.
-            for (String name : ManifestCodec.parse(Files.readAllBytes(manifest), key)
-                    .files()
-                    .keySet()) {
+            for (String name : parsed.files().keySet()) {
                 parts.put(folder.resolve(name), object(checkpoint.key() + "/" + name));
             }
             fetch(parts, folder);

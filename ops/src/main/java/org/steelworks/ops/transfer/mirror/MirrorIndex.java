@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -22,6 +23,9 @@ import org.steelworks.checkpoint.format.CheckpointMetadata;
  * @param revision incremented with each write of the index
  * @param chapters the opening steps of the ledger's chapters
  * @param checkpoints oldest first
+ * @param setAside superseded and damaged checkpoints, which are neither resumed from nor deleted
+ * @param token the name of the API token that owns the mirror, empty if a local command created it, or null if the
+ *     release that created it recorded no owner
  */
 record MirrorIndex(
         int format,
@@ -29,8 +33,12 @@ record MirrorIndex(
         Writer writer,
         List<StoredFile> files,
         List<Long> chapters,
-        List<StoredCheckpoint> checkpoints) {
-    static final int FORMAT = 1;
+        List<StoredCheckpoint> checkpoints,
+        List<StoredCheckpoint> setAside,
+        String token) {
+    /** Format 1 lacks {@code setAside}, {@code token} and {@link StoredCheckpoint#permanent}. */
+    static final int FORMAT = 2;
+
     private static final Pattern REVISION = Pattern.compile("r([0-9]{8,18})/");
 
     /**
@@ -80,8 +88,14 @@ record MirrorIndex(
      *
      * @param bytes the total size of its files
      * @param manifest the manifest's SHA-256
+     * @param permanent whether the {@code checkpoint.keep_every} of any writer has covered it
      */
-    record StoredCheckpoint(long step, boolean timed, long revision, long bytes, String manifest) {
+    record StoredCheckpoint(long step, boolean timed, long revision, long bytes, String manifest, boolean permanent) {
+        StoredCheckpoint keptBy(long keepEvery) {
+            return new StoredCheckpoint(
+                    step, timed, revision, bytes, manifest, permanent || (keepEvery > 0 && step % keepEvery == 0));
+        }
+
         String key() {
             return folder(revision) + "/" + CheckpointLocation.FOLDER + "/" + CheckpointMetadata.folder(step);
         }
@@ -91,6 +105,7 @@ record MirrorIndex(
         Objects.requireNonNull(writer);
         files = List.copyOf(files);
         chapters = List.copyOf(chapters);
+        setAside = setAside == null ? List.of() : List.copyOf(setAside);
         checkpoints = List.copyOf(checkpoints).stream()
                 .sorted(Comparator.comparingLong(StoredCheckpoint::step))
                 .toList();
@@ -98,7 +113,7 @@ record MirrorIndex(
 
     /** Revision 0, the state before the first index is written. */
     static MirrorIndex empty(Writer writer) {
-        return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of());
+        return new MirrorIndex(FORMAT, 0, writer, List.of(), List.of(), List.of(), List.of(), null);
     }
 
     static String folder(long revision) {
@@ -116,7 +131,30 @@ record MirrorIndex(
             List<StoredFile> newFiles,
             List<Long> newChapters,
             List<StoredCheckpoint> newCheckpoints) {
-        return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints);
+        return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints, setAside, token);
+    }
+
+    MirrorIndex ownedBy(String newToken) {
+        return new MirrorIndex(format, revision, writer, files, chapters, checkpoints, setAside, newToken);
+    }
+
+    /** Moves the matching checkpoints to {@link #setAside}. */
+    MirrorIndex settingAside(Predicate<StoredCheckpoint> unusable) {
+        return new MirrorIndex(
+                format,
+                revision,
+                writer,
+                files,
+                chapters,
+                checkpoints.stream().filter(unusable.negate()).toList(),
+                Stream.concat(setAside.stream(), checkpoints.stream().filter(unusable))
+                        .toList(),
+                token);
+    }
+
+    /** Whether a run has mirrored a checkpoint, even if it was set aside since. */
+    boolean holdsRun() {
+        return !checkpoints.isEmpty() || !setAside.isEmpty();
     }
 
     Optional<StoredFile> file(String name) {
@@ -140,6 +178,7 @@ record MirrorIndex(
         files.forEach(file ->
                 IntStream.range(0, file.blocks().size()).mapToObj(file::key).forEach(keys::add));
         checkpoints.forEach(checkpoint -> keys.add(checkpoint.key()));
+        setAside.forEach(checkpoint -> keys.add(checkpoint.key()));
         return keys;
     }
 

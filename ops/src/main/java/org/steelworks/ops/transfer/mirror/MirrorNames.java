@@ -27,6 +27,11 @@ final class MirrorNames {
      */
     static final List<String> LOGS = List.of(EVENTS, "metrics.jsonl", LEDGER);
 
+    /** The files that advance with the run's steps, with the ledger last. */
+    static final List<String> RECORDS = Stream.concat(
+                    Stream.of(RunDataFile.FILE, ShardIntegrityTracker.FILE), LOGS.stream())
+            .toList();
+
     /** Files that may be replaced at any time. Forks of earlier releases have {@code model.json}. */
     static final List<String> MUTABLE_FILES = List.of(
             RunFolder.RECIPE,

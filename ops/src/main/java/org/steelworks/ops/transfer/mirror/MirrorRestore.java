@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -13,6 +14,9 @@ import java.util.TreeSet;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -84,7 +88,7 @@ public final class MirrorRestore implements AutoCloseable {
 
     /** Throws if the mirror already holds a run's checkpoint. */
     public void requireUnused() throws IOException {
-        Optional<MirrorIndex> used = index().filter(index -> index.newestStep() > 0);
+        Optional<MirrorIndex> used = index().filter(MirrorIndex::holdsRun);
         if (used.isPresent()) {
             throw new MirrorConflict(mirror.url(), OwnerRule.conflictMessage(used.get()));
         }
@@ -92,13 +96,14 @@ public final class MirrorRestore implements AutoCloseable {
 
     /**
      * Throws if another live run owns the mirror. Waits for several heartbeats if that run did not shut down cleanly.
+     * A token that may only restore takes nothing over, and therefore does not wait.
      */
     public void requireIdle(Listener listener) throws IOException {
-        Optional<MirrorIndex.Writer> writer = index().map(MirrorIndex::writer);
-        if (writer.isPresent()
-                && !writer.get()
-                        .owner()
-                        .equals(MirrorOwnerMarker.of(mirror.dir()).owner())) {
+        MirrorOwnerMarker marker = MirrorOwnerMarker.of(mirror.dir());
+        Optional<MirrorIndex.Writer> writer = index().filter(
+                        index -> OwnerRule.mayWrite(index, mirror.submitter(), marker))
+                .map(MirrorIndex::writer);
+        if (writer.isPresent() && !writer.get().owner().equals(marker.owner())) {
             listener.progress(ReasonCode.MIRROR_WATCHED.of(mirror.url()));
             Heartbeat.requireIdle(store, writer.get(), mirror.heartbeat());
         }
@@ -112,12 +117,12 @@ public final class MirrorRestore implements AutoCloseable {
      * Restores the newest intact checkpoint, each chapter's starting checkpoint, and the checkpoints needed for a
      * rollback if a shard proves corrupt.
      *
-     * @param allCheckpoints whether to restore all other checkpoints too
+     * @param allCheckpoints whether to restore all other checkpoints too, including those that were set aside
      * @return a summary of what was restored and skipped; empty if the mirror has no checkpoint
      */
     public Optional<Reason> restore(boolean allCheckpoints, Listener listener) throws IOException {
         MirrorIndex index = index().orElse(null);
-        if (index == null || index.checkpoints().isEmpty()) {
+        if (index == null || !index.holdsRun()) {
             return Optional.empty();
         }
         try (FolderLock lock = FolderLock.acquireUnfenced(Files.createDirectories(mirror.dir()))) {
@@ -132,6 +137,9 @@ public final class MirrorRestore implements AutoCloseable {
             download.file(required(index, MirrorNames.LEDGER), staged);
             fetchFiles(index, download, skipped);
             long step = fetchCheckpoints(index, allCheckpoints, download, skipped);
+            if (allCheckpoints) {
+                fetchSetAside(index, download, skipped);
+            }
             ShardIntegrityTracker.damageWarning(staged, step).ifPresent(skipped::add);
             listener.checkRun(staged);
             install(MirrorOwnerMarker.restored(index, step));
@@ -197,6 +205,7 @@ public final class MirrorRestore implements AutoCloseable {
             MirrorIndex index, boolean allCheckpoints, MirrorDownload download, List<Reason> skipped)
             throws IOException {
         long newest = 0;
+        Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(staged), "");
         NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardIntegrityTracker.rollbackSteps(staged));
         rollbackTargets.add(Long.MAX_VALUE);
         for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
@@ -204,7 +213,7 @@ public final class MirrorRestore implements AutoCloseable {
             Set<Long> coveredTargets = rollbackTargets.tailSet(checkpoint.step());
             if (allCheckpoints || !coveredTargets.isEmpty() || index.chapters().contains(checkpoint.step())) {
                 try {
-                    download.checkpoint(checkpoint, stagedCheckpoints);
+                    download.checkpoint(checkpoint, stagedCheckpoints, chapter);
                     coveredTargets.clear();
                     newest = Math.max(newest, checkpoint.step());
                 } catch (FormatException e) {
@@ -215,10 +224,29 @@ public final class MirrorRestore implements AutoCloseable {
                 Disk.delete(stagedCheckpoints.resolve(CheckpointMetadata.folder(checkpoint.step())));
             }
         }
-        if (newest == 0) {
+        if (newest == 0 && !index.checkpoints().isEmpty()) {
             throw new FormatException(Reason.combine(skipped).english());
         }
         return newest;
+    }
+
+    /** Downloads, for each step, the last intact checkpoint that was set aside. */
+    private void fetchSetAside(MirrorIndex index, MirrorDownload download, List<Reason> skipped) throws IOException {
+        Set<Long> fetched = new HashSet<>();
+        for (int i = index.setAside().size() - 1; i >= 0; i--) {
+            StoredCheckpoint checkpoint = index.setAside().get(i);
+            boolean uploadedAgain = index.checkpoints().stream()
+                    .anyMatch(listed -> listed.manifest().equals(checkpoint.manifest()));
+            if (!uploadedAgain && !fetched.contains(checkpoint.step())) {
+                try {
+                    download.setAside(checkpoint, stagedCheckpoints);
+                    fetched.add(checkpoint.step());
+                } catch (FormatException e) {
+                    skipped.add(Reason.plain(
+                            "step " + checkpoint.step() + ", which was set aside, was left out: " + e.getMessage()));
+                }
+            }
+        }
     }
 
     private void install(MirrorOwnerMarker marker) throws IOException {

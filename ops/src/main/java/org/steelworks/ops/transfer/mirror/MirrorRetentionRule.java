@@ -1,9 +1,11 @@
 package org.steelworks.ops.transfer.mirror;
 
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.LongPredicate;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.policy.RetentionRule;
@@ -18,50 +20,36 @@ final class MirrorRetentionRule {
     private MirrorRetentionRule() {}
 
     /**
-     * Returns the last step on which two ledgers agree, given the starting steps of their chapters. Returns
-     * {@code Long.MAX_VALUE} if the chapters are identical.
-     */
-    static long lastSharedStep(List<Long> mirrored, List<Long> local) {
-        int shared = 0;
-        while (shared < Math.min(mirrored.size(), local.size())
-                && mirrored.get(shared).equals(local.get(shared))) {
-            shared++;
-        }
-        return Stream.concat(mirrored.stream().skip(shared), local.stream().skip(shared))
-                .min(Long::compare)
-                .orElse(Long.MAX_VALUE);
-    }
-
-    /**
      * Returns the checkpoints to keep in the mirror.
      *
-     * @param local the manifest digests of the local checkpoints, by step
-     * @param isInvalidated matches steps whose checkpoints are quarantined or superseded by a new chapter
-     * @param pinned the starting steps of chapters, and the steps that a rollback may need
+     * @param local the steps of the local checkpoints
+     * @param verifiedStep the newest step that this writer has verified and uploaded, or 0. Later checkpoints may be
+     *     damaged, so they displace no others
+     * @param pinned the starting steps of chapters, and the steps that a rollback may need. Each keeps the newest
+     *     checkpoint at or before it
      */
     static List<StoredCheckpoint> checkpointsToKeep(
             List<StoredCheckpoint> stored,
-            Map<Long, String> local,
-            LongPredicate isInvalidated,
+            Set<Long> local,
+            long verifiedStep,
             List<Long> pinned,
             int keep,
             long keepEvery) {
-        List<StoredCheckpoint> valid = stored.stream()
-                .filter(checkpoint -> checkpoint.manifest().equals(local.get(checkpoint.step()))
-                        || !isInvalidated.test(checkpoint.step()))
-                .toList();
+        NavigableSet<Long> steps =
+                stored.stream().map(StoredCheckpoint::step).collect(Collectors.toCollection(TreeSet::new));
+        Set<Long> needed = new HashSet<>(local);
+        pinned.stream().map(steps::floor).filter(Objects::nonNull).forEach(needed::add);
         List<Long> expired = RetentionRule.decide(
-                        valid.stream()
-                                .map(checkpoint ->
-                                        new RetentionRule.Published(checkpoint.step(), true, checkpoint.timed()))
+                        stored.stream()
+                                .map(checkpoint -> new RetentionRule.Published(
+                                        checkpoint.step(), checkpoint.step() <= verifiedStep, checkpoint.timed()))
                                 .toList(),
                         keep,
-                        step -> local.containsKey(step)
-                                || pinned.contains(step)
-                                || (keepEvery > 0 && step % keepEvery == 0))
+                        needed::contains)
                 .stepsToDelete();
-        return valid.stream()
-                .filter(checkpoint -> !expired.contains(checkpoint.step()))
+        return stored.stream()
+                .map(checkpoint -> checkpoint.keptBy(keepEvery))
+                .filter(checkpoint -> checkpoint.permanent() || !expired.contains(checkpoint.step()))
                 .toList();
     }
 

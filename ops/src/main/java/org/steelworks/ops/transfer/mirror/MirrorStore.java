@@ -44,7 +44,8 @@ record MirrorStore(S3Storage storage, S3Url url) {
     static MirrorIndex parse(byte[] json, S3Url url) throws IOException {
         try {
             JsonNode tree = JSON.readTree(json);
-            if (tree.path("format").asInt() != MirrorIndex.FORMAT) {
+            int format = tree.path("format").asInt();
+            if (format < 1 || format > MirrorIndex.FORMAT) {
                 throw new IOException(url.resolve(INDEX)
                         + " is damaged, or of a newer release: use the release that wrote it, or name another mirror");
             }
@@ -84,6 +85,14 @@ record MirrorStore(S3Storage storage, S3Url url) {
             }
             return false;
         }
+    }
+
+    /** Reads one block of a top-level file. Returns empty if it is missing or damaged. */
+    Optional<byte[]> block(MirrorIndex.StoredFile file, int block) throws IOException {
+        return storage.get(url.resolve(file.key(block)), FileUploads.BLOCK_BYTES)
+                .map(S3Storage.Content::bytes)
+                .filter(bytes -> FileUploads.sha256(bytes)
+                        .equals(file.blocks().get(block).sha256()));
     }
 
     /** The objects of all revisions by their keys. */

@@ -1,6 +1,7 @@
 package org.steelworks.ops.transfer.mirror;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,16 +14,23 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
@@ -31,6 +39,7 @@ import org.steelworks.ops.transfer.mirror.MirrorStore.Version;
 /** Syncs a mirror with a run folder whose lock this process holds. Blocking, and not thread-safe. */
 public final class MirrorWriter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorWriter.class);
+    private static final Pattern KEEP_EVERY = Pattern.compile("(?m)^  keep_every: ([0-9]{1,18})\\b");
 
     private final Mirror mirror;
     private final CheckpointSpec retention;
@@ -39,6 +48,7 @@ public final class MirrorWriter implements AutoCloseable {
     private final MirrorStore store;
     private final LocalCheckpoints checkpoints;
     private final Heartbeat heartbeat;
+    private final LedgerComparison ledgers;
     /**
      * Files in the index whose S3 objects are missing. They stay in the index until they are uploaded again, so that a
      * restore detects the loss.
@@ -47,8 +57,10 @@ public final class MirrorWriter implements AutoCloseable {
 
     private boolean hasClaimed;
 
-    /** True once the mirrored ledger is known to be a prefix of the local one. */
-    private boolean ledgerMirrored;
+    private Consumer<Reason> setAsideListener = reason -> {};
+    private Predicate<StoredCheckpoint> isDamaged = checkpoint -> false;
+    /** The newest step that this writer has uploaded and that is still valid, or 0. */
+    private long verifiedStep;
     /** False while a failed update or an earlier writer may have left unreferenced objects. */
     private boolean swept;
 
@@ -64,6 +76,18 @@ public final class MirrorWriter implements AutoCloseable {
         this.checkpoints = new LocalCheckpoints(mirror.checkpoints());
         this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
         this.heartbeat = new Heartbeat(store, self, mirror.heartbeat());
+        this.ledgers = new LedgerComparison(store, mirror.dir());
+    }
+
+    /** Sets the receiver of the messages about checkpoints that are set aside. */
+    public void onSetAside(Consumer<Reason> listener) {
+        setAsideListener = listener;
+    }
+
+    /** Makes this writer set aside the checkpoints that a resume finds damaged, so that they are uploaded again. */
+    public MirrorWriter informedBy(MirrorResume resume) {
+        isDamaged = resume::foundDamaged;
+        return this;
     }
 
     /**
@@ -98,6 +122,11 @@ public final class MirrorWriter implements AutoCloseable {
         while (true) {
             Version current = store.read().orElse(new Version(MirrorIndex.empty(self), null));
             MirrorIndex index = current.index();
+            if (!OwnerRule.mayWrite(index, mirror.submitter(), marker)) {
+                throw marker.source() != null && !hasClaimed
+                        ? new MirrorConflict.RestoreOnly(mirror.url(), OwnerRule.foreignMessage(index))
+                        : new MirrorConflict(mirror.url(), OwnerRule.foreignMessage(index));
+            }
             long ledgerBytes = mirror.dir().resolve(MirrorNames.LEDGER).toFile().length();
             OwnerRule.Decision decision = OwnerRule.decide(index, self, marker, hasClaimed, ledgerBytes);
             if (decision == OwnerRule.Decision.REFUSE) {
@@ -111,8 +140,22 @@ public final class MirrorWriter implements AutoCloseable {
                 return current;
             }
             heartbeat.start();
-            hasClaimed |= store.commit(current, buildClaimIndex(index));
+            hasClaimed |= commit(current, buildClaimIndex(index));
         }
+    }
+
+    private boolean commit(Version current, MirrorIndex next) throws IOException {
+        if (!store.commit(current, next)) {
+            return false;
+        }
+        String steps = next.setAside().stream()
+                .skip(current.index().setAside().size())
+                .map(checkpoint -> String.valueOf(checkpoint.step()))
+                .collect(Collectors.joining(", "));
+        if (!steps.isEmpty()) {
+            setAsideListener.accept(ReasonCode.MIRROR_SET_ASIDE.of(steps, mirror.url()));
+        }
+        return true;
     }
 
     /**
@@ -128,11 +171,27 @@ public final class MirrorWriter implements AutoCloseable {
                         .anyMatch(i -> bytes.getOrDefault(file.key(i), -1L)
                                 != file.blocks().get(i).bytes()))
                 .forEach(file -> missingFiles.add(file.name()));
-        List<StoredCheckpoint> intact = index.checkpoints().stream()
-                .filter(checkpoint -> checkpoint.step() <= lastIntact
-                        && bytes.getOrDefault(checkpoint.key(), -1L) >= checkpoint.bytes())
+        long keepEvery = index.format() == 1 ? mirroredKeepEvery(index) : 0;
+        List<StoredCheckpoint> inherited = index.checkpoints().stream()
+                .map(checkpoint -> checkpoint.keptBy(keepEvery))
                 .toList();
-        return index.next(self, index.files(), index.chapters(), intact);
+        return index.next(self, index.files(), index.chapters(), inherited)
+                .settingAside(checkpoint -> checkpoint.step() > lastIntact
+                        || bytes.getOrDefault(checkpoint.key(), -1L) < checkpoint.bytes())
+                .ownedBy(OwnerRule.tokenAfterClaim(index, mirror.submitter()));
+    }
+
+    /**
+     * Reads {@code checkpoint.keep_every} from the mirrored recipe. Returns 1, which keeps all, if it is unreadable.
+     */
+    private long mirroredKeepEvery(MirrorIndex index) throws IOException {
+        Optional<StoredFile> recipe =
+                index.file(RunFolder.RECIPE).filter(file -> !file.blocks().isEmpty());
+        Optional<byte[]> text = recipe.isEmpty() ? Optional.empty() : store.block(recipe.get(), 0);
+        return text.map(bytes -> KEEP_EVERY.matcher(new String(bytes, StandardCharsets.UTF_8)))
+                .filter(Matcher::find)
+                .map(key -> Long.parseLong(key.group(1)))
+                .orElse(1L);
     }
 
     /**
@@ -140,27 +199,27 @@ public final class MirrorWriter implements AutoCloseable {
      * empty if another update is needed.
      */
     private OptionalLong update(Version version, LongConsumer onCheckpointUploaded) throws IOException {
-        MirrorIndex index = version.index();
         NavigableMap<Long, String> local = checkpoints.list();
-        if (local.isEmpty() && index.checkpoints().isEmpty()) {
+        if (local.isEmpty() && !version.index().holdsRun()) {
             return OptionalLong.of(0);
         }
+        Map<String, Long> logLengths = LogFiles.lengths(mirror.dir());
+        long ledgerBytes = logLengths.getOrDefault(MirrorNames.LEDGER, 0L);
+        LedgerComparison.Result history = compareLedgers(version.index(), ledgerBytes);
+        List<Long> chapters = history.chapterSteps();
+        MirrorIndex index = version.index().settingAside(checkpoint -> isUnusable(checkpoint, history, local));
         NavigableMap<Long, String> missing = new TreeMap<>(local);
         index.checkpoints().forEach(checkpoint -> missing.remove(checkpoint.step(), checkpoint.manifest()));
         Path checkpointDir = missing.isEmpty() ? null : checkpoints.hold(missing.lastKey());
-        Map<String, Long> logLengths = LogFiles.lengths(mirror.dir());
         if (!checkpoints.list().equals(local)) {
             // the ledger and the checkpoints must form a consistent snapshot
             return OptionalLong.empty();
         }
-        long ledgerBytes = logLengths.getOrDefault(MirrorNames.LEDGER, 0L);
-        List<Long> chapters = chapters(index, ledgerBytes);
-        long lastSharedStep = MirrorRetentionRule.lastSharedStep(index.chapters(), chapters);
 
         FileUploads uploads = new FileUploads(store, mirror.dir(), index, missingFiles);
         List<StoredFile> files =
                 MirrorRetentionRule.filesToKeep(index.files(), uploads.files(logLengths), missingFiles);
-        if (!LogFiles.chapterStartSteps(
+        if (!LogFiles.chapterStarts(
                         mirror.dir(),
                         ledgerBytes,
                         LogFiles.completeLinesLength(mirror.dir().resolve(MirrorNames.LEDGER)))
@@ -168,6 +227,9 @@ public final class MirrorWriter implements AutoCloseable {
             // A chapter began during the upload, so the other files may already belong to it. Retry.
             return OptionalLong.empty();
         }
+        long verified = index.checkpoints().stream().anyMatch(checkpoint -> checkpoint.step() == verifiedStep)
+                ? verifiedStep
+                : 0;
         List<StoredCheckpoint> stored = new ArrayList<>(index.checkpoints());
         if (checkpointDir != null) {
             long step = missing.lastKey();
@@ -177,8 +239,9 @@ public final class MirrorWriter implements AutoCloseable {
             }
             stored.removeIf(checkpoint -> checkpoint.step() == step);
             stored.add(uploads.checkpoint(step, checkpointDir, intact.get()));
+            verified = Math.max(verified, step);
         }
-        LongPredicate isInvalidated = step -> checkpoints.isQuarantined(step) || step > lastSharedStep;
+
         List<Long> pinned = Stream.concat(chapters.stream(), ShardIntegrityTracker.rollbackSteps(mirror.dir()).stream())
                 .toList();
         MirrorIndex next = index.next(
@@ -186,12 +249,13 @@ public final class MirrorWriter implements AutoCloseable {
                 files,
                 chapters,
                 MirrorRetentionRule.checkpointsToKeep(
-                        stored, local, isInvalidated, pinned, retention.keep(), retention.keepEvery()));
-        if (!store.commit(version, next)) {
+                        stored, local.keySet(), verified, pinned, retention.keep(), retention.keepEvery()));
+        if (!commit(version, next)) {
             return OptionalLong.empty();
         }
         missingFiles.clear();
-        ledgerMirrored = true;
+        ledgers.onUploaded(next);
+        verifiedStep = verified;
         if (checkpointDir != null) {
             onCheckpointUploaded.accept(missing.lastKey());
         }
@@ -199,19 +263,20 @@ public final class MirrorWriter implements AutoCloseable {
         return missing.size() > 1 ? OptionalLong.empty() : OptionalLong.of(next.newestStep());
     }
 
-    /** Returns the step after which each chapter of the local ledger begins. */
-    private List<Long> chapters(MirrorIndex index, long ledgerBytes) throws IOException {
+    private boolean isUnusable(StoredCheckpoint checkpoint, LedgerComparison.Result history, Map<Long, String> local) {
+        // A fork's replay recomputes a quarantined checkpoint without a chapter.
+        boolean recomputed = checkpoint.step() <= history.lastSharedStep()
+                && checkpoint.manifest().equals(local.get(checkpoint.step()));
+        return isDamaged.test(checkpoint) || (!recomputed && history.supersedes(checkpoint, mirror.checkpoints()));
+    }
+
+    private LedgerComparison.Result compareLedgers(MirrorIndex index, long ledgerBytes) throws IOException {
         if (ledgerBytes < index.ledgerBytes()) {
             throw new IOException(
                     "the mirror has more steps than " + mirror.dir()
                             + ", and stays unchanged until the run has repeated them. To continue from the mirror instead, resume in an empty folder");
         }
-        if (!ledgerMirrored) {
-            // A folder that had fewer steps than its mirror may have begun a chapter within the mirrored range.
-            return LogFiles.chapterStartSteps(mirror.dir(), 0, ledgerBytes);
-        }
-        List<Long> added = LogFiles.chapterStartSteps(mirror.dir(), index.ledgerBytes(), ledgerBytes);
-        return Stream.concat(index.chapters().stream(), added.stream()).toList();
+        return ledgers.compare(index, ledgerBytes);
     }
 
     private void sweep(MirrorIndex before, MirrorIndex index) throws IOException {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.transfer.mirror;
 
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.Writer;
 
 /** Decides whether a run may write to a mirror that has an index. */
@@ -35,6 +36,38 @@ final class OwnerRule {
         boolean mirrorIsEmpty = index.files().isEmpty();
         boolean upToDate = sameRun ? ledgerBytes >= index.ledgerBytes() : mark.isRestoredFrom(index);
         return !hasClaimed && (upToDate || mirrorIsEmpty) ? Decision.CLAIM_IF_IDLE : Decision.REFUSE;
+    }
+
+    /**
+     * Whether a run's token may write to the mirror. Other tokens may only restore from it.
+     *
+     * @param submitter null for a local command
+     */
+    static boolean mayWrite(MirrorIndex index, JobOwner submitter, MirrorOwnerMarker mark) {
+        if (!JobOwner.isConfined(submitter) || index.token() == null) {
+            return true;
+        }
+        // A local command may have made the first upload of a job's folder.
+        return index.token().isEmpty()
+                ? index.writer().owner().equals(mark.owner())
+                : index.token().equals(submitter.name());
+    }
+
+    /** Returns {@link MirrorIndex#token} after a claim. A local command has no token, and keeps the recorded one. */
+    static String tokenAfterClaim(MirrorIndex index, JobOwner submitter) {
+        if (submitter != null) {
+            return submitter.name();
+        }
+        return index.revision() == 0 ? "" : index.token();
+    }
+
+    /** The text of the {@link MirrorConflict} of a token that may not write. */
+    static String foreignMessage(MirrorIndex index) {
+        return "belongs to "
+                + (index.token().isEmpty()
+                        ? "a local command"
+                        : "the token '" + index.token().replaceAll("\\p{Cc}", "?") + "'")
+                + ", and only its owner or an administrator may take it over: give this run another mirror";
     }
 
     /** The text of a {@link MirrorConflict}, which follows the mirror's URL. */

@@ -3,19 +3,18 @@ package org.steelworks.ops.transfer.mirror;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
-import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
-import org.steelworks.ops.run.inputs.InputResolver;
 
 /**
  * Restores a new job's folder from its mirror. The result describes what was restored, and is empty for a new run. If
@@ -24,8 +23,10 @@ import org.steelworks.ops.run.inputs.InputResolver;
  *
  * @param recipe the job's resolved recipe
  * @param access authorizes the paths that the restored files refer to; null if the job may use any file
+ * @param probe runs if there is nothing to restore
  */
-public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implements ChildTask<Reason> {
+public record RestoreRun(Mirror mirror, String recipe, InputCheck access, MirrorProbe probe)
+        implements ChildTask<Reason> {
     /** Matches the cluster-specific prefix of an upload's path. The rest of the path is derived from the content. */
     private static final Pattern UPLOAD_PATH_PREFIX =
             Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
@@ -47,11 +48,7 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implem
 
     /** Restores with explicit S3 settings instead of the environment's. */
     public Reason run(S3Settings settings, TaskProgress progress) throws IOException {
-        MirrorRestore.Listener listener = new MirrorRestore.Listener() {
-            @Override
-            public void progress(Reason reason) {
-                progress.report(reason);
-            }
+        MirrorRestore.Listener listener = new JobRestoreListener(access, progress) {
 
             @Override
             public void checkRecipe(Path staged) throws IOException {
@@ -60,21 +57,17 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access) implem
                 // recipe's did not.
                 FolderRecipe.replace(staged, recipe);
             }
-
-            @Override
-            public void checkRun(Path staged) {
-                if (access != null) {
-                    new InputResolver(access, HubSettings.ofProcess(), progress)
-                            .restoredRun("checkpoint.mirror", staged);
-                }
-            }
         };
         try (MirrorRestore restore = new MirrorRestore(mirror, settings)) {
             if (!restore.isReachable()) {
                 return Reason.NONE;
             }
             restore.requireIdle(listener);
-            return restore.restore(false, listener).orElse(Reason.NONE);
+            Optional<Reason> restored = restore.restore(false, listener);
+            if (restored.isEmpty()) {
+                probe.run(settings);
+            }
+            return restored.orElse(Reason.NONE);
         }
     }
 

@@ -118,6 +118,8 @@ public final class RunMirror implements Consumer<RunObservation>, AutoCloseable 
                     var unused = changes.tryAcquire(backoffMs, TimeUnit.MILLISECONDS);
                 }
             }
+        } catch (MirrorConflict.RestoreOnly e) {
+            report(RunNotice.Type.MIRROR_FAILED, -1, ReasonCode.MIRROR_RESTORE_ONLY.of(mirror.url()));
         } catch (MirrorConflict e) {
             conflict = e.getMessage();
             report(RunNotice.Type.FAILED, -1, Reason.plain(conflict));
@@ -137,6 +139,7 @@ public final class RunMirror implements Consumer<RunObservation>, AutoCloseable 
         try {
             if (writer == null) {
                 writer = writerFactory.call();
+                writer.onSetAside(reason -> report(RunNotice.Type.MIRRORED, -1, reason));
             }
             writer.sync(step -> {
                 report(RunNotice.Type.MIRRORED, step, ReasonCode.MIRROR_COPIED.of(mirror.url()));

@@ -1,6 +1,7 @@
 package org.steelworks.ops.remote.s3;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,6 +9,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -156,8 +158,15 @@ public final class FaultyProxy implements AutoCloseable {
                 server.getOutputStream().write(body, 0, body.length / 2);
                 return;
             }
-            server.getOutputStream().write(body);
-            byte[] response = server.getInputStream().readAllBytes();
+            ByteArrayOutputStream received = new ByteArrayOutputStream();
+            try {
+                server.getOutputStream().write(body);
+                server.getInputStream().transferTo(received);
+            } catch (SocketException reset) {
+                // A server that refuses a request without reading its body resets the connection after its response.
+                LoggerFactory.getLogger(FaultyProxy.class).debug("The server reset its connection", reset);
+            }
+            byte[] response = received.toByteArray();
             if (fault != Fault.LOSE_ANSWER) {
                 client.write(response, 0, fault == Fault.BREAK ? response.length / 2 : response.length);
             }

@@ -659,6 +659,32 @@ class RunFilesTest {
                 .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, secondChapter, false, null));
     }
 
+    @Test
+    void shouldAskTheBackupBeforeARollbackOrAChapterSupersedesSteps() throws Exception {
+        RunFiles files = open(1);
+        get(files.record(List.of(step(1), step(2))));
+        publish(files, 2);
+        get(files.record(List.of(step(3), step(4))));
+        publish(files, 4);
+        Path checkpoint = folder.resolve("D/checkpoints/step-00000002");
+        Path backup = Files.move(checkpoint, folder.resolve("backup"));
+        List<String> requests = new ArrayList<>();
+        files.restoreFrom((validStep, maxStep, required, events) -> {
+            requests.add(validStep + " " + maxStep + " " + required);
+            return Files.exists(backup) && Files.exists(Files.move(backup, checkpoint));
+        });
+
+        Chapter second = get(files.rollBack(Chapter.first(FINGERPRINT), 3, "copies differ"));
+        Files.move(checkpoint, backup);
+        Chapter third = get(files.beginChapter(second, FINGERPRINT));
+        Files.delete(checkpoint.resolve("manifest.json"));
+        Chapter fourth = get(files.beginChapter(third, FINGERPRINT));
+
+        assertThat(List.of(second, third, fourth)).map(Chapter::step).containsExactly(2L, 2L, 0L);
+        assertThat(requests).startsWith("0 3 false", "0 " + Long.MAX_VALUE + " true");
+        assertThat(retainedCheckpoints()).containsExactly("2.doubtful", "4.doubtful");
+    }
+
     /** Corrupts the checkpoint after opening the run, so the result shows which lookup verifies it again. */
     @Test
     void shouldVerifyACheckpointOncePerResume() throws Exception {

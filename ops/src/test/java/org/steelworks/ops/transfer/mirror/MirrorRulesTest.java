@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
@@ -39,7 +38,7 @@ class MirrorRulesTest {
 
     private static List<StoredCheckpoint> checkpoints(long... steps) {
         return LongStream.of(steps)
-                .mapToObj(step -> new StoredCheckpoint(step, step % 10 != 0, 1, 1, "m"))
+                .mapToObj(step -> new StoredCheckpoint(step, step % 10 != 0, 1, 1, "m", false))
                 .toList();
     }
 
@@ -72,20 +71,14 @@ class MirrorRulesTest {
     @Test
     void retentionKeepsPermanentCheckpointsThatTheFolderLacks() {
         assertThat(MirrorRetentionRule.checkpointsToKeep(
-                        checkpoints(10, 20, 30, 40, 45, 50, 51, 52),
-                        Map.of(10L, "m", 52L, "m"),
-                        step -> false,
-                        List.of(),
-                        2,
-                        30))
+                        checkpoints(10, 20, 30, 40, 45, 50, 51, 52), Set.of(10L, 52L), 52, List.of(), 2, 30))
                 .extracting(StoredCheckpoint::step)
                 .containsExactly(10L, 30L, 40L, 50L, 51L, 52L);
     }
 
     @Test
     void shouldKeepChapterStartsAndInitialWeightsMissingFromAStandby() {
-        assertThat(MirrorRetentionRule.checkpointsToKeep(
-                        checkpoints(10, 20, 30), Map.of(30L, "m"), step -> false, List.of(10L), 1, 0))
+        assertThat(MirrorRetentionRule.checkpointsToKeep(checkpoints(10, 20, 30), Set.of(30L), 30, List.of(10L), 1, 0))
                 .extracting(StoredCheckpoint::step)
                 .containsExactly(10L, 30L);
 
@@ -100,16 +93,10 @@ class MirrorRulesTest {
     }
 
     @Test
-    void shouldDropCheckpointsSupersededByANewChapter() {
-        assertThat(MirrorRetentionRule.checkpointsToKeep(
-                        checkpoints(10, 20, 30, 40),
-                        Map.of(20L, "other", 30L, "m"),
-                        step -> step > 10,
-                        List.of(10L, 40L),
-                        5,
-                        10))
+    void unverifiedCheckpointsDisplaceNoOthers() {
+        assertThat(MirrorRetentionRule.checkpointsToKeep(checkpoints(10, 20, 30, 40), Set.of(), 20, List.of(), 1, 0))
                 .extracting(StoredCheckpoint::step)
-                .containsExactly(10L, 30L);
+                .containsExactly(20L, 30L, 40L);
     }
 
     @ParameterizedTest
@@ -136,7 +123,7 @@ class MirrorRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "null", "[]", "{\"format\":1", "{\"format\":1}", "{\"format\":2}"})
+    @ValueSource(strings = {"", "null", "[]", "{\"format\":1", "{\"format\":1}", "{\"format\":2}", "{\"format\":3}"})
     void aDamagedIndexIsRefused(String json) {
         assertThatThrownBy(() -> parse(json)).isInstanceOf(IOException.class).hasMessageContaining("is damaged");
     }

@@ -218,13 +218,13 @@ class MirrorStorageTest {
     }
 
     @Test
-    void shouldDropSupersededCheckpointsWhenAnOlderCopyBeginsAChapter() throws IOException {
+    void shouldSetAsideSupersededCheckpointsWhenAnOlderCopyBeginsAChapter() throws IOException {
         byte[] ledgerAtStep100 = Files.readAllBytes(run.resolve("ledger.jsonl"));
         save(run, 200);
         syncMirror(run);
         Disk.delete(checkpoint(run, 200));
         Files.write(run.resolve("ledger.jsonl"), ledgerAtStep100);
-        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
+        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100,\"fingerprint\":null}\n");
         save(run, 110);
 
         assertThat(syncMirror(run)).isEqualTo(110);
@@ -251,11 +251,11 @@ class MirrorStorageTest {
     }
 
     @Test
-    void shouldDropSupersededCheckpointsAndRestoreTheChapterStart() throws IOException {
+    void shouldSetAsideSupersededCheckpointsAndRestoreTheChapterStart() throws IOException {
         save(run, 200);
         syncMirror(run);
         Disk.delete(checkpoint(run, 200));
-        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100}\n");
+        append(run, "ledger.jsonl", "{\"chapter\":2,\"after_step\":100,\"fingerprint\":null}\n");
         save(run, 110);
         beforeUpload("ledger.jsonl", () -> Disk.delete(checkpoint(run, 110)));
 
@@ -309,6 +309,16 @@ class MirrorStorageTest {
     }
 
     @Test
+    void theProbeOfALargeModelMakesAMultipartUploadAndLeavesNothing() throws IOException {
+        new MirrorProbe(mirror(run), Long.MAX_VALUE).run(proxy.settings());
+
+        assertThat(proxy.requests())
+                .filteredOn(request -> request.method().equals("POST"))
+                .hasSize(2);
+        assertThat(objects("")).isEmpty();
+    }
+
+    @Test
     void aLinkIsNotFollowed() throws IOException {
         Files.createSymbolicLink(run.resolve("tokenizer"), run.resolve("node"));
 
@@ -352,6 +362,7 @@ class MirrorStorageTest {
             @Override
             public void sendPartialResult(Object part) {}
         };
+        MirrorProbe probe = new MirrorProbe(mirror(job), 0);
         String sameRecipe = recipeWithUpload("/new", "b", "c");
         InputCheck accessCheck = new AccessControl(
                         AccessSettings.from(ConfigFactory.load(), dir.resolve("node"), dir.resolve("jobs")),
@@ -359,15 +370,16 @@ class MirrorStorageTest {
                         ChildTasks.IN_PROCESS)
                 .restoreCheck(job, new JobInputs(List.of(), List.of(), List.of(), List.of()));
 
-        assertThatThrownBy(() -> new RestoreRun(mirror(job), recipeWithUpload("/new", "b", "d"), null)
+        assertThatThrownBy(() -> new RestoreRun(mirror(job), recipeWithUpload("/new", "b", "d"), null, probe)
                         .run(proxy.settings(), silent))
                 .hasMessageContainingAll("another recipe", "data.train");
-        assertThatThrownBy(() -> new RestoreRun(mirror(job), sameRecipe, accessCheck).run(proxy.settings(), silent))
+        assertThatThrownBy(
+                        () -> new RestoreRun(mirror(job), sameRecipe, accessCheck, probe).run(proxy.settings(), silent))
                 .hasMessageContainingAll(
                         "checkpoint.mirror", dir.resolve("private").toString());
         assertThat(job.resolve("examples")).doesNotExist();
 
-        new RestoreRun(mirror(job), sameRecipe, null).run(proxy.settings(), silent);
+        new RestoreRun(mirror(job), sameRecipe, null, probe).run(proxy.settings(), silent);
         assertThat(job.resolve(RunFolder.RECIPE)).content().endsWith(sameRecipe);
     }
 }
