@@ -48,6 +48,9 @@ class FinetuneOptionsSystemTest {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final long ENDLESS = 1_000_000;
 
+    /** Differs from the name of a local run's node, which lives in the same process. */
+    private static final String NODE = "shared";
+
     @TempDir
     static Path clusterFolder;
 
@@ -110,14 +113,19 @@ class FinetuneOptionsSystemTest {
     })
     void shouldTrainOnACluster(SampleData data, String method, boolean resume, boolean validation) throws Exception {
         if (node == null) {
-            node = LocalNode.start(new LocalNode.Options(clusterFolder.resolve("node"), 1, 1, 0, Map.of()));
+            node = LocalNode.start(
+                    new LocalNode.Options(clusterFolder.resolve("node"), 1, 1, 0, Map.of("steel.node.name", NODE)));
         }
-        // A submitter has to upload its files. Only an administrator may name any reward program.
+        // Only an administrator may name any reward program. The other roles have to upload their files.
         Path token = data.kind == RunKind.GRPO
                 ? node.tokenFile()
                 : Files.writeString(
                         folder.resolve("token"),
-                        admin("token", "create", "--role=submitter", "--name=user" + data.ordinal()));
+                        admin(
+                                "token",
+                                "create",
+                                resume ? "--role=operator" : "--role=submitter",
+                                "--name=user" + data.ordinal()));
         prepare(data, method, validation);
         command.addAll(List.of("--cluster", node.url(), "--token-file", token));
 
@@ -183,14 +191,14 @@ class FinetuneOptionsSystemTest {
 
     /** The node is drained meanwhile, so the job cannot finish before it is stopped. */
     private String submitStopAndResume() {
-        admin("drain", "node-1");
+        admin("drain", NODE);
         String id;
         try {
             id = ok(command).out().strip();
             admin("stop", id);
             await().atMost(PATIENCE).until(() -> job(id).path("state").asText().equals("stopped"));
         } finally {
-            admin("drain", "--undo", "node-1");
+            admin("drain", "--undo", NODE);
         }
         assertThat(ok(with("--resume")).out()).isEqualToIgnoringNewLines(id);
         return id;
