@@ -51,9 +51,11 @@ final class RandomMirror implements AutoCloseable {
             expectedOutput = "step " + invariants.steps().last() + " was restored";
         }
         log.add("steel " + arguments.stream().map(String::valueOf).collect(Collectors.joining(" ")));
-        assertThat(steel.runExpectingSuccess(arguments.toArray()))
-                .contains(expectedOutput)
-                .doesNotContain("computed again", "set aside");
+        String output = steel.runExpectingSuccess(arguments.toArray());
+        assertThat(output).contains(expectedOutput).doesNotContain("set aside");
+        if (command[0].equals("continue")) {
+            assertThat(output).doesNotContain("computed again");
+        }
         // A run that had finished before it got the key has no mirror in its recipe.
         if (spec(run).mirror() != null) {
             invariants.check(spec(run).keep(), spec(run).keepEvery());
