@@ -285,4 +285,20 @@ class ClusterCommandsTest {
         assertThat(refused.err()).contains("春天.yaml:3: data.train[0].path: there is no /数据");
         assertThat(refused.out()).isEmpty();
     }
+
+    @Test
+    void shouldChangeAJobsPriority() throws Exception {
+        String job = steel("submit", recipe).out().strip();
+
+        for (int priority : new int[] {5, -3}) {
+            CliRun changed = steel("priority", job, priority);
+
+            assertThat(changed.exitCode()).as(changed.err()).isZero();
+            assertThat(Steel.JSON
+                            .readTree(steel("job", job, "--json").out())
+                            .path("priority")
+                            .asInt())
+                    .isEqualTo(priority);
+        }
+    }
 }

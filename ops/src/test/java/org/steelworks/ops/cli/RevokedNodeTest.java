@@ -134,4 +134,24 @@ class RevokedNodeTest {
                     .untilAsserted(() -> assertThat(peers.members()).containsOnlyKeys("node-1", "filed"));
         }
     }
+
+    @Test
+    void shouldEnrolWithAnInvitationUntilItIsRevoked() throws Exception {
+        JoinBundle controlBundle =
+                JoinBundle.read(Path.of(runCertCommand("init", "--host", "127.0.0.1", "--port", FreePort.find())));
+        NodeSettings settings = settings(controlBundle, "");
+        Node control = start(settings).join();
+        try (RegistryService registry = RegistryService.start(
+                controlBundle, dir.resolve("node-1"), settings.jobs().database())) {
+            registry.serve("", control::system);
+            Path file = dir.resolve("workers.invite");
+            runCertCommand("invite", "--uses", 8, "--expires", "12h", "--roles", "data", "--out", file);
+            Invitation invitation = Invitation.read(file).orElseThrow();
+            assertThat(enrol(invitation, "early").roles()).containsExactly("data");
+
+            runCertCommand("revoke", "--invitation", file);
+
+            assertThatThrownBy(() -> enrol(invitation, "late")).hasMessageContaining("revoked");
+        }
+    }
 }

@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,5 +112,24 @@ class CertCommandTest {
         assertThat(cert("init", "--host", "10.0.0.1").exitCode()).isZero();
         assertThat(cert("node", "gpu-2", "--host", host).err()).contains(host, reason);
         assertThat(dir.resolve("certificates/gpu-2.join")).doesNotExist();
+    }
+
+    @Test
+    void shouldReadTheDatabasePasswordFromAFile() throws Exception {
+        Path file = Files.writeString(dir.resolve("password"), "p@ss/word\n");
+
+        CliRun result = cert(
+                "init",
+                "--host",
+                "127.0.0.1",
+                "--database",
+                "postgresql://steel@127.0.0.1/steel",
+                "--database-password-file",
+                file,
+                "--jobs-dir",
+                dir.resolve("jobs"));
+
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(bundle("node-1").jobs().password()).isEqualTo("p@ss/word");
     }
 }
