@@ -360,4 +360,26 @@ class RecipeCommandsTest {
         }
         assertThat(CliRun.of("doctor").out()).contains("libtorch");
     }
+
+    @Test
+    void planCountsEveryCheckpointThatALongRunKeeps() throws IOException {
+        Path example = TinyModel.home().resolve("docs/examples/steel-pretrain.yaml");
+        String data = "data.train=[{path: " + folder.resolve("shards") + "}]";
+
+        JsonNode plan = Steel.json("plan", example, "--set", data, "--gpu-memory", 80, "--json");
+
+        assertThat(plan.path("checkpoints_bytes").asLong()
+                        / plan.path("checkpoint_bytes").asLong())
+                .as("keep_every, keep, timed ones, the one being written, and the shard check's")
+                .isEqualTo(54 + 3 + 3 + 1 + 2);
+    }
+
+    @Test
+    void validateNamesAnInclusiveUpperLimit() {
+        Path example = TinyModel.home().resolve("docs/examples/steel-grpo-gsm8k.yaml");
+
+        CliRun run = CliRun.of("config", "validate", example, "--set", "grpo.top_p=1.5");
+
+        assertThat(run.err()).contains("a number above 0.0 and at most 1.0");
+    }
 }

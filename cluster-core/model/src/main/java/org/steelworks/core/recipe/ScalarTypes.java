@@ -106,6 +106,9 @@ final class ScalarTypes {
         @Override
         public String describeAllowed() {
             String low = minExclusive ? "above " + min : "of at least " + min;
+            if (exclusiveMax == Math.nextUp(1.0)) {
+                return "a number " + low + " and at most 1.0";
+            }
             return "a number " + low + (exclusiveMax == Double.POSITIVE_INFINITY ? "" : " and below " + exclusiveMax);
         }
 

@@ -102,7 +102,12 @@ final class TrainingKeys {
                 builtIn(0L),
                 FINE_TUNING,
                 "Optimizer steps; 0: as many as train.epochs takes.");
-        key("train.epochs", NOT_NEGATIVE, builtIn(0.0), FINE_TUNING, "Number of epochs, if train.steps is not given.");
+        key(
+                "train.epochs",
+                NOT_NEGATIVE,
+                builtIn(0.0),
+                FINE_TUNING,
+                "Number of epochs, if train.steps is not given; 0: three epochs.");
         key(
                 "train.global_batch",
                 COUNT,

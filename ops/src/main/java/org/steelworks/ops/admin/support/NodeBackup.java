@@ -125,7 +125,7 @@ public final class NodeBackup {
         if (!Files.isRegularFile(journal)) {
             throw new IOException(
                     "there is no " + JOURNAL + " in " + node
-                            + ": name the folder of a node, such as steel/node; jobs of a cluster with PostgreSQL are saved by pg_dump");
+                            + ": name the folder of a node, such as steel-cluster/node; jobs of a cluster with PostgreSQL are saved by pg_dump");
         }
         return journal;
     }

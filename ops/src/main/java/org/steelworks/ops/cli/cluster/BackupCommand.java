@@ -25,7 +25,7 @@ public final class BackupCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(index = "0", paramLabel = "NODE", description = "The node's folder, such as steel/node.")
+    @Parameters(index = "0", paramLabel = "NODE", description = "The node's folder, such as steel-cluster/node.")
     private Path node;
 
     @Option(names = "--out", paramLabel = "FILE", required = true, description = "The file to write.")

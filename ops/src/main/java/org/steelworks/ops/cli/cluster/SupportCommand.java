@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         footer = {
             "",
-            "  steel support steel/node      # a node's folder: its logs and the records of its jobs",
-            "  steel support runs/mine       # a run folder",
+            "  steel support steel-cluster/node   # a node's folder: its logs and the records of its jobs",
+            "  steel support runs/mine            # a run folder",
             "",
             "The bundle is a zip of text files. Review it before you share it."
         })

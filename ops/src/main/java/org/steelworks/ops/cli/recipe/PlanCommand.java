@@ -32,6 +32,7 @@ import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.node.wiring.RecipeFiles;
 import org.steelworks.ops.platform.machine.MachineFacts;
 import org.steelworks.ops.run.data.SourceEpochs;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
@@ -315,7 +316,11 @@ public final class PlanCommand implements Callable<Integer> {
         double minutes = throughput == null ? Double.POSITIVE_INFINITY : throughput.totalSeconds() / 60;
         long keepEvery = run.checkpoint().keepEvery();
         long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
-        return permanent + run.checkpoint().keep() + 1L + run.checkpoint().maxTimedCheckpoints(minutes);
+        return permanent
+                + run.checkpoint().keep()
+                + 1L
+                + run.checkpoint().maxTimedCheckpoints(minutes)
+                + ShardIntegrityTracker.maxFallbackCheckpoints(minutes);
     }
 
     private static Map<String, Long> hostMemory(MemoryPlan memory, boolean lora) {

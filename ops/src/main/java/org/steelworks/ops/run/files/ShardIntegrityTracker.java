@@ -177,6 +177,11 @@ public final class ShardIntegrityTracker {
         return Files.exists(dir.resolve(FILE)) ? ShardChecks.read(dir.resolve(FILE)) : new ShardChecks();
     }
 
+    /** How many checkpoints a run of this duration keeps for a rollback: at most the current fallback and the next. */
+    public static long maxFallbackCheckpoints(double runMinutes) {
+        return (long) Math.min(2, runMinutes * 60_000 / FALLBACK_INTERVAL_MS);
+    }
+
     /** Whether retention must keep the checkpoint of a step. Thread-safe. */
     boolean protects(long step) {
         return rollbackPending || (reached < setup.steps() && fallbacks.contains(step));
