@@ -17,7 +17,7 @@ import java.util.List;
  * @param lastStep the step after which the run ends or stops
  * @param snapshotBase whether to checkpoint the starting state
  * @param skipStep the step whose non-finite update is skipped, or -1
- * @param recordedThrough the last step already written to the ledger and metrics
+ * @param recordedThrough the last step already passed to the ledger and metrics. On a full disk it is still queued
  * @param data the point in the run at which the training data last changed; state invalidated by that change is
  *     discarded. Absent in older journals
  * @param savesSince the oldest generation whose checkpoint parts are still valid; 0 in older journals, which means this

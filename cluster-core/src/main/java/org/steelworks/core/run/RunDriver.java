@@ -59,7 +59,6 @@ final class RunDriver implements CoordinatorPort {
 
     private GenerationPlan pendingPlan;
     private int pendingDataChanges;
-    private long submittedStep;
     private long durableStep;
     private long servedGeneration;
     private boolean stopRequested;
@@ -67,7 +66,6 @@ final class RunDriver implements CoordinatorPort {
     private boolean suspending;
     private long withoutWorkersSinceNs = -1;
     private Reason shardCorruption = Reason.NONE;
-    private Reason storageBlockedReason = Reason.NONE;
     private Reason reportedWaitReason = Reason.NONE;
     private RunUpdate result;
     private RunUpdate.Regrouped reportedMembership;
@@ -90,7 +88,6 @@ final class RunDriver implements CoordinatorPort {
         this.log = context.getLog();
         this.startNs = nowNs();
         this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, pendingJournalWrites::add);
-        this.submittedStep = history.lastRecordedStep();
         this.durableStep = history.lastRecordedStep();
         this.stateMachine =
                 new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
@@ -211,7 +208,7 @@ final class RunDriver implements CoordinatorPort {
             withoutWorkersSinceNs = now;
         }
         boolean lacksWorkers = withoutWorkersSinceNs >= 0 && now - withoutWorkersSinceNs >= WAITING_REPORT_DELAY_NS;
-        Reason reason = !storageBlockedReason.isEmpty() ? storageBlockedReason : stateMachine.blockedReason();
+        Reason reason =  stateMachine.blockedReason();
         if (reason.isEmpty() && lacksWorkers) {
             reason = slots.waitReason(requiredWorkers());
         }
@@ -338,7 +335,6 @@ final class RunDriver implements CoordinatorPort {
         chapters.onBegun(next, () -> {
             reportRollback(next.step());
             durableStep = next.step();
-            submittedStep = next.step();
             slots.clearRefusals();
             stateMachine.onChapter(next.step());
             publishEvent(RunNotice.of(
@@ -397,7 +393,8 @@ final class RunDriver implements CoordinatorPort {
 
     /** Records why storage cannot write steps at present. An empty reason means that it can again. */
     void onStorageBlocked(Reason reason) {
-        storageBlockedReason = reason;
+        stateMachine.onStorageBlocked(reason);
+journalWhenRecorded();
     }
 
     /** Applies a stored data change as soon as possible. */
@@ -541,14 +538,11 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /**
-     * Journals the plan only after the steps that it declares as recorded are on disk. Otherwise a restarted
-     * coordinator would leave a gap in the ledger.
-     */
+    /** Journals the plan as soon as {@link CoordinatorMachine#mayJournal} allows it. */
     @Override
     public void journal(GenerationPlan plan) {
         pendingPlan = plan;
-        if (durableStep < submittedStep) {
+        if (!stateMachine.mayJournal(plan)) {
             ports.flush();
         }
         journalWhenRecorded();
@@ -557,7 +551,7 @@ final class RunDriver implements CoordinatorPort {
     private void journalWhenRecorded() {
         if (pendingPlan == null
                 || pendingDataChanges > 0
-                || durableStep < Math.min(submittedStep, pendingPlan.recordedThrough())) {
+                || !stateMachine.mayJournal(pendingPlan)) {
             return;
         }
         GenerationPlan plan = pendingPlan;
@@ -596,8 +590,6 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void record(List<StableStep> stableSteps) {
-        submittedStep =
-                Math.max(submittedStep, stableSteps.get(stableSteps.size() - 1).step());
         context.pipeToSelf(
                 ports.record(stableSteps.stream().map(dataStalls::record).toList()),
                 (outcome, failure) -> failure == null

@@ -48,6 +48,9 @@ public final class StepMachine {
     /** Time between heartbeats. */
     public static final long HEARTBEAT_NS = 250_000_000L;
 
+/** A member with this many unrecorded steps pauses until the coordinator records some. */
+public static final int MAX_UNRECORDED_STEPS = 4096;
+
     private final Member self;
     private final LeafTree tree;
     private final StepSpec spec;
@@ -179,7 +182,6 @@ public final class StepMachine {
             port.cancelSnapshot();
         }
         context.stateFetcher().enterGeneration(newPlan, context.index(), heldBuckets()::get);
-        onRecorded(newPlan.recordedThrough());
         context.startAfter(progress.decidedStep());
         reports.onGenerationStarted();
         blocks.clear();
@@ -195,7 +197,7 @@ public final class StepMachine {
     }
 
     /**
-     * Handles the coordinator's request for a timed checkpoint at {@code step}. A late request is ignored, which the
+     * Handles the coordinator's request for a timed or retried checkpoint at {@code step}. A late request is ignored, which the
      * coordinator can see from the heartbeats.
      */
     public void onSave(long generation, long step) {

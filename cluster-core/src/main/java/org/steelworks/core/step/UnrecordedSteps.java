@@ -9,8 +9,7 @@ import org.steelworks.core.generation.StableStep;
 
 /** Steps that a member has decided and the coordinator has not recorded yet, in order. */
 final class UnrecordedSteps {
-    /** The maximum number of unrecorded steps. At the limit, the member pauses until the coordinator records some. */
-    static final int MAX_STEPS = 4096;
+    
 
     private final Deque<StableStep> steps = new ArrayDeque<>();
 
@@ -23,7 +22,7 @@ final class UnrecordedSteps {
     }
 
     boolean isFull() {
-        return steps.size() >= MAX_STEPS;
+        return steps.size() >= StepMachine.MAX_UNRECORDED_STEPS;
     }
 
     /** Returns the newest unrecorded step, or -1. */

@@ -682,7 +682,26 @@ class RunCoordinatorActorTest {
     }
 
     @Test
-    void shouldClaimOnlyTheGrantedWorkersAndRescale() {
+    void shouldReplaceALostWorkerWhileTheLedgerCannotBeWritten() {
+launch(2, 1);
+worker(FINGERPRINT);
+worker(FINGERPRINT);
+awaitRunning(1);
+synchronized (disk) { disk.deferWrites = true; }
+advance(4);
+await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.deferredWrites.size() == 1));
+workers.get(1).die();
+await().atMost(DEADLINE).until(() -> status().phase() == CoordinatorMachine.Phase.JOURNALING);
+
+synchronized (disk) { disk.host.onStorageBlocked(Reason.plain("No space left on device")); }
+
+await().atMost(DEADLINE).until(() -> status().members().contains(new Member(workers.get(1).id(), 2)));
+assertThat(withDiskLock(() -> disk.generations.get(1).base().step())).isEqualTo(4);
+assertThat(withDiskLock(disk.ledger::size)).isZero();
+}
+
+@Test
+void shouldClaimOnlyTheGrantedWorkersAndRescale() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);

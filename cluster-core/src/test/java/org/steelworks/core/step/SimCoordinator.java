@@ -49,7 +49,10 @@ final class SimCoordinator implements CoordinatorPort {
 
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
-    private long pausedUntilNs;
+    /** The ledger writes that wait for disk space. They are lost with the process. */
+private final Deque<List<StableStep>> queuedRecords = new ArrayDeque<>();
+
+private long pausedUntilNs;
     private boolean stopJournalled;
     private boolean suspended;
     /** The time at which a running generation was suspended for node shutdown, or -1. */
@@ -175,9 +178,13 @@ final class SimCoordinator implements CoordinatorPort {
             return;
         }
         world.trace(() -> "coordinator killed");
+if (!queuedRecords.isEmpty() && world.journal != null && !world.anyWorkerHasAllDecisions) {
+world.maxStepAtFileLoss = Math.max(world.maxStepAtFileLoss, world.journal.recordedThrough());
+}
         machine = null;
         incarnation++;
         partContents.clear();
+queuedRecords.clear();
         save = null;
         queuedInputs.clear();
         pendingDataWrites = 0;
@@ -227,7 +234,8 @@ final class SimCoordinator implements CoordinatorPort {
             if (machine == null || incarnation != expectedIncarnation) {
                 return;
             }
-            world.beginChapter(hardwareVersion);
+            queuedRecords.clear();
+world.beginChapter(hardwareVersion);
             world.schedule(world.random.nextInt(30) * MS, () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
                     runWhenUnpaused(() -> {
@@ -332,7 +340,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     private void publishWhenDurable() {
         PendingSave pendingSave = save;
-        if (world.ledger.size() < pendingSave.step) {
+        if (world.diskFull) { failSave("no space left"); } else if (world.ledger.size() < pendingSave.step) {
             scheduleForSave(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
             failSave("no space left");
@@ -443,7 +451,7 @@ final class SimCoordinator implements CoordinatorPort {
         world.schedule(1 + world.random.nextInt(20) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
                 world.commitDataChanges(changePoint);
-                pendingDataWrites--;
+pendingDataWrites--;
             }
         });
     }
@@ -451,8 +459,8 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void journal(GenerationPlan plan) {
         long expectedIncarnation = incarnation;
-        if (pendingDataWrites > 0 || world.now() < world.journalDownUntilNs) {
-            world.schedule(MS, () -> {
+        if (pendingDataWrites > 0 || world.now() < world.journalDownUntilNs || (!queuedRecords.isEmpty() && !machine.mayJournal(plan))) {
+world.schedule(world.tickNs(MS), () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
                     journal(plan);
                 }
@@ -546,6 +554,21 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void record(List<StableStep> steps) {
+if (world.diskFull) {
+queuedRecords.add(steps);
+machine.onStorageBlocked(Reason.plain("no space left"));
+} else { write(steps); }
+}
+
+void onSpaceFreed() {
+while (!queuedRecords.isEmpty()) { write(queuedRecords.poll()); }
+if (machine != null) { machine.onStorageBlocked(Reason.NONE); }
+}
+
+/** Returns the last stable step, whether or not it is on disk. */
+long lastAcceptedStep() { return machine == null ? -1 : machine.lastAcceptedStep(); }
+
+private void write(List<StableStep> steps) {
         for (StableStep step : steps) {
             Decision decision = step.decision();
             world.check(
@@ -638,6 +661,7 @@ final class SimCoordinator implements CoordinatorPort {
                 && !world.skipNonFinite
                 && reason.english().contains("not finite");
         if (expectedFailure) {
+onSpaceFreed();
             long before = world.reference.nonFiniteStep - 1;
             world.check(
                     world.ledger.size() == before || world.ledger.size() == before - 1,

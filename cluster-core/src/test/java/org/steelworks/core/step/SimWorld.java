@@ -1,5 +1,6 @@
 package org.steelworks.core.step;
 
+import java.util.function.BooleanSupplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -76,7 +77,12 @@ final class SimWorld {
     /** The journal database is unavailable until this time. */
     long journalDownUntilNs;
 
-    boolean ended;
+    /** Whether the ledger and checkpoints cannot be written. */
+boolean diskFull;
+/** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
+boolean anyWorkerHasAllDecisions;
+
+boolean ended;
     /** Whether some worker's state contains a flipped bit or was derived from one. */
     boolean corrupted;
     /** The number of injected bit flips. */
@@ -283,13 +289,29 @@ final class SimWorld {
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
                 schedule(randomDelay(5000), () -> {
                     countFault("feed moved");
-                    coordinator.feedMoved();
-                });
-            }
-        }
+                    coordinator.feedMoved(); }); } }
+if (random.nextInt(4) == 0) {
+schedule(randomDelay(4000), () -> {
+countFault("disk full");
+diskFull = true;
+schedule(randomDelay(20_000), this::freeSpace);
+});
+}
     }
 
-    /** Replaces every machine with one that has a different fingerprint. */
+    void freeSpace() {
+diskFull = false;
+coordinator.onSpaceFreed();
+}
+
+/** Runs the action once, as soon as the condition holds. */
+void when(BooleanSupplier condition, Runnable action) {
+schedule(tickNs(5 * MS), () -> {
+if (condition.getAsBoolean()) { action.run(); } else { when(condition, action); }
+});
+}
+
+/** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
         if (!ended) {
             countFault("machines replaced");

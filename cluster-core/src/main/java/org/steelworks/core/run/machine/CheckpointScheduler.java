@@ -94,10 +94,11 @@ public final class CheckpointScheduler {
         timer.onStepsDecided(count);
     }
 
-    /** Chooses the step of a timed checkpoint if one is due. Returns the step to request from the members, or -1. */
-    long nextTimedSaveStep(long decidedStep, long nowNs) {
+    /** Chooses the step of a timed or retried checkpoint if one is due. Returns the step to request, or -1. */
+    long stepToRequest(long decidedStep, long nowNs) {
         timer.tick(nowNs);
-        if (timer.targetStep() < 0 && timer.isDue(nowNs) && !retry.needsSave()) {
+        boolean due = retry.isDue(nowNs) || (timer.isDue(nowNs) && !retry.needsSave());
+if (timer.targetStep() < 0 && due) {
             timer.chooseTargetStep(decidedStep);
         }
         return timer.targetStep() > decidedStep && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
@@ -118,11 +119,12 @@ public final class CheckpointScheduler {
     }
 
     /**
-     * Returns whether a save counts as triggered by the timer. An unscheduled save of a generation's starting step
-     * counts only if the timer is also due.
+     * Returns whether a save counts as triggered by the timer. A retry, or an unscheduled save of a generation's
+     * starting step, counts only if the timer is also due.
      */
     private boolean isTimed(long step, long nowNs) {
-        return !isScheduled(step) && (step != plan.base().step() || timer.isDue(nowNs));
+        boolean hasOtherCause = step == plan.base().step() || retry.hasFailed();
+return !isScheduled(step) && (!hasOtherCause || timer.isDue(nowNs));
     }
 
     private boolean isScheduled(long step) {
@@ -137,8 +139,9 @@ public final class CheckpointScheduler {
             if (expected.contains(step) && (step != timer.targetStep() || isScheduled(step))) {
                 onFailed(step, ReasonCode.PART_MISSING.of(member.worker()), nowNs);
             } else {
-                // The member received the timed save request too late, or reported its part to an earlier coordinator.
+                // The member received the save request too late, or reported its part to an earlier coordinator.
                 retry.onAbandoned(step);
+timer.onMissed(step);
                 abandonSave(step, nowNs);
             }
         }
@@ -181,7 +184,7 @@ public final class CheckpointScheduler {
         return plan == null ? 0 : plan.generation().number();
     }
 
-    /** Returns whether the backoff after a failed save has elapsed. Retrying requires a new generation. */
+    /** Returns whether the backoff after a failed save has elapsed. */
     boolean isRetryDue(long nowNs) {
         return retry.isDue(nowNs);
     }

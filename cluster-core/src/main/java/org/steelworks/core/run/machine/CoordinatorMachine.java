@@ -359,10 +359,11 @@ public final class CoordinatorMachine {
     }
 
     /**
-     * Returns a user-facing reason why saves are failing or which workers the run is waiting for. Empty if neither
+     * Returns a user-facing reason why writes are failing or which workers the run is waiting for. Empty if neither
      * applies.
      */
     public Reason blockedReason() {
+if (!history.writeError().isEmpty()) { return history.writeError(); }
         return workers.awaitsHolders() ? workers.holderWaitReason() : stopIntent.saveFailureReason();
     }
 
@@ -452,7 +453,19 @@ public final class CoordinatorMachine {
         planner.form(base, reason);
     }
 
-    /** Sends out the pending plan once it is durable. */
+    /**
+ * Whether a plan may be journalled now. It normally waits until the steps before it are on disk, because its members
+ * may not have all their decisions. While the ledger cannot be written, training continues instead. A restarted
+ * coordinator then collects the decisions from the members, or computes the steps again.
+ */
+public boolean mayJournal(GenerationPlan plan) {
+return history.isFlushedThrough(plan.recordedThrough()) || (!history.writeError().isEmpty() && !history.isWaitingForDisk());
+}
+
+/** Records why the ledger cannot be written. An empty reason means that it can again. */
+public void onStorageBlocked(Reason reason) { history.setWriteError(reason); }
+
+/** Sends out the pending plan once it is durable. */
     public void onJournaled(long generation, long nowNs) {
         if (!generations.onJournaled(generation) || phase != Phase.JOURNALING) {
             return;
@@ -500,6 +513,8 @@ public final class CoordinatorMachine {
 
     private void onReady(Member member, long nowNs) {
         generations.onReady(member);
+// A member that missed the last acknowledgement may have no room for another step.
+port.acknowledge(member, history.acknowledgedStep());
         if (phase == Phase.FORMING && generations.notReady().isEmpty()) {
             progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
@@ -711,9 +726,8 @@ public final class CoordinatorMachine {
 
     private void tickRunning(long nowNs) {
         boolean finished = lastStepReports.isFinishedBy(generations.size());
-        if (saves.isRetryDue(nowNs)
-                && (!lastStepReports.hasAnyReport()
-                        || (finished && history.lastCheckpointStep() < plan().lastStep()))) {
+        // After the last step there is no later one to save, so only a new generation can repeat the save.
+if (finished && saves.isRetryDue(nowNs) && history.lastCheckpointStep() < plan().lastStep()) {
             changeGeneration(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
@@ -721,17 +735,18 @@ public final class CoordinatorMachine {
         if (!(finished && saves.isPublishing()) && replaceDeadOrHung(nowNs)) {
             return;
         }
-        Optional<Reason> timeoutReason = progressWatch.checkStep(finished, nowNs);
+        if (history.isWaitingForDisk()) { progressWatch.onWaitingForDisk(nowNs); }
+Optional<Reason> timeoutReason = progressWatch.checkStep(finished, nowNs);
         if (timeoutReason.isPresent()) {
             changeGenerationAfterTimeout(timeoutReason.get(), nowNs);
         } else {
             progressWatch.reportLongWork(nowNs);
-            requestTimedSave(nowNs);
+            requestSave(nowNs);
         }
     }
 
-    private void requestTimedSave(long nowNs) {
-        long step = saves.nextTimedSaveStep(progressWatch.lastDecidedStep(), nowNs);
+    private void requestSave(long nowNs) {
+        long step = saves.stepToRequest(progressWatch.lastDecidedStep(), nowNs);
         if (step >= 0 && tryStartResend(nowNs)) {
             generations.members().forEach(member -> port.save(member, generationNumber(), step));
         }

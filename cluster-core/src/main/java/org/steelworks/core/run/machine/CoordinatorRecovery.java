@@ -58,8 +58,7 @@ public final class CoordinatorRecovery {
     public void recover(GenerationPlan journalled, boolean stopWasRequested, boolean feedMoved) {
         data.feedMoved(feedMoved);
         generations.recover(journalled);
-        // A plan is journalled only after its starting step is in the ledger, so ledger files with fewer steps are
-        // stale copies.
+        // The ledger may end before the plan's starting step, if it is a stale copy or its disk was full.
         history.recover();
         saves.onGeneration(journalled);
         watch.recover(Math.max(journalled.base().step(), history.lastAcceptedStep()));

@@ -132,7 +132,10 @@ final class Membership {
 
     /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
     void expel(Member member, Reason reason) {
-        boolean keepsState = pendingRollback == null && !liveness.allResponsive(List.of(member));
+        expel(member, reason, pendingRollback == null && !liveness.allResponsive(List.of(member)));
+}
+
+private void expel(Member member, Reason reason, boolean keepsState) {
         remove(member);
         stopRound.remove(member);
         notices.emitForMember(Type.EXPELLED, member, reason);
@@ -169,12 +172,15 @@ final class Membership {
         }
     }
 
-    /** Expels workers that have not answered Stop in time, and returns whether there were any. */
+    /**
+ * Expels workers that have not answered Stop in time, and returns whether there were any. The thread that answers also
+ * sends the heartbeats, so a worker that is still heard has not received Stop. It keeps its process and its state.
+ */
     boolean expelSilent(long waitedNs) {
         List<Member> silent = stopRound.pendingMembers().stream()
                 .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs())
                 .toList();
-        silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000)));
+        silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000), true));
         return !silent.isEmpty();
     }
 

@@ -187,7 +187,13 @@ final class ProgressWatch {
         nextWorkReportNs = nowNs + REPORT_WORK_NS;
     }
 
-    void reportLongWork(long nowNs) {
+    /** Excuses members that pause until their steps are recorded. They are neither stalled nor working. */
+void onWaitingForDisk(long nowNs) {
+stallDetector.resetIdleTimers();
+nextWorkReportNs = nowNs + REPORT_WORK_NS;
+}
+
+void reportLongWork(long nowNs) {
         if (nowNs < nextWorkReportNs) {
             return;
         }

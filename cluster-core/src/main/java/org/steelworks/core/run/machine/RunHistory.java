@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.step.StepMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,12 @@ final class RunHistory {
     private long lastAcceptedStep = -1;
     private long highestAccepted;
     private long lastRecordedStep;
+/** The highest step of this chapter that was passed to the ledger. */
+private long submittedStep;
+/** The step through which members may discard their decisions. It falls back when steps are replayed. */
+private long acknowledgedStep;
+
+private Reason writeError = Reason.NONE;
     private long lastCheckpointStep;
 
     /**
@@ -25,6 +32,8 @@ final class RunHistory {
         this.lastRecordedStep = lastRecordedStep;
         this.lastCheckpointStep = lastCheckpointStep;
         this.highestAccepted = lastRecordedStep;
+this.submittedStep = lastRecordedStep;
+this.acknowledgedStep = lastRecordedStep;
     }
 
     /** Last step whose decision was handed to ledger and metrics; -1 before the first generation. */
@@ -53,7 +62,25 @@ final class RunHistory {
 
     void onRecorded(long step) {
         lastRecordedStep = Math.max(lastRecordedStep, step);
-    }
+acknowledgedStep = Math.max(acknowledgedStep, Math.min(step, lastAcceptedStep));
+}
+
+long acknowledgedStep() { return acknowledgedStep; }
+
+/** Why the ledger cannot be written, or an empty reason. */
+Reason writeError() { return writeError; }
+
+void setWriteError(Reason reason) { writeError = reason; }
+
+/** Whether members hold as many unrecorded decisions as they can, counting the one that is not stable yet. */
+boolean isWaitingForDisk() {
+return !writeError.isEmpty() && lastAcceptedStep + 1 - acknowledgedStep >= StepMachine.MAX_UNRECORDED_STEPS;
+}
+
+/** Whether every step through {@code step} that was passed to the ledger is on disk. */
+boolean isFlushedThrough(long step) {
+return lastRecordedStep >= Math.min(submittedStep, step);
+}
 
     void onPublished(long step) {
         lastCheckpointStep = Math.max(lastCheckpointStep, step);
@@ -66,11 +93,14 @@ final class RunHistory {
 
     /** Resumes after {@code step}, even if later steps were decided before. */
     void resumeFrom(long step) {
+acknowledgedStep = Math.min(acknowledgedStep, step);
         lastAcceptedStep = step;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
     void truncateAfter(long step) {
+submittedStep = step;
+acknowledgedStep = step;
         lastAcceptedStep = step;
         lastRecordedStep = step;
         lastCheckpointStep = step;
@@ -117,6 +147,7 @@ final class RunHistory {
 
     private List<StableStep> updateHighestAccepted(List<StableStep> newSteps) {
         if (!newSteps.isEmpty()) {
+submittedStep = Math.max(submittedStep, lastAcceptedStep);
             highestAccepted = Math.max(highestAccepted, lastAcceptedStep);
         }
         return newSteps;

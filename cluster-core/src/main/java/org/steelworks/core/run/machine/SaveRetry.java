@@ -9,7 +9,7 @@ import org.steelworks.core.reason.ReasonCode;
 /**
  * Tracks checkpoints in flight, schedules retries of failed ones and provides the failure message. A save interrupted
  * by a new generation is not a failure, because that generation starts with its own save. During training each retry
- * costs a generation change, so the backoff limit is higher than at the last step, when the run is otherwise idle.
+ * competes with the steps, so the backoff limit is higher than at the last step, when the run is otherwise idle.
  */
 final class SaveRetry {
     /** The backoff after the first failure. It doubles with each consecutive failure. */
@@ -33,7 +33,6 @@ final class SaveRetry {
     void onStarted(long saveStep) {
         if (consecutiveFailures == 0 || saveStep > failedStep) {
             inFlight.add(saveStep);
-            retryAtNs = -1;
         }
     }
 
@@ -44,14 +43,14 @@ final class SaveRetry {
      */
     void onGeneration(long baseStep) {
         inFlight.clear();
-        retryAtNs = -1;
         if (baseStep >= 0) {
+retryAtNs = -1;
             inFlight.add(baseStep);
         }
     }
 
     /**
-     * Records a failed save. No retry is scheduled while an older save is still in flight.
+     * Records a failed save. No retry is due while another save is still in flight.
      *
      * @param isLastStep whether this is the run's last step
      */
@@ -62,9 +61,7 @@ final class SaveRetry {
         lastFailure = reason;
         failedAtLastStep = isLastStep;
         long maxBackoffNs = isLastStep ? MAX_BACKOFF_AT_END_NS : MAX_BACKOFF_NS;
-        retryAtNs = inFlight.isEmpty()
-                ? nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(consecutiveFailures - 1, 20))
-                : -1;
+        retryAtNs = nowNs + Math.min(maxBackoffNs, INITIAL_BACKOFF_NS << Math.min(consecutiveFailures - 1, 20));
     }
 
     /**
@@ -97,7 +94,7 @@ final class SaveRetry {
     }
 
     boolean isDue(long nowNs) {
-        return retryAtNs >= 0 && nowNs >= retryAtNs;
+        return inFlight.isEmpty() && retryAtNs >= 0 && nowNs >= retryAtNs;
     }
 
     /** Returns a user-facing reason why the latest save failed, or an empty reason if it did not. */

@@ -1,9 +1,9 @@
 package org.steelworks.core.run.machine;
 
 /**
- * Chooses the step of a timed checkpoint ({@code checkpoint.every_minutes}). Every member must receive the request
- * before it decides that step, so the step lies a few seconds ahead. If a member receives it too late, the next attempt
- * looks twice as far ahead.
+ * Chooses the step of a timed checkpoint ({@code checkpoint.every_minutes}) or of a retry. Every member must receive the
+ * request before it decides that step, so the step lies a few seconds ahead. If a member receives it too late, the next
+ * attempt looks twice as far ahead.
  */
 final class SaveTimer {
     /** The chosen step is at least this far ahead, at the recent step rate. */
@@ -60,11 +60,17 @@ final class SaveTimer {
         targetStep = -1;
     }
 
-    /** Handles an abandoned checkpoint. If it was the timed one, a new step will be chosen. */
+    /** Handles an abandoned checkpoint. If it was the requested one, a new step will be chosen. */
     void onAbandoned(long step) {
         if (step == targetStep) {
             targetStep = -1;
-            misses = Math.min(MAX_DOUBLINGS, misses + 1);
+}
+}
+
+/** Handles a request that reached a member too late. */
+void onMissed(long step) {
+if (step == targetStep) {
+misses = Math.min(MAX_DOUBLINGS, misses + 1);
         }
     }
 

@@ -89,7 +89,7 @@ final class StallDetector {
         resetIdleTimers();
     }
 
-    private void resetIdleTimers() {
+    void resetIdleTimers() {
         idleNs = 0;
         deviceIdleNs = 0;
     }
