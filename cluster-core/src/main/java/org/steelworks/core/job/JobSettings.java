@@ -68,7 +68,7 @@ public record JobSettings(
 
         /** Returns the URL without credentials or options, which may contain a password. */
         public String redactedUrl() {
-            return DatabaseErrorText.redact(url);
+            return DatabaseErrorText.redact(url).replace(":file:" + JournalReserve.SCHEME + ":", ":file:");
         }
 
         @Override
@@ -131,8 +131,11 @@ public record JobSettings(
         }
         // Without WRITE_DELAY=0 a commit stays in memory for half a second, and a killed process loses it.
         String effective = url.isEmpty()
-                ? "jdbc:h2:file:" + nodeDir.resolve("journal").toAbsolutePath().normalize()
-                        + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"
+                ? "jdbc:h2:file:"
+                        + JournalReserve.protect(nodeDir.resolve("journal")
+                                .toAbsolutePath()
+                                .normalize()
+                                .toString()) + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"
                 : url;
         return new Database(
                 kind, effective, config.getString("user"), password(config), atLeastOne(config, "connections"));

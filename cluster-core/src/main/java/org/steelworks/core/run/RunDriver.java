@@ -208,7 +208,7 @@ final class RunDriver implements CoordinatorPort {
             withoutWorkersSinceNs = now;
         }
         boolean lacksWorkers = withoutWorkersSinceNs >= 0 && now - withoutWorkersSinceNs >= WAITING_REPORT_DELAY_NS;
-        Reason reason =  stateMachine.blockedReason();
+        Reason reason = stateMachine.blockedReason();
         if (reason.isEmpty() && lacksWorkers) {
             reason = slots.waitReason(requiredWorkers());
         }
@@ -394,7 +394,7 @@ final class RunDriver implements CoordinatorPort {
     /** Records why storage cannot write steps at present. An empty reason means that it can again. */
     void onStorageBlocked(Reason reason) {
         stateMachine.onStorageBlocked(reason);
-journalWhenRecorded();
+        journalWhenRecorded();
     }
 
     /** Applies a stored data change as soon as possible. */
@@ -549,9 +549,7 @@ journalWhenRecorded();
     }
 
     private void journalWhenRecorded() {
-        if (pendingPlan == null
-                || pendingDataChanges > 0
-                || !stateMachine.mayJournal(pendingPlan)) {
+        if (pendingPlan == null || pendingDataChanges > 0 || !stateMachine.mayJournal(pendingPlan)) {
             return;
         }
         GenerationPlan plan = pendingPlan;

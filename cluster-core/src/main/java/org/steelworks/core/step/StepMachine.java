@@ -48,8 +48,8 @@ public final class StepMachine {
     /** Time between heartbeats. */
     public static final long HEARTBEAT_NS = 250_000_000L;
 
-/** A member with this many unrecorded steps pauses until the coordinator records some. */
-public static final int MAX_UNRECORDED_STEPS = 4096;
+    /** A member with this many unrecorded steps pauses until the coordinator records some. */
+    public static final int MAX_UNRECORDED_STEPS = 4096;
 
     private final Member self;
     private final LeafTree tree;

@@ -92,8 +92,8 @@ final class StepProgress {
                 && preparedStep == baseStep
                 && preparedGeneration == plan.decidedIn();
         if (fromMembers && missedDecision && baseDecision != null) {
-// The missed frames carried the measurements of the step before, so this member cannot report that step.
-unrecorded.clear();
+            // The missed frames carried the measurements of the step before, so this member cannot report that step.
+            unrecorded.clear();
             apply(StableStep.unmeasured(baseDecision), buckets.bucketsWithStateAt(decidedStep));
             decidedGeneration = plan.decidedIn();
         } else if (!fromMembers || decidedStep != baseStep || outdated) {

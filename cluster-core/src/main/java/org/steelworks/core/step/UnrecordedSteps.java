@@ -9,7 +9,6 @@ import org.steelworks.core.generation.StableStep;
 
 /** Steps that a member has decided and the coordinator has not recorded yet, in order. */
 final class UnrecordedSteps {
-    
 
     private final Deque<StableStep> steps = new ArrayDeque<>();
 

@@ -27,13 +27,36 @@ class FullDiskActorTest {
         FullDiskFileSystem.FULL.set(false);
     }
 
+    private String databaseName() {
+        return FullDiskFileSystem.SCHEME + ":" + folder.resolve("journal");
+    }
+
+    private static Config config(String databaseName) {
+        String url = "jdbc:h2:" + databaseName + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE";
+        return ConfigFactory.parseMap(Map.of("steel.jobs.database.url", url)).withFallback(ConfigFactory.load());
+    }
+
+    @Test
+    void shouldWriteIntoTheReserve() throws Exception {
+        try (SchedulerFixture jobs = new SchedulerFixture(config(JournalReserve.protect(databaseName())), folder)) {
+            jobs.submit("one");
+            FullDiskFileSystem.FULL.set(true);
+
+            for (int i = 0; i < 10; i++) {
+                assertThat(jobs.submit("job-" + i)).isInstanceOf(JobAnswer.Accepted.class);
+            }
+            assertThat(folder).isDirectoryNotContaining("glob:**.reserve");
+        }
+        FullDiskFileSystem.FULL.set(false);
+        try (SchedulerFixture restarted = new SchedulerFixture(ConfigFactory.load(), folder)) {
+            assertThat(((JobAnswer.Accepted) restarted.submit("job-9")).created())
+                    .isFalse();
+        }
+    }
+
     @Test
     void shouldKeepExistingJobsAndAcceptNewOnesOnceThereIsSpace() throws Exception {
-        Config root = ConfigFactory.parseMap(Map.of(
-                        "steel.jobs.database.url",
-                        "jdbc:h2:" + FullDiskFileSystem.SCHEME + ":" + folder.resolve("journal")
-                                + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"))
-                .withFallback(ConfigFactory.load());
+        Config root = config(databaseName());
         try (SchedulerFixture jobs = new SchedulerFixture(root, folder)) {
             jobs.submit("one");
             RunRequest run = jobs.awaitLaunch();

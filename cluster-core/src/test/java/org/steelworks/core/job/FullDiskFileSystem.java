@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.h2.store.fs.FileBaseDefault;
 import org.h2.store.fs.FilePath;
 import org.h2.store.fs.FilePathWrapper;
@@ -14,9 +15,13 @@ public final class FullDiskFileSystem extends FilePathWrapper {
     static final String SCHEME = "short";
     static final AtomicBoolean FULL = new AtomicBoolean();
 
+    /** The bytes that truncation has freed on the full disk. */
+    private static final AtomicLong FREED = new AtomicLong();
+
     /** Registers the scheme with H2. */
     static void mount() {
         FULL.set(false);
+        FREED.set(0);
         FilePath.register(new FullDiskFileSystem());
     }
 
@@ -40,7 +45,10 @@ public final class FullDiskFileSystem extends FilePathWrapper {
         @Override
         public synchronized int write(ByteBuffer source, long position) throws IOException {
             if (FULL.get()) {
-                throw new IOException("No space left on device");
+                if (FREED.get() < source.remaining()) {
+                    throw new IOException("No space left on device");
+                }
+                FREED.addAndGet(-source.remaining());
             }
             return file.write(source, position);
         }
@@ -67,6 +75,7 @@ public final class FullDiskFileSystem extends FilePathWrapper {
 
         @Override
         protected void implTruncate(long size) throws IOException {
+            FREED.addAndGet(FULL.get() ? Math.max(0, file.size() - size) : 0);
             file.truncate(size);
         }
 

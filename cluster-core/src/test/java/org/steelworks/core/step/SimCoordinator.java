@@ -50,9 +50,9 @@ final class SimCoordinator implements CoordinatorPort {
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
     /** The ledger writes that wait for disk space. They are lost with the process. */
-private final Deque<List<StableStep>> queuedRecords = new ArrayDeque<>();
+    private final Deque<List<StableStep>> queuedRecords = new ArrayDeque<>();
 
-private long pausedUntilNs;
+    private long pausedUntilNs;
     private boolean stopJournalled;
     private boolean suspended;
     /** The time at which a running generation was suspended for node shutdown, or -1. */
@@ -178,13 +178,13 @@ private long pausedUntilNs;
             return;
         }
         world.trace(() -> "coordinator killed");
-if (!queuedRecords.isEmpty() && world.journal != null && !world.anyWorkerHasAllDecisions) {
-world.maxStepAtFileLoss = Math.max(world.maxStepAtFileLoss, world.journal.recordedThrough());
-}
+        if (!queuedRecords.isEmpty() && world.journal != null && !world.anyWorkerHasAllDecisions) {
+            world.maxStepAtFileLoss = Math.max(world.maxStepAtFileLoss, world.journal.recordedThrough());
+        }
         machine = null;
         incarnation++;
         partContents.clear();
-queuedRecords.clear();
+        queuedRecords.clear();
         save = null;
         queuedInputs.clear();
         pendingDataWrites = 0;
@@ -235,7 +235,7 @@ queuedRecords.clear();
                 return;
             }
             queuedRecords.clear();
-world.beginChapter(hardwareVersion);
+            world.beginChapter(hardwareVersion);
             world.schedule(world.random.nextInt(30) * MS, () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
                     runWhenUnpaused(() -> {
@@ -340,7 +340,9 @@ world.beginChapter(hardwareVersion);
 
     private void publishWhenDurable() {
         PendingSave pendingSave = save;
-        if (world.diskFull) { failSave("no space left"); } else if (world.ledger.size() < pendingSave.step) {
+        if (world.diskFull) {
+            failSave("no space left");
+        } else if (world.ledger.size() < pendingSave.step) {
             scheduleForSave(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
             failSave("no space left");
@@ -451,7 +453,7 @@ world.beginChapter(hardwareVersion);
         world.schedule(1 + world.random.nextInt(20) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
                 world.commitDataChanges(changePoint);
-pendingDataWrites--;
+                pendingDataWrites--;
             }
         });
     }
@@ -459,8 +461,10 @@ pendingDataWrites--;
     @Override
     public void journal(GenerationPlan plan) {
         long expectedIncarnation = incarnation;
-        if (pendingDataWrites > 0 || world.now() < world.journalDownUntilNs || (!queuedRecords.isEmpty() && !machine.mayJournal(plan))) {
-world.schedule(world.tickNs(MS), () -> {
+        if (pendingDataWrites > 0
+                || world.now() < world.journalDownUntilNs
+                || (!queuedRecords.isEmpty() && !machine.mayJournal(plan))) {
+            world.schedule(world.tickNs(MS), () -> {
                 if (machine != null && incarnation == expectedIncarnation) {
                     journal(plan);
                 }
@@ -554,21 +558,29 @@ world.schedule(world.tickNs(MS), () -> {
 
     @Override
     public void record(List<StableStep> steps) {
-if (world.diskFull) {
-queuedRecords.add(steps);
-machine.onStorageBlocked(Reason.plain("no space left"));
-} else { write(steps); }
-}
+        if (world.diskFull) {
+            queuedRecords.add(steps);
+            machine.onStorageBlocked(Reason.plain("no space left"));
+        } else {
+            write(steps);
+        }
+    }
 
-void onSpaceFreed() {
-while (!queuedRecords.isEmpty()) { write(queuedRecords.poll()); }
-if (machine != null) { machine.onStorageBlocked(Reason.NONE); }
-}
+    void onSpaceFreed() {
+        while (!queuedRecords.isEmpty()) {
+            write(queuedRecords.poll());
+        }
+        if (machine != null) {
+            machine.onStorageBlocked(Reason.NONE);
+        }
+    }
 
-/** Returns the last stable step, whether or not it is on disk. */
-long lastAcceptedStep() { return machine == null ? -1 : machine.lastAcceptedStep(); }
+    /** Returns the last stable step, whether or not it is on disk. */
+    long lastAcceptedStep() {
+        return machine == null ? -1 : machine.lastAcceptedStep();
+    }
 
-private void write(List<StableStep> steps) {
+    private void write(List<StableStep> steps) {
         for (StableStep step : steps) {
             Decision decision = step.decision();
             world.check(
@@ -661,7 +673,7 @@ private void write(List<StableStep> steps) {
                 && !world.skipNonFinite
                 && reason.english().contains("not finite");
         if (expectedFailure) {
-onSpaceFreed();
+            onSpaceFreed();
             long before = world.reference.nonFiniteStep - 1;
             world.check(
                     world.ledger.size() == before || world.ledger.size() == before - 1,

@@ -1,6 +1,5 @@
 package org.steelworks.core.step;
 
-import java.util.function.BooleanSupplier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +10,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
@@ -78,11 +78,11 @@ final class SimWorld {
     long journalDownUntilNs;
 
     /** Whether the ledger and checkpoints cannot be written. */
-boolean diskFull;
-/** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
-boolean anyWorkerHasAllDecisions;
+    boolean diskFull;
+    /** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
+    boolean anyWorkerHasAllDecisions;
 
-boolean ended;
+    boolean ended;
     /** Whether some worker's state contains a flipped bit or was derived from one. */
     boolean corrupted;
     /** The number of injected bit flips. */
@@ -289,29 +289,36 @@ boolean ended;
             for (int i = 1 + random.nextInt(3); i > 0; i--) {
                 schedule(randomDelay(5000), () -> {
                     countFault("feed moved");
-                    coordinator.feedMoved(); }); } }
-if (random.nextInt(4) == 0) {
-schedule(randomDelay(4000), () -> {
-countFault("disk full");
-diskFull = true;
-schedule(randomDelay(20_000), this::freeSpace);
-});
-}
+                    coordinator.feedMoved();
+                });
+            }
+        }
+        if (random.nextInt(4) == 0) {
+            schedule(randomDelay(4000), () -> {
+                countFault("disk full");
+                diskFull = true;
+                schedule(randomDelay(20_000), this::freeSpace);
+            });
+        }
     }
 
     void freeSpace() {
-diskFull = false;
-coordinator.onSpaceFreed();
-}
+        diskFull = false;
+        coordinator.onSpaceFreed();
+    }
 
-/** Runs the action once, as soon as the condition holds. */
-void when(BooleanSupplier condition, Runnable action) {
-schedule(tickNs(5 * MS), () -> {
-if (condition.getAsBoolean()) { action.run(); } else { when(condition, action); }
-});
-}
+    /** Runs the action once, as soon as the condition holds. */
+    void when(BooleanSupplier condition, Runnable action) {
+        schedule(tickNs(5 * MS), () -> {
+            if (condition.getAsBoolean()) {
+                action.run();
+            } else {
+                when(condition, action);
+            }
+        });
+    }
 
-/** Replaces every machine with one that has a different fingerprint. */
+    /** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
         if (!ended) {
             countFault("machines replaced");

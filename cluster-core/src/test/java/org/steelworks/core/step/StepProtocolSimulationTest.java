@@ -1,7 +1,5 @@
 package org.steelworks.core.step;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -9,6 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.testkit.Faults;
 
 /**
@@ -106,33 +106,35 @@ class StepProtocolSimulationTest {
     }
 
     /** Space returns only after the last step, so a run that waits for the disk never ends. */
-@ParameterizedTest
-@ValueSource(strings = {"nothing", "worker", "coordinator"})
-void shouldTrainToTheLastStepOnAFullDisk(String lost) {
-int schedules = 0;
-for (long seed : seeds(60)) {
-SimWorld world = SimWorld.withFixedWorkers(seed, false);
-if (lost.equals("worker") && world.replicas < 2) { continue; }
-SimCoordinator coordinator = world.coordinator;
-world.anyWorkerHasAllDecisions = true;
-world.when(() -> !world.ledger.isEmpty(), () -> world.diskFull = true);
-if (lost.equals("worker")) {
-world.when(() -> coordinator.lastAcceptedStep() >= 4, world.workers.get(0)::kill);
-} else if (lost.equals("coordinator")) {
-world.when(() -> coordinator.lastAcceptedStep() >= 4, coordinator::feedMoved);
-world.when(() -> coordinator.lastAcceptedStep() >= 7, coordinator::kill);
-}
-world.when(() -> coordinator.lastAcceptedStep() == world.reference.steps, () -> {
-world.check(!lost.equals("nothing") || world.generations == 1, "a retry interrupted training");
-world.freeSpace();
-});
-world.run();
-schedules++;
-}
-assertCoverage("schedules with a full disk", schedules, 15);
-}
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "worker", "coordinator"})
+    void shouldTrainToTheLastStepOnAFullDisk(String lost) {
+        int schedules = 0;
+        for (long seed : seeds(60)) {
+            SimWorld world = SimWorld.withFixedWorkers(seed, false);
+            if (lost.equals("worker") && world.replicas < 2) {
+                continue;
+            }
+            SimCoordinator coordinator = world.coordinator;
+            world.anyWorkerHasAllDecisions = true;
+            world.when(() -> !world.ledger.isEmpty(), () -> world.diskFull = true);
+            if (lost.equals("worker")) {
+                world.when(() -> coordinator.lastAcceptedStep() >= 4, world.workers.get(0)::kill);
+            } else if (lost.equals("coordinator")) {
+                world.when(() -> coordinator.lastAcceptedStep() >= 4, coordinator::feedMoved);
+                world.when(() -> coordinator.lastAcceptedStep() >= 7, coordinator::kill);
+            }
+            world.when(() -> coordinator.lastAcceptedStep() == world.reference.steps, () -> {
+                world.check(!lost.equals("nothing") || world.generations == 1, "a retry interrupted training");
+                world.freeSpace();
+            });
+            world.run();
+            schedules++;
+        }
+        assertCoverage("schedules with a full disk", schedules, 15);
+    }
 
-private static long[] seeds(int count) {
+    private static long[] seeds(int count) {
         return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count))
                 .toArray();
     }
@@ -277,7 +279,8 @@ private static long[] seeds(int count) {
                             "stop",
                             "suspend",
                             "data changed",
-                            "database away", "disk full",
+                            "database away",
+                            "disk full",
                             "machines replaced",
                             "feed moved");
             assertThat(faults.values()).allMatch(count -> count > SCHEDULES / 20);

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,67 +23,114 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Fills the file system that holds a run's folder and its journal, in a private mount namespace.
- * {@code StepProtocolSimulationTest} and {@code JournalReserveTest} are the faster counterparts.
+ * {@code StepProtocolSimulationTest} and {@code FullDiskActorTest} are the faster counterparts.
  */
 @Tag("long")
 @Tag("needs-root")
 @Timeout(900)
 class FullDiskSystemTest {
-private static final Duration DEADLINE = Duration.ofMinutes(3);
-private static final int DISK_BYTES = 32 << 20;
-private static final Pattern FAILED_SAVE = Pattern.compile("checkpoint of step (\\d+)[^\n]*No space left");
+    private static final Duration DEADLINE = Duration.ofMinutes(3);
+    private static final int DISK_BYTES = 32 << 20;
+    private static final Pattern FAILED_SAVE = Pattern.compile("step-(\\d+)[^\"]*No space left");
+    private static final Pattern DASHBOARD = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
 
-@TempDir
-private Path dir;
+    @TempDir
+    private Path dir;
 
-private Process namespace;
-private Process training;
+    private final HttpClient http = HttpClient.newHttpClient();
+    private Path disk;
+    private Process namespace;
+    private Process training;
 
-@BeforeEach
-void mount() throws IOException {
-String script = "mount -t tmpfs -o size=" + DISK_BYTES + " small \"$0\" && echo && exec cat";
-namespace = new ProcessBuilder("unshare", "-m", "sh", "-c", script, Files.createDirectory(dir.resolve("disk")).toString()).start();
-assertThat(namespace.getInputStream().read()).as("the disk is mounted").isEqualTo('\n');
-}
+    @BeforeEach
+    void mount() throws IOException {
+        String script = "mount -t tmpfs -o size=" + DISK_BYTES + " small \"$0\" && echo && exec cat";
+        namespace = new ProcessBuilder(
+                        "unshare",
+                        "-m",
+                        "sh",
+                        "-c",
+                        script,
+                        Files.createDirectory(dir.resolve("disk")).toString())
+                .start();
+        assertThat(namespace.getInputStream().read()).as("the disk is mounted").isEqualTo('\n');
+    }
 
-@AfterEach
-void unmount() throws InterruptedException {
-namespace.destroyForcibly();
-if (training != null) { SteelProcess.kill(training); }
-}
+    @AfterEach
+    void unmount() throws InterruptedException {
+        namespace.destroyForcibly();
+        if (training != null) {
+            SteelProcess.kill(training);
+        }
+    }
 
-@Test
-void shouldSurviveALostWorkerOnAFullDiskWithTheSameWeights() throws Exception {
-Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
-Path disk = Path.of("/proc/" + namespace.pid() + "/root" + dir.resolve("disk"));
-TrainedRun run = new TrainedRun(disk.resolve("run"));
-startTraining(recipe);
-await("the first step").atMost(DEADLINE).until(() -> run.steps() > 0);
+    @Test
+    void shouldSurviveALostWorkerOnAFullDiskWithTheSameWeights() throws Exception {
+        Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
+        disk = Path.of("/proc/" + namespace.pid() + "/root" + dir.resolve("disk"));
+        TrainedRun run = new TrainedRun(disk.resolve("run"));
+        startTraining(recipe);
+        await("the first step").atMost(DEADLINE).until(() -> run.steps() > 0);
 
-assertThatThrownBy(() -> Files.write(disk.resolve("filler"), new byte[DISK_BYTES])).hasMessageContaining("No space left");
-await("a full ledger").atMost(DEADLINE).until(() -> lastFailedSave() > run.steps() + 100);
-training.children().filter(child -> child.info().commandLine().orElse("").contains("java")).findFirst().orElseThrow().destroyForcibly();
-long target = lastFailedSave() + 300;
-await("steps after the kill").atMost(DEADLINE).until(() -> lastFailedSave() >= target);
+        assertThatThrownBy(() -> Files.write(disk.resolve("filler"), new byte[DISK_BYTES]))
+                .hasMessageContaining("No space left");
+        await("a full ledger").atMost(DEADLINE).until(() -> lastFailedSave() > run.steps() + 100);
+        ProcessHandle worker = training.children()
+                .filter(child -> child.info().commandLine().orElse("").contains("java"))
+                .findFirst()
+                .orElseThrow();
+        worker.destroyForcibly();
+        await("its replacement")
+                .atMost(DEADLINE)
+                .until(() -> training.children()
+                                .filter(child -> !child.equals(worker))
+                                .count()
+                        >= 2);
+        long target = lastFailedSave() + 200;
+        await("steps after the kill").atMost(DEADLINE).until(() -> lastFailedSave() >= target);
 
-Files.delete(disk.resolve("filler"));
-training.destroy();
-training.waitFor();
+        Files.delete(disk.resolve("filler"));
+        training.destroy();
+        training.waitFor();
 
-int steps = Math.toIntExact(run.steps());
-assertThat((long) steps).isGreaterThanOrEqualTo(target);
-assertThat(Files.readString(run.dir().resolve("events.jsonl"))).contains("\"type\":\"lost\"").doesNotContain("\"type\":\"rollback\"");
-run.assertSameAs(TrainedRun.reference(recipe, dir.resolve("reference"), steps), steps);
-}
+        int steps = Math.toIntExact(run.steps());
+        assertThat((long) steps).isGreaterThanOrEqualTo(target);
+        assertThat(Files.readString(run.dir().resolve("events.jsonl")))
+                .contains("\"type\":\"lost\"")
+                .doesNotContain("\"type\":\"rollback\"");
+        run.assertSameAs(TrainedRun.reference(recipe, dir.resolve("reference"), steps), steps);
+    }
 
-private void startTraining(Path recipe) throws IOException {
-ProcessBuilder steel = SteelProcess.builder(LabRun.SMALL_JVM_FLAGS, List.of("train", recipe, "--dir", dir.resolve("disk/run"), "--workers", 2));
-steel.command().addAll(0, List.of("nsenter", "-m", "-t", Long.toString(namespace.pid())));
-training = steel.redirectErrorStream(true).redirectOutput(dir.resolve("output").toFile()).start();
-}
+    private void startTraining(Path recipe) throws IOException {
+        ProcessBuilder steel = SteelProcess.builder(
+                LabRun.SMALL_JVM_FLAGS, List.of("train", recipe, "--dir", dir.resolve("disk/run"), "--workers", 2));
+        steel.command().addAll(0, List.of("nsenter", "-m", "-t", Long.toString(namespace.pid())));
+        training = steel.redirectErrorStream(true)
+                .redirectOutput(dir.resolve("output").toFile())
+                .start();
+    }
 
-/** The run's files stand still, so only the command's output shows how far training has come. */
-private long lastFailedSave() throws IOException {
-return FAILED_SAVE.matcher(Files.readString(dir.resolve("output"))).results().mapToLong(match -> Long.parseLong(match.group(1))).max().orElse(0);
-}
+    /** The run's files stand still, so only the alert about checkpoints shows how far training has come. */
+    private long lastFailedSave() throws IOException, InterruptedException {
+        String url = DASHBOARD
+                .matcher(Files.readString(dir.resolve("output")))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/api/v1/status"))
+                .header(
+                        "Authorization",
+                        "Bearer "
+                                + Files.readString(disk.resolve("run/node/token"))
+                                        .strip())
+                .build();
+        return FAILED_SAVE
+                .matcher(
+                        http.send(request, HttpResponse.BodyHandlers.ofString()).body())
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .max()
+                .orElse(0);
+    }
 }

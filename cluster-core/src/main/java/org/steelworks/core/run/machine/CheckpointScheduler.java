@@ -98,7 +98,7 @@ public final class CheckpointScheduler {
     long stepToRequest(long decidedStep, long nowNs) {
         timer.tick(nowNs);
         boolean due = retry.isDue(nowNs) || (timer.isDue(nowNs) && !retry.needsSave());
-if (timer.targetStep() < 0 && due) {
+        if (timer.targetStep() < 0 && due) {
             timer.chooseTargetStep(decidedStep);
         }
         return timer.targetStep() > decidedStep && timer.targetStep() < plan.lastStep() ? timer.targetStep() : -1;
@@ -124,7 +124,7 @@ if (timer.targetStep() < 0 && due) {
      */
     private boolean isTimed(long step, long nowNs) {
         boolean hasOtherCause = step == plan.base().step() || retry.hasFailed();
-return !isScheduled(step) && (!hasOtherCause || timer.isDue(nowNs));
+        return !isScheduled(step) && (!hasOtherCause || timer.isDue(nowNs));
     }
 
     private boolean isScheduled(long step) {
@@ -141,7 +141,7 @@ return !isScheduled(step) && (!hasOtherCause || timer.isDue(nowNs));
             } else {
                 // The member received the save request too late, or reported its part to an earlier coordinator.
                 retry.onAbandoned(step);
-timer.onMissed(step);
+                timer.onMissed(step);
                 abandonSave(step, nowNs);
             }
         }

@@ -363,7 +363,9 @@ public final class CoordinatorMachine {
      * applies.
      */
     public Reason blockedReason() {
-if (!history.writeError().isEmpty()) { return history.writeError(); }
+        if (!history.writeError().isEmpty()) {
+            return history.writeError();
+        }
         return workers.awaitsHolders() ? workers.holderWaitReason() : stopIntent.saveFailureReason();
     }
 
@@ -454,18 +456,21 @@ if (!history.writeError().isEmpty()) { return history.writeError(); }
     }
 
     /**
- * Whether a plan may be journalled now. It normally waits until the steps before it are on disk, because its members
- * may not have all their decisions. While the ledger cannot be written, training continues instead. A restarted
- * coordinator then collects the decisions from the members, or computes the steps again.
- */
-public boolean mayJournal(GenerationPlan plan) {
-return history.isFlushedThrough(plan.recordedThrough()) || (!history.writeError().isEmpty() && !history.isWaitingForDisk());
-}
+     * Whether a plan may be journalled now. It normally waits until the steps before it are on disk, because its members
+     * may not have all their decisions. While the ledger cannot be written, training continues instead. A restarted
+     * coordinator then collects the decisions from the members, or computes the steps again.
+     */
+    public boolean mayJournal(GenerationPlan plan) {
+        return history.isFlushedThrough(plan.recordedThrough())
+                || (!history.writeError().isEmpty() && !history.isWaitingForDisk());
+    }
 
-/** Records why the ledger cannot be written. An empty reason means that it can again. */
-public void onStorageBlocked(Reason reason) { history.setWriteError(reason); }
+    /** Records why the ledger cannot be written. An empty reason means that it can again. */
+    public void onStorageBlocked(Reason reason) {
+        history.setWriteError(reason);
+    }
 
-/** Sends out the pending plan once it is durable. */
+    /** Sends out the pending plan once it is durable. */
     public void onJournaled(long generation, long nowNs) {
         if (!generations.onJournaled(generation) || phase != Phase.JOURNALING) {
             return;
@@ -513,8 +518,8 @@ public void onStorageBlocked(Reason reason) { history.setWriteError(reason); }
 
     private void onReady(Member member, long nowNs) {
         generations.onReady(member);
-// A member that missed the last acknowledgement may have no room for another step.
-port.acknowledge(member, history.acknowledgedStep());
+        // A member that missed the last acknowledgement may have no room for another step.
+        port.acknowledge(member, history.acknowledgedStep());
         if (phase == Phase.FORMING && generations.notReady().isEmpty()) {
             progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
@@ -727,7 +732,7 @@ port.acknowledge(member, history.acknowledgedStep());
     private void tickRunning(long nowNs) {
         boolean finished = lastStepReports.isFinishedBy(generations.size());
         // After the last step there is no later one to save, so only a new generation can repeat the save.
-if (finished && saves.isRetryDue(nowNs) && history.lastCheckpointStep() < plan().lastStep()) {
+        if (finished && saves.isRetryDue(nowNs) && history.lastCheckpointStep() < plan().lastStep()) {
             changeGeneration(ReasonCode.SAVE_RETRIED.of(), nowNs);
             return;
         }
@@ -735,8 +740,10 @@ if (finished && saves.isRetryDue(nowNs) && history.lastCheckpointStep() < plan()
         if (!(finished && saves.isPublishing()) && replaceDeadOrHung(nowNs)) {
             return;
         }
-        if (history.isWaitingForDisk()) { progressWatch.onWaitingForDisk(nowNs); }
-Optional<Reason> timeoutReason = progressWatch.checkStep(finished, nowNs);
+        if (history.isWaitingForDisk()) {
+            progressWatch.onWaitingForDisk(nowNs);
+        }
+        Optional<Reason> timeoutReason = progressWatch.checkStep(finished, nowNs);
         if (timeoutReason.isPresent()) {
             changeGenerationAfterTimeout(timeoutReason.get(), nowNs);
         } else {

@@ -133,9 +133,9 @@ final class Membership {
     /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
     void expel(Member member, Reason reason) {
         expel(member, reason, pendingRollback == null && !liveness.allResponsive(List.of(member)));
-}
+    }
 
-private void expel(Member member, Reason reason, boolean keepsState) {
+    private void expel(Member member, Reason reason, boolean keepsState) {
         remove(member);
         stopRound.remove(member);
         notices.emitForMember(Type.EXPELLED, member, reason);
@@ -173,9 +173,9 @@ private void expel(Member member, Reason reason, boolean keepsState) {
     }
 
     /**
- * Expels workers that have not answered Stop in time, and returns whether there were any. The thread that answers also
- * sends the heartbeats, so a worker that is still heard has not received Stop. It keeps its process and its state.
- */
+     * Expels workers that have not answered Stop in time, and returns whether there were any. The thread that answers also
+     * sends the heartbeats, so a worker that is still heard has not received Stop. It keeps its process and its state.
+     */
     boolean expelSilent(long waitedNs) {
         List<Member> silent = stopRound.pendingMembers().stream()
                 .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs())

@@ -188,12 +188,12 @@ final class ProgressWatch {
     }
 
     /** Excuses members that pause until their steps are recorded. They are neither stalled nor working. */
-void onWaitingForDisk(long nowNs) {
-stallDetector.resetIdleTimers();
-nextWorkReportNs = nowNs + REPORT_WORK_NS;
-}
+    void onWaitingForDisk(long nowNs) {
+        stallDetector.resetIdleTimers();
+        nextWorkReportNs = nowNs + REPORT_WORK_NS;
+    }
 
-void reportLongWork(long nowNs) {
+    void reportLongWork(long nowNs) {
         if (nowNs < nextWorkReportNs) {
             return;
         }

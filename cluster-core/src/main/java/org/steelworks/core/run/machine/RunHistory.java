@@ -1,6 +1,5 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.step.StepMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -10,18 +9,19 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.step.StepMachine;
 
 /** Tracks the run's progress: the last stable step, the last step in the ledger and the newest checkpoint. */
 final class RunHistory {
     private long lastAcceptedStep = -1;
     private long highestAccepted;
     private long lastRecordedStep;
-/** The highest step of this chapter that was passed to the ledger. */
-private long submittedStep;
-/** The step through which members may discard their decisions. It falls back when steps are replayed. */
-private long acknowledgedStep;
+    /** The highest step of this chapter that was passed to the ledger. */
+    private long submittedStep;
+    /** The step through which members may discard their decisions. It falls back when steps are replayed. */
+    private long acknowledgedStep;
 
-private Reason writeError = Reason.NONE;
+    private Reason writeError = Reason.NONE;
     private long lastCheckpointStep;
 
     /**
@@ -32,8 +32,8 @@ private Reason writeError = Reason.NONE;
         this.lastRecordedStep = lastRecordedStep;
         this.lastCheckpointStep = lastCheckpointStep;
         this.highestAccepted = lastRecordedStep;
-this.submittedStep = lastRecordedStep;
-this.acknowledgedStep = lastRecordedStep;
+        this.submittedStep = lastRecordedStep;
+        this.acknowledgedStep = lastRecordedStep;
     }
 
     /** Last step whose decision was handed to ledger and metrics; -1 before the first generation. */
@@ -62,25 +62,31 @@ this.acknowledgedStep = lastRecordedStep;
 
     void onRecorded(long step) {
         lastRecordedStep = Math.max(lastRecordedStep, step);
-acknowledgedStep = Math.max(acknowledgedStep, Math.min(step, lastAcceptedStep));
-}
+        acknowledgedStep = Math.max(acknowledgedStep, Math.min(step, lastAcceptedStep));
+    }
 
-long acknowledgedStep() { return acknowledgedStep; }
+    long acknowledgedStep() {
+        return acknowledgedStep;
+    }
 
-/** Why the ledger cannot be written, or an empty reason. */
-Reason writeError() { return writeError; }
+    /** Why the ledger cannot be written, or an empty reason. */
+    Reason writeError() {
+        return writeError;
+    }
 
-void setWriteError(Reason reason) { writeError = reason; }
+    void setWriteError(Reason reason) {
+        writeError = reason;
+    }
 
-/** Whether members hold as many unrecorded decisions as they can, counting the one that is not stable yet. */
-boolean isWaitingForDisk() {
-return !writeError.isEmpty() && lastAcceptedStep + 1 - acknowledgedStep >= StepMachine.MAX_UNRECORDED_STEPS;
-}
+    /** Whether members hold as many unrecorded decisions as they can, counting the one that is not stable yet. */
+    boolean isWaitingForDisk() {
+        return !writeError.isEmpty() && lastAcceptedStep + 1 - acknowledgedStep >= StepMachine.MAX_UNRECORDED_STEPS;
+    }
 
-/** Whether every step through {@code step} that was passed to the ledger is on disk. */
-boolean isFlushedThrough(long step) {
-return lastRecordedStep >= Math.min(submittedStep, step);
-}
+    /** Whether every step through {@code step} that was passed to the ledger is on disk. */
+    boolean isFlushedThrough(long step) {
+        return lastRecordedStep >= Math.min(submittedStep, step);
+    }
 
     void onPublished(long step) {
         lastCheckpointStep = Math.max(lastCheckpointStep, step);
@@ -93,14 +99,14 @@ return lastRecordedStep >= Math.min(submittedStep, step);
 
     /** Resumes after {@code step}, even if later steps were decided before. */
     void resumeFrom(long step) {
-acknowledgedStep = Math.min(acknowledgedStep, step);
+        acknowledgedStep = Math.min(acknowledgedStep, step);
         lastAcceptedStep = step;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
     void truncateAfter(long step) {
-submittedStep = step;
-acknowledgedStep = step;
+        submittedStep = step;
+        acknowledgedStep = step;
         lastAcceptedStep = step;
         lastRecordedStep = step;
         lastCheckpointStep = step;
@@ -147,7 +153,7 @@ acknowledgedStep = step;
 
     private List<StableStep> updateHighestAccepted(List<StableStep> newSteps) {
         if (!newSteps.isEmpty()) {
-submittedStep = Math.max(submittedStep, lastAcceptedStep);
+            submittedStep = Math.max(submittedStep, lastAcceptedStep);
             highestAccepted = Math.max(highestAccepted, lastAcceptedStep);
         }
         return newSteps;

@@ -44,7 +44,7 @@ final class SaveRetry {
     void onGeneration(long baseStep) {
         inFlight.clear();
         if (baseStep >= 0) {
-retryAtNs = -1;
+            retryAtNs = -1;
             inFlight.add(baseStep);
         }
     }

@@ -64,13 +64,13 @@ final class SaveTimer {
     void onAbandoned(long step) {
         if (step == targetStep) {
             targetStep = -1;
-}
-}
+        }
+    }
 
-/** Handles a request that reached a member too late. */
-void onMissed(long step) {
-if (step == targetStep) {
-misses = Math.min(MAX_DOUBLINGS, misses + 1);
+    /** Handles a request that reached a member too late. */
+    void onMissed(long step) {
+        if (step == targetStep) {
+            misses = Math.min(MAX_DOUBLINGS, misses + 1);
         }
     }
 

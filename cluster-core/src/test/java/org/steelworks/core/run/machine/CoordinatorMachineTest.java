@@ -849,50 +849,55 @@ class CoordinatorMachineTest {
         assertThat(nowNs).isLessThan(100 * SECOND);
     }
 
-@Test
-void shouldRetryASaveWithoutStoppingTheGenerationEvenIfTheRequestComesTooLate() {
-startRun(member(0, 1), member(1, 1));
-reportStableThrough(7);
-machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
+    @Test
+    void shouldRetryASaveWithoutStoppingTheGenerationEvenIfTheRequestComesTooLate() {
+        startRun(member(0, 1), member(1, 1));
+        reportStableThrough(7);
+        machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
 
-assertThat(advanceTime(5, member -> busy(Activity.COMPUTING))).isEqualTo(5);
-assertThat(effects.calls).last().asString().startsWith("save ");
+        assertThat(advanceTime(5, member -> busy(Activity.COMPUTING))).isEqualTo(5);
+        assertThat(effects.calls).last().asString().startsWith("save ");
 
-reportStableThrough(20);
-members.forEach(member -> machine.onNotice(member, new StepNotice.Heartbeat(1, Progress.NONE, 20, List.of()), nowNs));
-effects.calls.clear();
-advanceTime(5, member -> busy(Activity.COMPUTING));
-assertThat(effects.calls).isNotEmpty().allMatch(call -> call.startsWith("save "));
-}
+        reportStableThrough(20);
+        members.forEach(
+                member -> machine.onNotice(member, new StepNotice.Heartbeat(1, Progress.NONE, 20, List.of()), nowNs));
+        effects.calls.clear();
+        advanceTime(5, member -> busy(Activity.COMPUTING));
+        assertThat(effects.calls).isNotEmpty().allMatch(call -> call.startsWith("save "));
+    }
 
-@Test
-void shouldNotBlameMembersThatCanHoldNoMoreUnrecordedSteps() {
-startRun(member(0, 1), member(1, 1));
-machine.onStorageBlocked(Reason.plain("No space left on device"));
-reportStableThrough(4095);
+    @Test
+    void shouldNotBlameMembersThatCanHoldNoMoreUnrecordedSteps() {
+        startRun(member(0, 1), member(1, 1));
+        machine.onStorageBlocked(Reason.plain("No space left on device"));
+        reportStableThrough(4095);
 
-assertThat(advanceTime(600, this::idle)).isEqualTo(600);
-assertThat(eventReasons(RunNotice.Type.WORKING)).isEmpty();
+        assertThat(advanceTime(600, this::idle)).isEqualTo(600);
+        assertThat(eventReasons(RunNotice.Type.WORKING)).isEmpty();
 
-machine.onStorageBlocked(Reason.NONE);
-machine.onRecorded(4095, nowNs);
-assertThat(advanceTime(600, this::idle)).as("a standstill is detected again").isBetween(3.0, 4.0);
-}
+        machine.onStorageBlocked(Reason.NONE);
+        machine.onRecorded(4095, nowNs);
+        assertThat(advanceTime(600, this::idle))
+                .as("a standstill is detected again")
+                .isBetween(3.0, 4.0);
+    }
 
-@Test
-void shouldNotKillAWorkerThatSendsHeartbeatsWhileStopDoesNotReachIt() {
-startRun(member(0, 1), member(1, 1));
-machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
-machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+    @Test
+    void shouldNotKillAWorkerThatSendsHeartbeatsWhileStopDoesNotReachIt() {
+        startRun(member(0, 1), member(1, 1));
+        machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
 
-advanceTime(60, this::idle);
+        advanceTime(60, this::idle);
 
-assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 1");
-}
+        assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 1");
+    }
 
-private void reportStableThrough(long last) {
-List<StableStep> steps = LongStream.rangeClosed(1, last)
-.mapToObj(step -> StableStep.unmeasured(new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of()))).toList();
-machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), last + 1, steps), nowNs);
-}
+    private void reportStableThrough(long last) {
+        List<StableStep> steps = LongStream.rangeClosed(1, last)
+                .mapToObj(step -> StableStep.unmeasured(
+                        new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of())))
+                .toList();
+        machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), last + 1, steps), nowNs);
+    }
 }

@@ -191,11 +191,18 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
 
     // ---- slots
 
-    private Behavior<Command> onChanged(Changed changed) throws IOException {
+    private Behavior<Command> onChanged(Changed changed) {
         SlotStatus status = changed.status();
         SlotStatus before = statuses.put(status.worker().slot(), status);
         if (status.pid() != 0 && (before == null || before.pid() != status.pid())) {
-            pids.started(status.worker().slot(), status.pid());
+            try {
+                pids.started(status.worker().slot(), status.pid());
+            } catch (IOException e) {
+                // A worker exits with its node even if it is not listed, so a full disk need not end the node.
+                getContext()
+                        .getLog()
+                        .warn("worker {} is not listed in {}: {}", status.worker(), PidFile.FILE, e.toString());
+            }
         }
         getContext()
                 .getSystem()

@@ -131,10 +131,11 @@ public final class JobFollower {
                 long remaining = Math.min(end, in.length()) - offset;
                 byte[] bytes = new byte[(int) Math.min(1 << 20, Math.max(0, remaining))];
                 in.seek(offset);
-                in.readFully(bytes);
+                // The file may shrink meanwhile: on a full disk, each retry first removes the incomplete last line.
+                int length = in.read(bytes);
                 List<String> lines = new ArrayList<>();
                 int start = 0;
-                for (int i = 0; i < bytes.length; i++) {
+                for (int i = 0; i < length; i++) {
                     if (bytes[i] == '\n') {
                         if (!skipPartialLine) {
                             lines.add(new String(bytes, start, i - start, StandardCharsets.UTF_8));
