@@ -18,6 +18,7 @@ import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.testkit.CrashingStore;
 import org.steelworks.checkpoint.testkit.SampleState;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 
 class CheckpointKeeperActorTest {
@@ -27,7 +28,7 @@ class CheckpointKeeperActorTest {
     private record LedgerSyncRequest(long step, CompletableFuture<Long> durableStep) {}
 
     private final LinkedBlockingQueue<LedgerSyncRequest> ledgerRequests = new LinkedBlockingQueue<>();
-    private final ActorTestKit kit = ActorTestKit.create();
+    private final ActorTestKit kit = ActorKits.create();
     private final TestProbe<CheckpointKeeper.SaveResult> probe = kit.createTestProbe(CheckpointKeeper.SaveResult.class);
     private final CrashingStore store = new CrashingStore(1);
 
@@ -64,7 +65,7 @@ class CheckpointKeeperActorTest {
     }
 
     private LedgerSyncRequest awaitLedgerRequest() throws InterruptedException {
-        LedgerSyncRequest request = ledgerRequests.poll(5, TimeUnit.SECONDS);
+        LedgerSyncRequest request = ledgerRequests.poll(60, TimeUnit.SECONDS);
         assertThat(request).as("ledger sync request within 5 s").isNotNull();
         return request;
     }

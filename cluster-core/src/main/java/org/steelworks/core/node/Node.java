@@ -65,6 +65,7 @@ public final class Node implements AutoCloseable {
     }
 
     private final NodeSettings settings;
+    private final Duration refusedRetryDelay;
     private final GuardianFactory guardianFactory;
     /** The configuration of every actor system that this node starts. */
     private final BootstrapSetup bootstrap;
@@ -82,7 +83,12 @@ public final class Node implements AutoCloseable {
     /** The scheduled start of the next actor system, while none is running. */
     private ScheduledFuture<?> pendingRestart;
 
-    private Node(NodeSettings settings, BootstrapSetup bootstrap, GuardianFactory guardianFactory) {
+    private Node(
+            NodeSettings settings,
+            BootstrapSetup bootstrap,
+            GuardianFactory guardianFactory,
+            Duration refusedRetryDelay) {
+        this.refusedRetryDelay = refusedRetryDelay;
         this.settings = settings;
         this.bootstrap = bootstrap;
         this.guardianFactory = guardianFactory;
@@ -98,6 +104,10 @@ public final class Node implements AutoCloseable {
      *     refuses this node
      */
     public static Node start(NodeSettings settings, GuardianFactory guardianFactory) {
+        return start(settings, guardianFactory, REFUSED_RETRY_DELAY);
+    }
+
+    static Node start(NodeSettings settings, GuardianFactory guardianFactory, Duration refusedRetryDelay) {
         try {
             Files.createDirectories(settings.dir());
         } catch (IOException e) {
@@ -115,7 +125,7 @@ public final class Node implements AutoCloseable {
                 bootstrap = settings.bootstrap(SharedFolder.readOrCreateMarker(jobsDir, System.nanoTime()));
             }
         }
-        Node node = new Node(settings, bootstrap, guardianFactory);
+        Node node = new Node(settings, bootstrap, guardianFactory, refusedRetryDelay);
         try {
             node.startSystem();
         } catch (RuntimeException e) {
@@ -288,7 +298,7 @@ public final class Node implements AutoCloseable {
             if (!nameTaken && (recordedReason.isEmpty() || recordedReason.equals(olderProtocolReason.english()))) {
                 JoinRefusals.add(settings.name(), olderProtocolReason);
             }
-            restartAfter(REFUSED_RETRY_DELAY);
+            restartAfter(refusedRetryDelay);
             return;
         }
         failures = System.nanoTime() - startedNs < MIN_UPTIME_NS ? failures + 1 : 0;

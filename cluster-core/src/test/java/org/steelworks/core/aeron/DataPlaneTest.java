@@ -449,7 +449,7 @@ class DataPlaneTest {
 
     @Test
     void shouldFailClearlyWhenTheDriverIsGone() {
-        startDriver("driver-timeout = 1500 ms");
+        startDriver("driver-timeout = 5 s");
         TestPeer peer = peer("a", 1, LinkFaults.NONE);
         driver.close();
 

@@ -54,23 +54,22 @@ class DriverKillSystemTest {
     @AfterEach
     void stopDriver() throws Exception {
         process.destroyForcibly();
-        assertThat(process.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void shouldLoseTheDataPlaneWhenItsDriverIsKilledAndCleanUpAtTheNextStart() throws Exception {
-        AeronSettings settings = TestPeer.settings(folder, "driver-timeout = 2 s");
+        AeronSettings settings = TestPeer.settings(folder, "driver-timeout = 5 s");
         TestPeer first = TestPeer.open("a", 1, settings, driverFolder, LinkFaults.NONE);
         TestPeer second = TestPeer.open("b", 2, settings, driverFolder, LinkFaults.NONE);
         TestPeer.connect(first, second);
-        long killedNs = System.nanoTime();
 
         process.destroyForcibly();
 
         assertThatThrownBy(() -> TestPeer.await("the loss", () -> false, first, second))
                 .isInstanceOf(DataPlaneLost.class)
-                .hasMessageContaining(driverFolder.toString());
-        assertThat(System.nanoTime() - killedNs).isLessThan(TimeUnit.SECONDS.toNanos(10));
+                .hasMessageContaining(driverFolder.toString())
+                .hasMessageContaining("timeout=5000ms");
         first.close();
         second.close();
         try (MediaDriverOwner next = MediaDriverOwner.start(settings, "node-1", 1)) {

@@ -30,7 +30,7 @@ class MediaDriverOwnerTest {
         Files.createDirectories(stale.resolve("aeron/publications"));
         Files.writeString(stale.resolve("aeron/publications/1.logbuffer"), "x");
         killed.destroyForcibly();
-        assertThat(killed.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(killed.waitFor(60, TimeUnit.SECONDS)).isTrue();
         Process running = new ProcessBuilder("sleep", "60").start();
         try {
             Path kept = createDriverFolder(

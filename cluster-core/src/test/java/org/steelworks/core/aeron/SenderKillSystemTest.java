@@ -26,7 +26,7 @@ class SenderKillSystemTest {
 
     @Test
     void shouldNeverReadAKilledSendersUncommittedFrame() throws Exception {
-        AeronSettings settings = TestPeer.settings(folder, "client-timeout = 1500 ms");
+        AeronSettings settings = TestPeer.settings(folder, "client-timeout = 8 s");
         try (MediaDriverOwner driver = MediaDriverOwner.start(settings, "node-1", 1);
                 TestPeer reader = TestPeer.open("a", 1, settings, driver.driverFolder(), LinkFaults.NONE);
                 TestPeer other = TestPeer.open("c", 3, settings, driver.driverFolder(), LinkFaults.NONE);

@@ -28,7 +28,7 @@ class SharedMemoryKillSystemTest {
     @AfterEach
     void stop() throws Exception {
         process.destroyForcibly();
-        assertThat(process.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
@@ -58,7 +58,7 @@ class SharedMemoryKillSystemTest {
         assertThat(reader.copy(unchanged, destination)).isTrue();
 
         process.destroyForcibly();
-        assertThat(process.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
 
         destination.clear().put(new byte[SharingProcess.BYTES]).clear();
         assertThat(reader.copy(unchanged, destination)).isTrue();

@@ -47,8 +47,7 @@ final class TestPeer implements ChunkSink, AutoCloseable {
     }
 
     static AeronSettings settings(Path folder, String... overrideEntries) {
-        String common = "ipc-term = 512 KiB, udp-term = 512 KiB, udp-mtu = 8192, driver-timeout = 3 s, folder = \""
-                + folder + "\"";
+        String common = "ipc-term = 512 KiB, udp-term = 512 KiB, udp-mtu = 8192, folder = \"" + folder + "\"";
         String overrides = String.join(", ", overrideEntries);
         return AeronSettings.from(ConfigFactory.parseString("steel.aeron { " + common + ", " + overrides + " }")
                 .withFallback(ConfigFactory.load()));

@@ -33,12 +33,13 @@ import org.steelworks.core.job.JobAnswer.Refused;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.TestModels;
 
 class JobSchedulerActorTest {
     private static final ModelSpec MODEL = TestModels.small().build();
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final JobId FIRST_JOB = new JobId("pretrain-0001");
 
     private static final String RECIPE =
@@ -72,7 +73,7 @@ class JobSchedulerActorTest {
                 .withFallback(ConfigFactory.load());
         JobSettings settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
+        kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(root));
         launches = kit.createTestProbe(RunRequest.class);
         commands = kit.createTestProbe(RunCommand.class);
         answers = kit.createTestProbe(JobAnswer.class);

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.testkit.ActorKits;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class JobSerializationTest {
@@ -24,7 +25,7 @@ class JobSerializationTest {
 
     @BeforeAll
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll

@@ -24,6 +24,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
 
 /** Tests recovery of jobs that were still starting when the previous scheduler stopped. */
@@ -48,7 +49,7 @@ class JobStartsActorTest {
         Config root = ConfigFactory.load();
         settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
+        kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(root));
         launches = kit.createTestProbe();
         answers = kit.createTestProbe();
         startScheduler();

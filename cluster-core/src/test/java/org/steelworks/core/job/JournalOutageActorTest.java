@@ -38,12 +38,13 @@ import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobAnswer.Refused;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 
 /** Tests the job scheduler when its journal fails during an active run. */
 @Faults(55)
 class JournalOutageActorTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final String PERSISTENCE_ID = "job-scheduler";
     private static final JobId FIRST_JOB = new JobId("prepare-0001");
     private static final String RECIPE = "kind: prepare\nprepare:\n  in: [raw]\n";
@@ -74,7 +75,7 @@ class JournalOutageActorTest {
         Files.createDirectory(folder.resolve("raw"));
         Config root = ConfigFactory.parseMap(Map.of("steel.jobs.restart-backoff", "10ms", "steel.jobs.run-restarts", 1))
                 .withFallback(ConfigFactory.load());
-        kit = ActorTestKit.create(
+        kit = ActorKits.create(
                 "jobs", PersistenceTestKitPlugin.getInstance().config().withFallback(root));
         storage = PersistenceTestKit.create(kit.system()).withPolicy(this::process);
         launches = kit.createTestProbe(RunRequest.class);

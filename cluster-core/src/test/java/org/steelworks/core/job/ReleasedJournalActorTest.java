@@ -18,6 +18,7 @@ import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.testkit.ActorKits;
 
 /** Checks that a journal from the released build, which contains every event type of that build, is fully restored. */
 class ReleasedJournalActorTest {
@@ -33,7 +34,7 @@ class ReleasedJournalActorTest {
         Config root = ConfigFactory.load();
         JobSettings settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
-        ActorTestKit kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(root));
+        ActorTestKit kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(root));
         try {
             TestProbe<JobJournal.Reply> owner = kit.createTestProbe(JobJournal.Reply.class);
             kit.spawn(JobJournal.create(

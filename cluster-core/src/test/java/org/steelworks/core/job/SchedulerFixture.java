@@ -16,6 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.ActorKits;
 
 /** A test fixture that runs a job scheduler with a real database and no-op runs. */
 final class SchedulerFixture implements AutoCloseable {
@@ -38,7 +39,7 @@ final class SchedulerFixture implements AutoCloseable {
         Files.createDirectories(folder.resolve("raw"));
         JobSettings settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create(cluster, settings.pekkoConfig().withFallback(root));
+        kit = ActorKits.create(cluster, settings.pekkoConfig().withFallback(root));
         launches = kit.createTestProbe(RunRequest.class);
         answers = kit.createTestProbe(JobAnswer.class);
         notices = kit.createTestProbe(SchedulerNotice.class);

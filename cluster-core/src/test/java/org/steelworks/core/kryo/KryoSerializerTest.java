@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.kryo.WireRefusedException.Reason;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
@@ -91,7 +92,7 @@ class KryoSerializerTest {
 
     @BeforeAll
     static void start() {
-        pekko = ActorTestKit.create();
+        pekko = ActorKits.create();
         KryoRegistry registry = KryoRegistry.of(List.of(new CoreVocabulary(), VOCABULARY));
         serializer = new KryoSerializer(
                 registry,

@@ -32,6 +32,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 
@@ -48,8 +49,8 @@ class LargeMessageTest {
 
     @BeforeAll
     static void start() {
-        sender = ActorTestKit.create("sender", remote());
-        receiver = ActorTestKit.create("receiver", remote());
+        sender = ActorKits.create("sender", remote());
+        receiver = ActorKits.create("receiver", remote());
     }
 
     @AfterAll

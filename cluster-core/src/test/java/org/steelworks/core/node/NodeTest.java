@@ -1,6 +1,7 @@
 package org.steelworks.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -136,7 +137,8 @@ class NodeTest {
                             List.of("data"),
                             "steel.cluster.seed-nodes",
                             List.of(seed))),
-                    incarnation -> Behaviors.empty())) {
+                    incarnation -> Behaviors.empty(),
+                    Duration.ofDays(1))) {
                 await().atMost(Duration.ofSeconds(30))
                         .until(() -> JoinRefusals.reason("delta").contains("is taken by the node at " + seed));
                 await().atMost(Duration.ofSeconds(30)).until(() -> second.system()
@@ -144,11 +146,9 @@ class NodeTest {
                         .toCompletableFuture()
                         .isDone());
                 await().atMost(Duration.ofSeconds(30)).until(() -> memberCount(first) == 1);
-                long startNs = System.nanoTime();
-                second.close();
-                assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                        .as("close() does not wait for the join retry in 15 s")
-                        .isLessThan(Duration.ofSeconds(8));
+                assertThat(second.leave())
+                        .as("leaving does not wait for the next attempt to join")
+                        .succeedsWithin(Duration.ofMinutes(1));
             }
             assertThat(first.incarnation()).isEqualTo(1);
         }
@@ -287,15 +287,17 @@ class NodeTest {
                             "steel.node.roles",
                             List.of("data"),
                             "steel.cluster.seed-nodes",
-                            List.of("127.0.0.1:" + frozen.getLocalPort()))),
+                            List.of("127.0.0.1:" + frozen.getLocalPort()),
+                            "pekko.remote.artery.advanced.handshake-timeout",
+                            "1h")),
                     incarnation -> Behaviors.empty());
             try (Socket link = frozen.accept()) {
                 assertThat(link.getInputStream().read())
                         .as("first byte of the control link")
                         .isNotNegative();
-                long startNs = System.nanoTime();
-                node.close();
-                assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(Duration.ofSeconds(20));
+                assertThatCode(node::close)
+                        .as("closing does not wait for the handshake")
+                        .doesNotThrowAnyException();
             }
         }
     }

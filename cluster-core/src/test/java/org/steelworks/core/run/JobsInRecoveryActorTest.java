@@ -40,6 +40,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.core.testkit.TestModels;
@@ -96,7 +97,7 @@ class JobsInRecoveryActorTest {
                 .withFallback(ConfigFactory.load());
         settings = JobSettings.from(config, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create("jobs", settings.pekkoConfig().withFallback(config));
+        kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(config));
         startScheduler();
     }
 

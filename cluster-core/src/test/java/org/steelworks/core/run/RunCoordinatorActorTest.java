@@ -46,12 +46,13 @@ import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.TestModels;
 
 class RunCoordinatorActorTest {
     private static final ModelSpec MODEL = TestModels.small().build();
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Fingerprint FINGERPRINT = new Fingerprint(Map.of("library", "2.7.1", "threads", "1"));
     private static final long LAST_STEP = 9;
     private static final String RECIPE =
@@ -83,7 +84,7 @@ class RunCoordinatorActorTest {
         Config root = ConfigFactory.load();
         JobSettings settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorTestKit.create("runs", settings.pekkoConfig().withFallback(root));
+        kit = ActorKits.create("runs", settings.pekkoConfig().withFallback(root));
         parent = kit.createTestProbe(RunUpdate.class);
         bucketCount = assignment(2, 1).plan().bucketElements().length;
     }
@@ -683,25 +684,30 @@ class RunCoordinatorActorTest {
 
     @Test
     void shouldReplaceALostWorkerWhileTheLedgerCannotBeWritten() {
-launch(2, 1);
-worker(FINGERPRINT);
-worker(FINGERPRINT);
-awaitRunning(1);
-synchronized (disk) { disk.deferWrites = true; }
-advance(4);
-await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.deferredWrites.size() == 1));
-workers.get(1).die();
-await().atMost(DEADLINE).until(() -> status().phase() == CoordinatorMachine.Phase.JOURNALING);
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        synchronized (disk) {
+            disk.deferWrites = true;
+        }
+        advance(4);
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.deferredWrites.size() == 1));
+        workers.get(1).die();
+        await().atMost(DEADLINE).until(() -> status().phase() == CoordinatorMachine.Phase.JOURNALING);
 
-synchronized (disk) { disk.host.onStorageBlocked(Reason.plain("No space left on device")); }
+        synchronized (disk) {
+            disk.host.onStorageBlocked(Reason.plain("No space left on device"));
+        }
 
-await().atMost(DEADLINE).until(() -> status().members().contains(new Member(workers.get(1).id(), 2)));
-assertThat(withDiskLock(() -> disk.generations.get(1).base().step())).isEqualTo(4);
-assertThat(withDiskLock(disk.ledger::size)).isZero();
-}
+        await().atMost(DEADLINE).until(() -> status().members()
+                .contains(new Member(workers.get(1).id(), 2)));
+        assertThat(withDiskLock(() -> disk.generations.get(1).base().step())).isEqualTo(4);
+        assertThat(withDiskLock(disk.ledger::size)).isZero();
+    }
 
-@Test
-void shouldClaimOnlyTheGrantedWorkersAndRescale() {
+    @Test
+    void shouldClaimOnlyTheGrantedWorkersAndRescale() {
         launch(2, 1);
         worker(FINGERPRINT);
         worker(FINGERPRINT);

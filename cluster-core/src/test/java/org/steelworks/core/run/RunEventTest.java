@@ -22,6 +22,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.testkit.ActorKits;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RunEventTest {
@@ -29,7 +30,7 @@ class RunEventTest {
 
     @BeforeAll
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll

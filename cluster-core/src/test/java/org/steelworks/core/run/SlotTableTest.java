@@ -15,6 +15,7 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 
 class SlotTableTest {
     private static final long SECOND = 1_000_000_000L;
@@ -29,7 +30,7 @@ class SlotTableTest {
 
     @BeforeAll
     static void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         a = kit.createTestProbe("a", ToSlot.class).ref();
         b = kit.createTestProbe("b", ToSlot.class).ref();
         c = kit.createTestProbe("c", ToSlot.class).ref();

@@ -2,7 +2,7 @@ package org.steelworks.data.clean;
 
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,7 +121,7 @@ final class EveryOperatorTest {
     void shouldBeDeterministicOnRandomUnicode(OperatorEntry entry) {
         List<Operator> operators = operators(entry);
         AtomicReference<String> context = new AtomicReference<>();
-        assertTimeoutPreemptively(
+        assertWithinCpuTime(
                 Duration.ofSeconds(60),
                 () -> {
                     for (int round = 0; round < ROUNDS; round++) {

@@ -2,7 +2,7 @@ package org.steelworks.data.clean;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ final class HostileTextTest {
     void shouldSurviveRandomUnicode(long seed) {
         Random random = new Random(seed);
         AtomicReference<String> context = new AtomicReference<>();
-        assertTimeoutPreemptively(
+        assertWithinCpuTime(
                 Duration.ofSeconds(30),
                 () -> {
                     for (int round = 0; round < 400; round++) {
@@ -55,8 +55,7 @@ final class HostileTextTest {
         String input = randomText(new Random(seed), 300_000);
         // Milliseconds when linear; anything quadratic takes minutes.
         for (OperatorRecipe recipe : List.of(text, correctedRecipe)) {
-            assertTimeoutPreemptively(
-                    Duration.ofSeconds(20), () -> recipe.run(new Document("x", 0, input)), "seed " + seed);
+            assertWithinCpuTime(Duration.ofSeconds(20), () -> recipe.run(new Document("x", 0, input)), "seed " + seed);
         }
     }
 

@@ -18,29 +18,31 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 
 /**
- * Checks that operators run in roughly linear time, by comparing this thread's CPU time on a short and a long version
- * of each text.
+ * Checks that operators run in roughly linear time, by comparing this thread's CPU time per character on a short and a
+ * long version of each text. The work cannot be counted instead, because much of it is in the JDK's string methods.
  */
 final class OperatorComplexityTest {
     private static final ThreadMXBean CLOCK = ManagementFactory.getThreadMXBean();
 
-    /** An operator that handles this length within {@code QUICK_NS} is assumed to be linear. */
+    /** An operator that handles this length within {@code FAST_THRESHOLD_NS} is assumed to be linear. */
     private static final int INITIAL_LENGTH = 1 << 15;
 
     private static final long FAST_THRESHOLD_NS = 500_000;
 
+    /** How many times longer the long text is. A quadratic operator's cost per character grows by this factor. */
+    private static final int LENGTH_RATIO = 64;
     /**
-     * The limit on the growth exponent between lengths n and 4n. It allows for n log n and cache effects. Quadratic
-     * growth gives 2.
+     * The limit on the growth of the cost per character, which corresponds to an exponent of 1.5. A measurement must be
+     * wrong by a factor of 8 to confuse linear and quadratic growth. Shared cores and caches cause about 2.
      */
-    private static final double MAX_EXPONENT = 1.5;
+    private static final double MAX_GROWTH = 8;
 
-    private static final int MAX_ATTEMPTS = 4;
+    private static final int MAX_ATTEMPTS = 3;
 
     /** Measurements this long are not dominated by timing noise. */
     private static final long MIN_RELIABLE_NS = 200_000_000;
 
-    private static final int WARMUP_RUNS = 16;
+    private static final int SHORT_RUNS = 16;
     private static final long SEED = Long.getLong("steel.seed", 31);
 
     /** Each operator is tested on every Nth fragment and on a mix of all. Set this to 1 to test every fragment. */
@@ -330,20 +332,16 @@ final class OperatorComplexityTest {
 
             @Override
             public String map(String text) {
-                int indexSum = 0;
-                for (int offset = 0; offset >= 0 && offset < text.length(); offset += 4) {
-                    indexSum += text.indexOf('b', offset);
+                int hash = 0;
+                for (int start = 0; start < text.length(); start += 32) {
+                    for (int i = start; i < text.length(); i++) {
+                        hash = 31 * hash + text.charAt(i);
+                    }
                 }
-                return indexSum == 0 ? "" : text;
+                return hash == 0 ? "" : text;
             }
         };
-        // JIT compilation can be late on a busy machine, which would make the shorter text look slow.
-        String shorter = "a".repeat(INITIAL_LENGTH >> 2);
-        long warmUntilNs = CLOCK.getCurrentThreadCpuTime() + MIN_RELIABLE_NS * 5;
-        while (CLOCK.getCurrentThreadCpuTime() < warmUntilNs) {
-            apply(quadratic, shorter);
-        }
-        assertThat(growthExponent(quadratic, length -> "a".repeat(length))).isGreaterThan(MAX_EXPONENT);
+        assertThat(growth(quadratic, length -> "a".repeat(length))).isGreaterThan(MAX_GROWTH);
     }
 
     /** Generates a text of approximately the given length. */
@@ -352,37 +350,33 @@ final class OperatorComplexityTest {
     }
 
     private static void assertLinearGrowth(String description, Operator operator, TextGenerator generator) {
-        assertThat(growthExponent(operator, generator)).as(description).isLessThan(MAX_EXPONENT);
+        assertThat(growth(operator, generator)).as(description).isLessThan(MAX_GROWTH);
     }
 
     /**
-     * Estimates the growth exponent from the best of several timings, or returns 0 if the operator is fast on a long
-     * text. A high exponent from short timings may be noise, so it is measured again on longer texts.
+     * Returns how much more a character costs in a long text than in a short one, or 0 if the operator is fast. High growth
+     * in short timings may be noise, so it is measured again on longer texts.
      */
-    private static double growthExponent(Operator operator, TextGenerator generator) {
+    private static double growth(Operator operator, TextGenerator generator) {
         if (measureCpuNs(operator, generator.generate(INITIAL_LENGTH)) < FAST_THRESHOLD_NS) {
             return 0;
         }
-        double growthExponent = Double.MAX_VALUE;
+        double growth = Double.MAX_VALUE;
         long longerNs = 0;
-        for (int length = INITIAL_LENGTH; growthExponent >= MAX_EXPONENT && longerNs < MIN_RELIABLE_NS; length *= 4) {
-            String shorter = generator.generate(length >> 2);
+        for (int length = 4 * INITIAL_LENGTH; growth >= MAX_GROWTH && longerNs < MIN_RELIABLE_NS; length *= 4) {
+            String shorter = generator.generate(length / LENGTH_RATIO);
             String longer = generator.generate(length);
-            // Warm up, so that both timings use JIT-compiled code.
-            for (int i = 0; length == INITIAL_LENGTH && i < WARMUP_RUNS; i++) {
-                apply(operator, shorter);
-            }
-            long shorterNs = Long.MAX_VALUE;
-            longerNs = Long.MAX_VALUE;
-            growthExponent = Double.MAX_VALUE;
-            for (int attempt = 0; attempt < MAX_ATTEMPTS && growthExponent >= MAX_EXPONENT; attempt++) {
-                shorterNs =
-                        Math.min(shorterNs, Math.min(measureCpuNs(operator, shorter), measureCpuNs(operator, shorter)));
-                longerNs = Math.min(longerNs, Math.min(measureCpuNs(operator, longer), measureCpuNs(operator, longer)));
-                growthExponent = Math.log((double) longerNs / shorterNs) / Math.log(4);
+            // The first attempt also warms up the JIT compiler.
+            for (int attempt = 0; attempt < MAX_ATTEMPTS && growth >= MAX_GROWTH; attempt++) {
+                longerNs = measureCpuNs(operator, longer);
+                long shorterNs = Long.MAX_VALUE;
+                for (int run = 0; run < SHORT_RUNS; run++) {
+                    shorterNs = Math.min(shorterNs, measureCpuNs(operator, shorter));
+                }
+                growth = (double) longerNs / shorterNs / LENGTH_RATIO;
             }
         }
-        return growthExponent;
+        return growth;
     }
 
     private static long measureCpuNs(Operator operator, String text) {

@@ -23,6 +23,7 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.PackedWith;
@@ -37,7 +38,7 @@ class DataSerializationTest {
 
     @BeforeAll
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll

@@ -49,8 +49,7 @@ final class FakeFeedWorker implements ChunkSink, AutoCloseable {
     }
 
     static AeronSettings settings(Path folder, String... overrides) {
-        String common = "ipc-term = 64 KiB, udp-term = 64 KiB, ipc-mtu = 4096, driver-timeout = 3 s, folder = \""
-                + folder + "\"";
+        String common = "ipc-term = 64 KiB, udp-term = 64 KiB, ipc-mtu = 4096, folder = \"" + folder + "\"";
         return AeronSettings.from(
                 ConfigFactory.parseString("steel.aeron { " + common + ", " + String.join(", ", overrides) + " }")
                         .withFallback(ConfigFactory.load()));

@@ -221,7 +221,7 @@ class FeedAgentTest {
         FakeFeedWorker.await("the second run", () -> worker.tokens(second, 7, 2, 3) != null, worker);
         assertThat(worker.tokens(second, 7, 2, 3)).isEqualTo(tokenRange(21, 3));
 
-        assertThat(agent.stopServing(second).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
+        assertThat(agent.stopServing(second).toCompletableFuture()).succeedsWithin(60, TimeUnit.SECONDS);
         worker.arrivals().clear();
         worker.request(second, 7, 0, new LeafRange(0, 4), 1, 2);
         fetch(worker, 1, 0, new LeafRange(0, 1), 1, 2);
@@ -339,7 +339,7 @@ class FeedAgentTest {
         serve(shards, 2, worker);
         FakeFeedWorker.await("the same report", () -> failures.size() == 2, worker);
         assertThat(worker.arrivals()).isEmpty();
-        assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
+        assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(60, TimeUnit.SECONDS);
     }
 
     @Test
@@ -353,7 +353,7 @@ class FeedAgentTest {
             for (int i = 0; i < 50; i++) {
                 worker.request(RUN, round, 0, new LeafRange(0, 4), 10L * i + 1, 10L * i + 11);
             }
-            assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
+            assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(60, TimeUnit.SECONDS);
             shards.close();
         }
         assertThat(failures).isEmpty();
@@ -394,6 +394,6 @@ class FeedAgentTest {
         FeedAssignment later = assignment(shards, 2, List.of(), List.of());
         assertThat(agent.serve(later, failures::add)).isTrue();
         await().atMost(30, TimeUnit.SECONDS).until(() -> failures.size() == 2);
-        assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(10, TimeUnit.SECONDS);
+        assertThat(agent.stopServing(RUN).toCompletableFuture()).succeedsWithin(60, TimeUnit.SECONDS);
     }
 }

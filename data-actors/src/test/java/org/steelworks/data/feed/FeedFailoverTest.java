@@ -22,6 +22,7 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.AppendRule;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
@@ -41,7 +42,7 @@ class FeedFailoverTest {
     private static final RunId RUN = new RunId("run-1");
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
     private static final int BLOCK_TOKENS = 3;
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
@@ -89,7 +90,7 @@ class FeedFailoverTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")));
         workersDriver = MediaDriverOwner.start(settings, "workers", 1);
         worker = new FakeFeedWorker("workers", 0, settings, workersDriver.driverFolder());

@@ -24,6 +24,7 @@ import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.core.testkit.SeedExtension;
 import org.steelworks.data.growth.ListedShard;
@@ -43,8 +44,8 @@ class LargeShardListingTest {
 
     @BeforeAll
     static void start() {
-        sender = ActorTestKit.create("sender", remote());
-        receiver = ActorTestKit.create("receiver", remote());
+        sender = ActorKits.create("sender", remote());
+        receiver = ActorKits.create("receiver", remote());
     }
 
     @AfterAll

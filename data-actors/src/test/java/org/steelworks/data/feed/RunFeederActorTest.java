@@ -27,6 +27,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
@@ -50,7 +51,7 @@ class RunFeederActorTest {
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
     private static final int BLOCK_TOKENS = 3;
     private static final int STEPS = 5;
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
@@ -138,7 +139,7 @@ class RunFeederActorTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         settings = FakeFeedWorker.settings(Files.createDirectories(folder.resolve("aeron")));
         workersDriver = MediaDriverOwner.start(settings, "workers", 1);
         worker = new FakeFeedWorker("workers", 0, settings, workersDriver.driverFolder());

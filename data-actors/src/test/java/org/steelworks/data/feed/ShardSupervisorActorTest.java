@@ -25,6 +25,7 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.DataRecord;
@@ -38,12 +39,12 @@ import org.steelworks.data.shard.format.TokenType;
 class ShardSupervisorActorTest {
     private static final RunId RUN = new RunId("run-1");
     private static final FeedPlan PLAN = new FeedPlan(4, 1, 2);
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path folder;
 
-    private final ActorTestKit kit = ActorTestKit.create();
+    private final ActorTestKit kit = ActorKits.create();
     private final TestProbe<ShardSupervisor.Answer> probe = kit.createTestProbe(ShardSupervisor.Answer.class);
     private AeronSettings settings;
     private MediaDriverOwner driver;

@@ -2,7 +2,7 @@ package org.steelworks.data.read;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -63,7 +63,7 @@ final class EveryRawReaderTest {
     void shouldReturnTextOrRejectionReasonForEveryRecord(RawFormat format) {
         AtomicReference<String> context = new AtomicReference<>();
         int[] acceptedCount = {0};
-        assertTimeoutPreemptively(
+        assertWithinCpuTime(
                 Duration.ofSeconds(60),
                 () -> {
                     for (int round = 0; round < 600; round++) {
@@ -172,7 +172,7 @@ final class EveryRawReaderTest {
     @ValueSource(strings = {"a.jsonl", "a.jsonl.gz", "a.jsonl.zst", "a.jsonl.tar.gz", "a.parquet"})
     void shouldTerminateOnCorruptFiles(String name) throws IOException {
         AtomicReference<String> context = new AtomicReference<>();
-        assertTimeoutPreemptively(
+        assertWithinCpuTime(
                 Duration.ofSeconds(60),
                 () -> {
                     for (int round = 0; round < 80; round++) {

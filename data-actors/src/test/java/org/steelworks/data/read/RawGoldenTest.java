@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.actor.PrepareRun;
@@ -28,7 +29,7 @@ import org.steelworks.text.Goldens;
 @Tag("goldens")
 @InterruptAfter(120)
 class RawGoldenTest {
-    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final ActorTestKit KIT = ActorKits.create();
 
     @TempDir
     Path temp;

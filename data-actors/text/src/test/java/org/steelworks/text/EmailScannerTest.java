@@ -1,7 +1,7 @@
 package org.steelworks.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,7 @@ final class EmailScannerTest {
         int n = 300_000;
         for (String text : List.of("a".repeat(n) + "@", "a@".repeat(n), "a@" + "b.".repeat(n), "a@" + ".1".repeat(n))) {
             // One pass takes milliseconds; a quadratic one would take minutes.
-            assertTimeoutPreemptively(Duration.ofSeconds(10), () -> new EmailScanner("").replace(text));
+            assertWithinCpuTime(Duration.ofSeconds(10), () -> new EmailScanner("").replace(text));
         }
     }
 }

@@ -1,7 +1,7 @@
 package org.steelworks.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ final class LinkScannerTest {
                 "ab:x)(".repeat(n));
         for (String text : pathologicalTexts) {
             // One pass takes milliseconds; a quadratic one would take minutes.
-            assertTimeoutPreemptively(Duration.ofSeconds(10), () -> links.replace(text), () -> text.substring(0, 12));
+            assertWithinCpuTime(Duration.ofSeconds(10), () -> links.replace(text), text.substring(0, 12));
         }
     }
 

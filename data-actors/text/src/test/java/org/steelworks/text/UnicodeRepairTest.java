@@ -1,7 +1,7 @@
 package org.steelworks.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import com.ibm.icu.text.FilteredNormalizer2;
 import com.ibm.icu.text.Normalizer;
@@ -100,7 +100,9 @@ final class UnicodeRepairTest {
     @Test
     void shouldLimitPassesOverNestedHtmlEntities() {
         String chain = "&" + "amp;".repeat(UnicodeRepair.MAX_PASSES * 20);
-        String repaired = assertTimeoutPreemptively(Duration.ofSeconds(20), () -> repair.repair(chain));
+        StringBuilder result = new StringBuilder();
+        assertWithinCpuTime(Duration.ofSeconds(20), () -> result.append(repair.repair(chain)));
+        String repaired = result.toString();
         assertThat(repaired).isEqualTo("&" + "amp;".repeat(UnicodeRepair.MAX_PASSES * 19));
     }
 

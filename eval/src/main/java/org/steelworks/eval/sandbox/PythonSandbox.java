@@ -58,8 +58,10 @@ public final class PythonSandbox {
             """;
 
     private final List<String> command;
+    private final int extraSeconds;
 
-    private PythonSandbox(List<String> command) {
+    private PythonSandbox(List<String> command, int extraSeconds) {
+        this.extraSeconds = extraSeconds;
         this.command = command;
     }
 
@@ -73,6 +75,11 @@ public final class PythonSandbox {
     }
 
     static PythonSandbox open(String path) throws IOException {
+        return open(path, 0);
+    }
+
+    /** @param extraSeconds added to the time limit of each program */
+    static PythonSandbox open(String path, int extraSeconds) throws IOException {
         Path bubblewrap = List.of(path.split(java.io.File.pathSeparator)).stream()
                 .map(folder -> Path.of(folder, "bwrap"))
                 .filter(Files::isExecutable)
@@ -81,7 +88,7 @@ public final class PythonSandbox {
         if (!Files.isExecutable(PYTHON)) {
             throw missing("python3");
         }
-        PythonSandbox sandbox = new PythonSandbox(command(bubblewrap));
+        PythonSandbox sandbox = new PythonSandbox(command(bubblewrap, TIMEOUT_SECONDS + extraSeconds), extraSeconds);
         Verdict verdict;
         try {
             verdict = sandbox.run(ISOLATION_CHECK);
@@ -101,7 +108,7 @@ public final class PythonSandbox {
                 + ", and that is not installed. Run:  apt-get update && apt-get install -y " + name);
     }
 
-    private static List<String> command(Path bubblewrap) throws IOException {
+    private static List<String> command(Path bubblewrap, int timeoutSeconds) throws IOException {
         List<String> arguments = new ArrayList<>();
         boolean root = Files.getAttribute(Path.of("/proc/self"), "unix:uid").equals(0);
         if (root && isUidMapped(NOBODY, Files.readAllLines(Path.of("/proc/self/uid_map")))) {
@@ -128,7 +135,7 @@ public final class PythonSandbox {
                 "-B",
                 "-c",
                 Resources.text(PythonSandbox.class, "/eval/run_program.py")));
-        for (long limit : new long[] {TIMEOUT_SECONDS, MAX_MEMORY_BYTES, MAX_THREADS, MAX_OPEN_FILES}) {
+        for (long limit : new long[] {timeoutSeconds, MAX_MEMORY_BYTES, MAX_THREADS, MAX_OPEN_FILES}) {
             arguments.add(Long.toString(limit));
         }
         return List.copyOf(arguments);
@@ -175,7 +182,8 @@ public final class PythonSandbox {
         Process process =
                 new ProcessBuilder(command).directory(Path.of("/").toFile()).start();
         ProcessHandle handle = process.toHandle();
-        CompletableFuture.delayedExecutor(KILL_SECONDS, TimeUnit.SECONDS).execute(handle::destroyForcibly);
+        CompletableFuture.delayedExecutor((long) KILL_SECONDS + extraSeconds, TimeUnit.SECONDS)
+                .execute(handle::destroyForcibly);
         try (OutputStream in = process.getOutputStream()) {
             in.write(program.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {

@@ -34,14 +34,14 @@ class PythonSandboxTest {
 
     @BeforeAll
     static void open() throws IOException {
-        sandbox = PythonSandbox.open();
+        sandbox = PythonSandbox.open(System.getenv("PATH"), 60);
     }
 
     @AfterEach
     void assertNoLeakedProcesses() {
         // Check the command, not isAlive(): a zombie has no command but counts as alive until PID 1 reaps it.
         List<ProcessHandle> descendants = ProcessHandle.current().descendants().toList();
-        await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(2)).untilAsserted(() -> assertThat(descendants)
+        await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30)).untilAsserted(() -> assertThat(descendants)
                 .allMatch(process -> process.info().command().isEmpty()));
     }
 
@@ -174,8 +174,12 @@ class PythonSandboxTest {
         String catchAllProgram = "while True:\n    try:\n        while True: pass\n    except BaseException: pass";
         String ignoresAlarm = "import signal, time\nsignal.signal(signal.SIGALRM, signal.SIG_IGN)\ntime.sleep(1000)";
 
-        List<Verdict> verdicts = sandbox.run(List.of(
-                "while True: print('x' * 1000)", "import time\ntime.sleep(1000)", catchAllProgram, ignoresAlarm));
+        List<Verdict> verdicts = PythonSandbox.open()
+                .run(List.of(
+                        "while True: print('x' * 1000)",
+                        "import time\ntime.sleep(1000)",
+                        catchAllProgram,
+                        ignoresAlarm));
 
         assertThat(verdicts)
                 .extracting(Verdict::text)

@@ -25,12 +25,16 @@ class GemmRateTest {
     }
 
     @Test
-    void shouldMeasureAPlausibleRateOnOneCpuCore() {
+    void shouldStopAfter64TrialsOrAFifthOfASecond() {
         OnDevice.run(library -> {
-            double rate = GemmRate.measure(library, TrainSpec.Precision.FP32, System::nanoTime);
-
-            // from a slow core without SIMD to 64 fp32 FMAs per cycle at 6 GHz
-            assertThat(rate).isBetween(1e8, 1e12);
+            assertThat(trials(library, 1_000)).isEqualTo(64);
+            assertThat(trials(library, 50_000_000)).isEqualTo(4);
         });
+    }
+
+    private static long trials(KernelLibrary library, long trialNs) {
+        AtomicLong readings = new AtomicLong();
+        GemmRate.measure(library, TrainSpec.Precision.FP32, () -> readings.incrementAndGet() * trialNs);
+        return readings.get() - 1;
     }
 }

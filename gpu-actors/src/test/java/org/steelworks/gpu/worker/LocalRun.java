@@ -54,6 +54,14 @@ import org.steelworks.gpu.state.StateSource;
  * thread.
  */
 final class LocalRun implements CoordinatorPort, AutoCloseable {
+    /** The coordinator's clock runs this much slower, so that a busy machine triggers none of its timeouts. */
+    private static final int CLOCK_DIVISOR = 30;
+    /** Workers get tokens this far beyond the recorded step, so they cannot outrun the faults that a test injects. */
+    private static final int STEPS_AHEAD = 3;
+
+    private static final Map<String, String> AERON_TIMEOUTS =
+            Map.of("steel.aeron.client-timeout", "2m", "steel.aeron.driver-timeout", "2m");
+
     private final int corruptSlot;
     private final boolean network;
     private final int workersPerMachine;
@@ -115,7 +123,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         this.network = network;
         this.workersPerMachine = workersPerMachine;
         this.setup = setup;
-        this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings).withFallback(ConfigFactory.load()));
+        this.aeron = AeronSettings.from(ConfigFactory.parseMap(settings)
+                .withFallback(ConfigFactory.parseMap(AERON_TIMEOUTS))
+                .withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
         this.driver = MediaDriverOwner.start(aeron, "test", 64 << 20);
         this.feed = new TokenFeed(aeron, driver.driverFolder(), inbox(0), setup);
@@ -140,8 +150,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 0,
                 0);
         for (int slot = 0; slot < workers; slot++) {
-            start(slot, 1);
+            launch(slot, 1);
         }
+    }
+
+    private static long coordinatorNs() {
+        return System.nanoTime() / CLOCK_DIVISOR;
     }
 
     private WorkerId id(int slot) {
@@ -154,7 +168,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 : new Endpoint("test", nextStreamId++, "");
     }
 
+    /** Adds a worker, and waits until it has opened the run. */
     void start(int slot, long incarnation) {
+        launch(slot, incarnation);
+        awaitIdle(slot, incarnation);
+    }
+
+    private void launch(int slot, long incarnation) {
         Member member = new Member(id(slot), incarnation);
         WorkerSettings settings = new WorkerSettings(member.worker(), incarnation, inbox(slot), 1);
         WorkerEngine engine = new WorkerEngine(
@@ -174,7 +194,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** Simulates a killed process: closes its engine and reports the exit to the coordinator. */
     void kill(int slot, long incarnation) {
         killSilently(slot, incarnation);
-        machine.onExited(new Member(id(slot), incarnation), Reason.plain("killed by the test"), System.nanoTime());
+        machine.onExited(new Member(id(slot), incarnation), Reason.plain("killed by the test"), coordinatorNs());
     }
 
     /** Closes an engine without notifying the coordinator. */
@@ -189,6 +209,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         await().pollInterval(Duration.ofMillis(5)).atMost(Duration.ofMinutes(1)).until(() -> idle.contains(member));
     }
 
+    /** Makes a worker repeat its offer, as it does every two seconds, and leaves that offer unread. */
+    void queueOffer(int slot, long incarnation) {
+        Member member = new Member(id(slot), incarnation);
+        send(member, new WorkerProtocol.EnterRun(setup, member));
+        awaitIdle(slot, incarnation);
+    }
+
     private void recordIfIdle(Member member, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Notified notified
                 && notified.notice() instanceof StepNotice.Heartbeat heartbeat
@@ -201,11 +228,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     void runUntil(long step) throws InterruptedException {
         long deadlineNs = System.nanoTime() + Duration.ofMinutes(2).toNanos();
         while (!ended && decisions.size() < step && machine.pendingRollback() == null) {
+            feed.allowThrough((long) decisions.size() + STEPS_AHEAD);
             Runnable input = coordinatorTasks.poll(10, TimeUnit.MILLISECONDS);
             if (input != null) {
                 input.run();
             }
-            machine.onTick(System.nanoTime());
+            machine.onTick(coordinatorNs());
             if (failure != null || System.nanoTime() > deadlineNs) {
                 throw new AssertionError("step " + step + " was not recorded: " + failure + ", " + machine.phase()
                         + ", " + decisions.size() + " steps, events " + events);
@@ -237,7 +265,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     private void onMessage(Member member, WorkerProtocol.FromWorker message) {
-        long nowNs = System.nanoTime();
+        if (!engines.containsKey(member)) {
+            // A node also drops the messages of a process that has exited. A late offer would register it again.
+            return;
+        }
+        long nowNs = coordinatorNs();
         if (message instanceof WorkerProtocol.Offered offered) {
             endpoints.put(member, offered.endpoint());
             machine.onRegistered(member, offered.inGeneration(), nowNs);
@@ -291,9 +323,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     public void part(WorkerProtocol.PartReport part, boolean timed) {
         if (part instanceof WorkerProtocol.SaveFailed failed) {
             coordinatorTasks.add(
-                    () -> machine.saves().onFailed(failed.step(), Reason.plain(failed.reason()), System.nanoTime()));
+                    () -> machine.saves().onFailed(failed.step(), Reason.plain(failed.reason()), coordinatorNs()));
         } else if (savedBuckets.size() == buckets()) {
-            coordinatorTasks.add(() -> machine.onPublished(part.step(), System.nanoTime()));
+            coordinatorTasks.add(() -> machine.onPublished(part.step(), coordinatorNs()));
         }
     }
 
@@ -338,7 +370,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 plan.generation().number(),
                 members.stream().map(m -> new PeerId(m.toString())).toList(),
                 members.stream().map(endpoints::get).toList());
-        coordinatorTasks.add(() -> machine.onJournaled(plan.generation().number(), System.nanoTime()));
+        coordinatorTasks.add(() -> machine.onJournaled(plan.generation().number(), coordinatorNs()));
     }
 
     @Override
@@ -348,13 +380,13 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), System.nanoTime()));
+        coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), coordinatorNs()));
     }
 
     @Override
     public void record(List<StableStep> newSteps) {
         newSteps.forEach(step -> decisions.add(step.decision()));
-        coordinatorTasks.add(() -> machine.onRecorded(decisions.size(), System.nanoTime()));
+        coordinatorTasks.add(() -> machine.onRecorded(decisions.size(), coordinatorNs()));
     }
 
     @Override

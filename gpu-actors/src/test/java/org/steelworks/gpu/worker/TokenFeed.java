@@ -34,6 +34,7 @@ final class TokenFeed implements AutoCloseable {
     private final Thread thread;
     private List<PeerId> peers = List.of();
     private volatile boolean running = true;
+    private volatile long lastAllowedStep;
 
     TokenFeed(AeronSettings settings, Path driver, Endpoint inbox, RunSetup setup) {
         this.setup = setup;
@@ -53,9 +54,15 @@ final class TokenFeed implements AutoCloseable {
         return plane.endpoint();
     }
 
+    /** Holds back the tokens of later steps. */
+    void allowThrough(long step) {
+        lastAllowedStep = step;
+    }
+
     void serve(long runTag, long generation, List<PeerId> members, List<Endpoint> endpoints) {
         tasks.add(() -> {
             plane.accept(runTag, generation);
+            requests.clear();
             Set<PeerId> connectedPeers = new HashSet<>(peers);
             for (int i = 0; i < members.size(); i++) {
                 if (!connectedPeers.contains(members.get(i))) {
@@ -73,8 +80,11 @@ final class TokenFeed implements AutoCloseable {
                 task.run();
             }
             int workCount = plane.doWork();
-            requests.forEach(this::sendTokens);
-            requests.clear();
+            List<Request> due = requests.stream()
+                    .filter(request -> request.credit.firstStep() <= lastAllowedStep)
+                    .toList();
+            requests.removeAll(due);
+            due.forEach(this::sendTokens);
             idle.idle(workCount);
         }
         plane.close();

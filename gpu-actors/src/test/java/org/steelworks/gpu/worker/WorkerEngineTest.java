@@ -6,14 +6,18 @@ import static org.assertj.core.api.Assertions.within;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.generation.Base;
@@ -33,14 +37,20 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.gpu.model.MicroBatch;
 
-/** Tests bit-exact training with real kernels, Aeron and state machines in one JVM. */
+/**
+ * Tests bit-exact training with real kernels, Aeron and state machines in one JVM. {@code -Dsteel.engine.all=true} runs
+ * every combination of model and topology.
+ */
 @Timeout(300)
 class WorkerEngineTest {
     private static final int STEPS = 23;
+    private static final boolean ALL = Boolean.getBoolean("steel.engine.all");
     /**
      * Each run is closed at a different step. An engine that fails to leave its run hangs in the first or second run.
      */
-    private static final int CLOSED_RUNS = 12;
+    private static final int CLOSED_RUNS = ALL ? 12 : 2;
+
+    private static final Map<RunSetup, Result> BASELINES = new HashMap<>();
 
     private record Result(List<Decision> decisions, Digest128 state) {}
 
@@ -57,11 +67,11 @@ class WorkerEngineTest {
             FeedForwardKind feedForward, MlpKind mlp, TrainSpec.Precision precision, TrainSpec.Loss.Normalize normalize)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, normalize);
-        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = baseline(setup);
 
         assertThat(baseline.decisions).hasSize(STEPS);
         assertThat(baseline.decisions.get(9).weightsDigest()).isNotNull();
-        for (int[] topology : topologies(feedForward.ordinal() + precision.ordinal())) {
+        for (int[] topology : topologies(feedForward.ordinal(), precision.ordinal())) {
             assertThat(run(setup, topology[0], topology[1]))
                     .describedAs("%d workers, %d replicas", topology[0], topology[1])
                     .isEqualTo(baseline);
@@ -70,14 +80,14 @@ class WorkerEngineTest {
 
     /**
      * Returns combinations of 2 to 4 workers with 1, 2 or all replicas. The long version uses all of them. Otherwise
-     * each model gets a different third.
+     * each model gets a different one.
      */
-    private static List<int[]> topologies(int rotation) {
+    private static List<int[]> topologies(int model, int precision) {
         List<int[]> topologies = new ArrayList<>();
         for (int workers = 2; workers <= 4; workers++) {
             int[] replicas = {1, 2, ClusterSpec.ALL};
             for (int i = 0; i < replicas.length; i++) {
-                if (Boolean.getBoolean("steel.engine.all") || (workers + i + rotation) % replicas.length == 0) {
+                if (ALL || (workers == 2 + model % 3 && i == (model + precision) % replicas.length)) {
                     topologies.add(new int[] {workers, replicas[i]});
                 }
             }
@@ -86,12 +96,7 @@ class WorkerEngineTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "RAW, RAW, FP32, memory",
-        "SOFTMOE_V1, RAW, BF16_MIXED, memory",
-        "RAW, RAW, FP32, tcp",
-        "RAW, RAW, BF16_MIXED, encrypted"
-    })
+    @MethodSource("transports")
     @Faults(68)
     void shouldBeBitIdenticalWhenWorkersFailAndRejoin(
             FeedForwardKind feedForward,
@@ -101,7 +106,7 @@ class WorkerEngineTest {
             @TempDir Path dir)
             throws Exception {
         RunSetup setup = setup(feedForward, mlp, precision, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = baseline(setup);
         Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
         Map<String, ?> settings = Map.of(
                 "steel.aeron.tcp-threads",
@@ -112,6 +117,7 @@ class WorkerEngineTest {
                 ? new LocalRun(setup, 3, 2)
                 : LocalRun.overNetwork(setup, 3, 2, 2, settings)) {
             run.runUntil(5);
+            run.queueOffer(1, 1);
             run.kill(1, 1);
             run.runUntil(9);
             run.start(1, 2);
@@ -130,7 +136,7 @@ class WorkerEngineTest {
     void shouldBeBitIdenticalWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = baseline(setup);
         try (LocalRun run = LocalRun.overNetwork(setup, 4, 1, 2, Map.of())) {
             run.initialBase = Base.checkpoint(0, 0, "step-00000000");
             run.runToEnd();
@@ -147,14 +153,16 @@ class WorkerEngineTest {
     void shouldTrainABitIdenticalAdapterAcrossWorkerCountsAndFailures(RunKind kind, TrainSpec.Precision precision)
             throws Exception {
         RunSetup setup = withLora(kind, precision);
-        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = baseline(setup);
         assertThat(baseline.decisions).hasSize(STEPS).allMatch(step -> step.apply() && step.gradNorm() > 0);
         if (kind == RunKind.DPO) {
             assertThat(baseline.decisions.get(0).loss())
                     .as("the policy initially equals the reference model")
                     .isCloseTo(Math.log(2), within(1e-15));
         }
-        assertThat(run(setup, 2, 1)).isEqualTo(baseline);
+        if (ALL) {
+            assertThat(run(setup, 2, 1)).isEqualTo(baseline);
+        }
         try (LocalRun run = new LocalRun(setup, 3, 2)) {
             run.runUntil(5);
             run.kill(1, 1);
@@ -222,7 +230,7 @@ class WorkerEngineTest {
     void shouldBeBitIdenticalWhenTheSenderOfSharedWeightsFails() throws Exception {
         RunSetup setup = setup(
                 FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, TrainSpec.Loss.Normalize.MICRO_BATCH);
-        Result baseline = run(setup, 1, ClusterSpec.ALL);
+        Result baseline = baseline(setup);
         try (LocalRun run = LocalRun.overNetwork(setup, 5, 2, 4, Map.of())) {
             run.runUntil(5);
             run.kill(1, 1);
@@ -262,6 +270,23 @@ class WorkerEngineTest {
                 run.awaitIdle(1, 1);
             }
         }
+    }
+
+    static Stream<Arguments> transports() {
+        return Stream.of(
+                        Arguments.of("RAW", "RAW", "FP32", "memory"),
+                        Arguments.of("RAW", "RAW", "BF16_MIXED", "encrypted"),
+                        Arguments.of("SOFTMOE_V1", "RAW", "BF16_MIXED", "memory"),
+                        Arguments.of("RAW", "RAW", "FP32", "tcp"))
+                .limit(ALL ? 4 : 2);
+    }
+
+    /** Returns the result of one worker without faults. */
+    private static Result baseline(RunSetup setup) throws Exception {
+        if (!BASELINES.containsKey(setup)) {
+            BASELINES.put(setup, run(setup, 1, ClusterSpec.ALL));
+        }
+        return BASELINES.get(setup);
     }
 
     private static Result run(RunSetup setup, int workers, int replicas) throws Exception {

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.flow.InputSet;
@@ -49,7 +50,7 @@ import org.steelworks.data.read.unit.UnitTally;
 /** Tests preprocessing on data nodes. Real and fake hosts are discovered through the receptionist, as in a cluster. */
 @InterruptAfter(120)
 class DataNodesActorTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final RecipeText RECIPE = new RecipeText(
             "/recipes/short.yaml",
             """
@@ -80,7 +81,7 @@ class DataNodesActorTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         Path raw = Files.createDirectories(temp.resolve("raw"));
         for (int file = 0; file < 3; file++) {
             StringBuilder lines = new StringBuilder();

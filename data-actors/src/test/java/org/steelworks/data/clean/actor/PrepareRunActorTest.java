@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Mapper;
@@ -57,7 +58,7 @@ import org.steelworks.text.FastTextCases;
 
 @InterruptAfter(120)
 class PrepareRunActorTest {
-    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final ActorTestKit KIT = ActorKits.create();
     private static final int LINES = 400;
     private static final OperatorRecipe RECIPE =
             new OperatorRecipe("shout", List.of(new UpperCaseMapper(), new EvenLengthFilter(), new BannedWordFilter()));

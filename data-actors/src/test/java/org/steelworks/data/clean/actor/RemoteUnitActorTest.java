@@ -8,6 +8,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.InterruptAfter;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.Container;
@@ -18,7 +19,7 @@ import org.steelworks.text.encoding.Encoding;
 
 @InterruptAfter(60)
 class RemoteUnitActorTest {
-    private static final ActorTestKit KIT = ActorTestKit.create(ManualTime.config());
+    private static final ActorTestKit KIT = ActorKits.create(ManualTime.config());
     private static final String ATTEMPT = "a-1";
 
     private final ManualTime time = ManualTime.get(KIT.system());

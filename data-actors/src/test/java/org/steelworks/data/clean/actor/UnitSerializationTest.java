@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.steelworks.core.kryo.WireMessage;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.duplicates.SearchTask;
 import org.steelworks.data.clean.recipe.RecipeText;
@@ -28,7 +29,7 @@ class UnitSerializationTest {
 
     @BeforeAll
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll

@@ -1,7 +1,7 @@
 package org.steelworks.data.clean.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -30,8 +30,7 @@ final class TextPerplexityTest {
     void shouldRunInLinearTimeOnPathologicalInput() throws IOException {
         PerplexityFilter filter = filter("order4.trie-array.bin");
         for (String fragment : new String[] {"\u0085", "\u2028a", "steel 钢铁", " ", "\u0000x", "\uD800"}) {
-            assertTimeoutPreemptively(
-                    Duration.ofSeconds(20), () -> filter.evaluate(fragment.repeat(200_000)), fragment);
+            assertWithinCpuTime(Duration.ofSeconds(20), () -> filter.evaluate(fragment.repeat(200_000)), fragment);
         }
     }
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.clean.actor.PrepareRun;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
@@ -23,7 +24,7 @@ import org.steelworks.data.read.format.RawFormat;
 /** Runs whole recipes on the golden inputs, and compares decisions, statistics and texts with Data-Juicer's. */
 @Tag("goldens")
 final class PrepareGoldenTest {
-    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final ActorTestKit KIT = ActorKits.create();
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path goldens = Path.of(System.getProperty("steel.goldens")).resolve("data/step2");

@@ -3,10 +3,10 @@ package org.steelworks.data.read.page;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.nio.charset.Charset;
 import java.time.Duration;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -157,8 +157,7 @@ class PageTextTest {
     @ParameterizedTest
     @ValueSource(strings = {"<div class=a>x ", "<p hidden>a</p>x", "<span><sup>x", "<br> ", "<table><td>x"})
     void shouldNotSlowDownOnVeryDeepOrWidePages(String repeated) {
-        Assertions.assertTimeoutPreemptively(
-                Duration.ofSeconds(60),
-                () -> assertThat(PageText.of(BODY + repeated.repeat(10_000))).startsWith(TEXT));
+        assertWithinCpuTime(Duration.ofSeconds(60), () -> assertThat(PageText.of(BODY + repeated.repeat(10_000)))
+                .startsWith(TEXT));
     }
 }

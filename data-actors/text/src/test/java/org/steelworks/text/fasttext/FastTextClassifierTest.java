@@ -3,7 +3,7 @@ package org.steelworks.text.fasttext;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -101,7 +101,7 @@ final class FastTextClassifierTest {
         String text = fragment.repeat(300_000);
         for (String name : List.of("runs.bin", "parts-cut.ftz")) {
             FastTextClassifier model = FastTextClassifier.open(FastTextCases.file(name), MAX_MEMORY_BYTES);
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> model.predict(text), name);
+            assertWithinCpuTime(Duration.ofSeconds(20), () -> model.predict(text), name);
         }
     }
 

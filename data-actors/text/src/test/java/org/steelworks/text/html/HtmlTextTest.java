@@ -1,7 +1,7 @@
 package org.steelworks.text.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -248,8 +248,8 @@ final class HtmlTextTest {
             })
     void shouldRunInLinearTimeOnARepeatedFragment(String fragment) {
         String repeated = fragment.repeat(REPEAT_COUNT);
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(repeated));
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body("x" + repeated + "y>"));
+        assertWithinCpuTime(Duration.ofSeconds(20), () -> HtmlText.body(repeated));
+        assertWithinCpuTime(Duration.ofSeconds(20), () -> HtmlText.body("x" + repeated + "y>"));
     }
 
     @ParameterizedTest
@@ -284,7 +284,7 @@ final class HtmlTextTest {
             })
     void shouldRunInLinearTimeOnADeepTree(String opening, String following) {
         String html = "<b>" + opening.repeat(REPEAT_COUNT) + following.repeat(REPEAT_COUNT);
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(html));
+        assertWithinCpuTime(Duration.ofSeconds(20), () -> HtmlText.body(html));
     }
 
     @Test
@@ -293,7 +293,7 @@ final class HtmlTextTest {
                 .mapToObj(i -> "<font size=" + i + ">")
                 .collect(Collectors.joining());
         String html = fonts + "<div>".repeat(REPEAT_COUNT) + "</font>".repeat(REPEAT_COUNT);
-        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> HtmlText.body(html));
+        assertWithinCpuTime(Duration.ofSeconds(20), () -> HtmlText.body(html));
     }
 
     @Test
@@ -302,7 +302,7 @@ final class HtmlTextTest {
                 .mapToObj(i -> "<font size=" + i + ">")
                 .collect(Collectors.joining());
         String html = "<p>" + fonts + "<p>x".repeat(REPEAT_COUNT);
-        assertTimeoutPreemptively(
+        assertWithinCpuTime(
                 Duration.ofSeconds(20), () -> assertThat(HtmlText.body(html)).isEqualTo("x".repeat(REPEAT_COUNT)));
     }
 

@@ -2,7 +2,7 @@ package org.steelworks.text.piece;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+import static org.steelworks.text.CpuLimit.assertWithinCpuTime;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class SentencePiecesTest {
         String text = fragment.repeat(200_000);
         for (String name : new String[] {"unigram", "unigram-bytes", "bpe", "bpe-suffix"}) {
             SentencePieces model = model(name);
-            assertTimeoutPreemptively(Duration.ofSeconds(20), () -> model.encodeJoined(text), name);
+            assertWithinCpuTime(Duration.ofSeconds(20), () -> model.encodeJoined(text), name);
         }
     }
 
