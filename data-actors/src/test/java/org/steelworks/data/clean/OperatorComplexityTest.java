@@ -380,6 +380,8 @@ final class OperatorComplexityTest {
     }
 
     private static long measureCpuNs(Operator operator, String text) {
+        // Some operators remember their analysis of the last text.
+        apply(operator, "another text");
         long beforeNs = CLOCK.getCurrentThreadCpuTime();
         apply(operator, text);
         return Math.max(1, CLOCK.getCurrentThreadCpuTime() - beforeNs);
