@@ -69,7 +69,7 @@
     <steel.test.forks>1</steel.test.forks>
     <!-- Each module picks the direction that starts its longest tests early, so that both forks finish together. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
-    <!-- The needs-* tags that steel test leaves out for a user other than root. -->
+    <!-- The needs-* tags that steel test leaves out, because the user or the machine cannot meet them. -->
     <steel.test.unmet/>
     <surefire.groups/>
     <surefire.excludedGroups>goldens,long,real,cuda</surefire.excludedGroups>

@@ -1,6 +1,20 @@
 # shellcheck shell=sh
-# steel test for a user other than root, who cannot install packages: finds what is missing, and lists the tests that are
-# left out for that reason. A test declares a need with a tag such as needs-root. Read by tests.sh.
+# steel test: finds what this user or machine lacks, and lists the tests that are left out for that reason. A test declares
+# a need with a tag such as needs-root. Read by tests.sh.
+
+all_needs() {
+    echo needs-root,needs-chromium,needs-postgresql,needs-ssh,needs-openssl,needs-bubblewrap
+}
+
+# Whether /dev/shm has 1 GiB free, which is enough for the nodes of two tests.
+has_shared_memory() {
+    [ -w /dev/shm ] && [ "$(df -Pk /dev/shm | awk 'NR == 2 { print $4 }')" -ge 1048576 ]
+}
+
+# Root in an ordinary container may not do this. The namespaces end with the command.
+create_namespaces() {
+    unshare --net --mount sh -c 'mount -t tmpfs probe /dev/shm && ip link add name probe0 type veth peer name probe1'
+}
 
 has_postgresql() {
     for server in "$(command -v initdb)" /usr/lib/postgresql/*/bin/initdb /usr/pgsql-*/bin/initdb; do
@@ -13,10 +27,13 @@ has_venv() {
     python3 -c 'import ensurepip, venv' 2>/dev/null
 }
 
-# Prints a line "TAG REASON" for each need that this user cannot meet. Prints nothing for root.
+# Prints a line "TAG REASON" for each need that this user cannot meet.
 unmet_needs() {
-    [ "$(id -u)" -ne 0 ] || return 0
-    echo "needs-root only root can create network namespaces, mount folders and switch users"
+    if [ "$(id -u)" -ne 0 ]; then
+        echo "needs-root only root can create network namespaces, mount folders and switch users"
+    elif ! refusal=$(create_namespaces 2>&1); then
+        printf 'needs-root this system forbids namespaces or mounts (%s)\n' "$(printf '%s' "$refusal" | head -1)"
+    fi
     [ -x /usr/bin/chromium ] || echo "needs-chromium /usr/bin/chromium is missing (apt-get install chromium)"
     has_postgresql || echo "needs-postgresql PostgreSQL's server is missing (apt-get install postgresql)"
     command -v ssh >/dev/null || echo "needs-ssh ssh is missing (apt-get install openssh-client)"

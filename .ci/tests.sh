@@ -4,6 +4,8 @@
 
 # shellcheck source=.ci/test-needs.sh
 . "$home/.ci/test-needs.sh"
+# shellcheck source=.ci/long-slices.sh
+. "$home/.ci/long-slices.sh"
 
 # install_package PACKAGE WHAT: installs what the tests need, as root on Debian, or names the command to type.
 install_package() {
@@ -70,35 +72,40 @@ ensure_venv() {
 
 # Root installs what the tests of this mode need, so that none is left out.
 install_test_packages() {
-    case $mode in real | quick | cuda) return ;; esac
+    case $mode in default | real | quick | cuda) return ;; esac
     ensure_chromium
     ensure_postgresql
     ensure_bubblewrap
     ensure_ssh
     ensure_program openssl openssl certificates
+    ensure_program ip iproute2 "network namespaces"
     [ "$mode" != all ] || ensure_venv
     if [ "$mode" = long ]; then
         ensure_program nft nftables "address translation"
-        ensure_program sbatch slurm-wlm "the sbatch script"
+        ! long_rows | rows_use "$home" SlurmCluster || ensure_program sbatch slurm-wlm "the sbatch script"
     fi
 }
 
 run_tests() {
     goldens=
     runner=env
-    mode=all
+    mode=default
     since=
-    usage='usage: steel test [--goldens DIR] [arguments for Maven]
-       steel test --quick [arguments for Maven]
-       steel test --long [arguments for Maven]
+    slice=
+    usage='usage: steel test [--quick] [arguments for Maven]
+       steel test --all [--goldens DIR] [arguments for Maven]
+       steel test --long [--slice K] [arguments for Maven]
        steel test --real [arguments for Maven]
        steel test --cuda [arguments for Maven]
        steel test --fault N [arguments for Maven]
-Checks the Java format, compiles with Error Prone, and runs the tests, long ones in their short form. Also runs .ci/lint on
-Python, shell and JavaScript files. --goldens adds the tests that compare with the reference files in DIR.
-As root, it installs missing packages. For another user, it runs what it can, and lists what it left out and why.
---quick  checks the Java format and runs the tests in .ci/quick-tests, without Error Prone. Needs only a JDK and Maven.
---long   runs the long forms of the tests in .ci/long-tests. Takes hours.
+Runs the tests in .ci/quick-tests: every module, the protocol simulation, runs with killed workers, and the server.
+They need only a JDK and Maven, and take a few minutes.
+--quick  also checks the Java format.
+--all    checks the Java format, compiles with Error Prone, runs .ci/lint, and runs all tests in their short form.
+         As root, it installs missing packages. It lists the tests that this user or machine cannot run, and why.
+         --goldens adds the tests that compare with the reference files in DIR. --goldens and -Dtest imply --all.
+--long   runs the long forms of the tests in .ci/long-tests, which takes hours. --slice K runs one part of them.
+         The seed comes from the commit, unless -Dsteel.seed=N is given.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
          Takes less than 20 minutes on 2 cores.
 --cuda   installs PyTorch for CUDA (5 GB, once), and tests training, eval and serve on a stand-in for a GPU. It checks
@@ -117,6 +124,20 @@ As root, it installs missing packages. For another user, it runs what it can, an
                 ;;
             --quick)
                 mode=quick
+                shift
+                ;;
+            --all)
+                mode=all
+                shift
+                ;;
+            --slice)
+                [ $# -ge 2 ] || fail "--slice needs a number" 2
+                slice=${2:-0}
+                shift 2
+                ;;
+            --slice=*)
+                slice=${1#--slice=}
+                : "${slice:=0}"
                 shift
                 ;;
             --long)
@@ -158,6 +179,14 @@ As root, it installs missing packages. For another user, it runs what it can, an
         esac
     done
     [ "$mode" = quick ] || [ "${since:-HEAD}" = HEAD ] || fail "--since requires --quick" 2
+    if [ -n "$slice" ]; then
+        [ "$mode" = long ] || fail "--slice requires --long" 2
+        [ -n "$(long_rows)" ] || fail "--slice $slice: give a number from 1 to $(slice_count "$home/.ci/long-tests")" 2
+    fi
+    if [ "$mode" = default ]; then
+        [ -z "$goldens" ] || mode=all
+        case " $*" in *" -Dtest="*) mode=all ;; esac
+    fi
     if [ -n "$goldens" ]; then
         [ "$mode" = all ] || fail "--goldens cannot be combined with --$mode" 2
         [ -d "$goldens" ] || fail "--goldens $goldens: there is no such folder" 4
@@ -166,14 +195,16 @@ As root, it installs missing packages. For another user, it runs what it can, an
     fi
     need_maven
     [ "$(id -u)" -ne 0 ] || install_test_packages
-    unmet=$(unmet_needs)
+    case $mode in default | quick) unmet= ;; *) unmet=$(unmet_needs) ;; esac
     [ -z "$unmet" ] || set -- "-Dsteel.test.unmet=$(printf '%s\n' "$unmet" | cut -d' ' -f1 | paste -sd,)" "$@"
     if [ "$mode" = cuda ]; then
         ensure_venv
         ensure_program g++ g++ "the stand-in for a GPU"
     fi
-    if [ "$mode" = long ]; then
+    if [ "$mode" = long ] && long_rows | rows_use "$home" S3Server; then
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
+    fi
+    if [ "$mode" = long ] && long_rows | rows_use "$home" MlflowServer; then
         ensure_venv
         "$home/.ci/mlflow-server" || fail "MLflow could not be installed"
     fi
@@ -194,6 +225,7 @@ As root, it installs missing packages. For another user, it runs what it can, an
                 tail -n 1 "$state/lint.out"
             fi
             ;;
+        default) compile_tests "$@" && quick_tests "$@" ;;
         quick) format_and_compile "$@" && quick_tests "$@" ;;
         real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
             -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 -Dsteel.test.tier=4 -Dsteel.test.child-tier=4 \
@@ -207,7 +239,12 @@ As root, it installs missing packages. For another user, it runs what it can, an
         fault) fault_tests "$@" ;;
     esac
     [ -z "$unmet" ] || printf '%s\n' "$unmet" | (cd "$home" && list_left_out "$selection")
+    case $mode in default | quick) ;; *) slowest_classes "$log" ;; esac
     summary "$log" "$result" "$(($(date +%s) - started))"
+    case $mode in
+        default | quick) name_larger_tiers ;;
+        long) echo "steel test: to repeat this run: ./steel test --long ${slice:+--slice $slice }-Dsteel.seed=$seed" ;;
+    esac
     exit "$result"
 }
 
@@ -215,7 +252,10 @@ As root, it installs missing packages. For another user, it runs what it can, an
 format_and_compile() {
     printf 'steel test: checking the Java format\n'
     maven_tests -q -T 1C "$@" spotless:check
-    [ "$result" -eq 0 ] || return 1
+    [ "$result" -eq 0 ] && compile_tests "$@"
+}
+
+compile_tests() {
     maven_tests -T 1C "$@" test-compile
     [ "$result" -eq 0 ]
 }
@@ -230,8 +270,24 @@ run_lint() {
 
 quick_tests() {
     tests=$(sed 's/#.*//' "$home/.ci/quick-tests" | awk NF | paste -sd,)
+    # A container's /dev/shm has 64 MB by default, which is too small for a node. A disk is fast enough for tiny runs.
+    if ! has_shared_memory; then
+        printf 'steel test: /dev/shm is small or read-only, so the tests keep their message buffers in %s\n' "$state/shm"
+        mkdir -p "$state/shm"
+        set -- "-Dsteel.aeron.folder=$state/shm" "$@"
+    fi
     maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real,cuda \
-        -Dsteel.test.forks=2 -Dsteel.test.tier=1 "$@" test
+        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.schedules=500 -Dsteel.test.forks=2 -Dsteel.test.tier=1 "$@" test
+}
+
+name_larger_tiers() {
+    cat <<END
+steel test: the larger tiers are:
+  ./steel test --all    lint and all tests in their short form
+  ./steel test --long   the long forms, which take hours; --slice K runs one of $(slice_count "$home/.ci/long-tests") parts
+  ./steel test --real   a real pretrained model
+  ./steel test --cuda   the CUDA code, on a stand-in for a GPU
+END
 }
 
 # maven_tests ARGUMENT...: runs Maven, adds to the log and sets result where it fails. A failed test does not keep the tests
@@ -248,13 +304,25 @@ maven_tests() {
     return 0
 }
 
+long_rows() {
+    slice_rows "$home/.ci/long-tests" "$slice"
+}
+
 long_tests() {
-    tests=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { print $2 }' | sort -u | paste -sd,)
-    parts=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { print $1 }' | sort -u | paste -sd,)
-    lengths=$(sed 's/#.*//' "$home/.ci/long-tests" | awk 'NF { for (i = 3; i <= NF; i++) print "-D" $i }')
-    # shellcheck disable=SC2086
-    maven_tests -pl "$parts" -am "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsteel.test.tier=4 \
-        $lengths "$@" test
+    seed=$(seed_of_commit "$home")
+    for argument in "$@"; do
+        case $argument in -Dsteel.seed=*) seed=${argument#*=} ;; esac
+    done
+    echo "steel test: long tests${slice:+, slice $slice}, seed $seed"
+    compile_tests "$@" || return
+    long_rows | maven_calls >"$state/long-calls"
+    while read -r call; do
+        echo "steel test: $call"
+        # shellcheck disable=SC2086
+        maven_tests -am -Dsurefire.failIfNoSpecifiedTests=false -Dsteel.test.tier=4 "-Dsteel.seed=$seed" $call "$@" test \
+            </dev/null
+    done <"$state/long-calls"
+    selection=$(long_rows | awk '{ print $4 }' | paste -sd,)
 }
 
 # Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.
@@ -274,6 +342,11 @@ fault_tests() {
     maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \
         "-Dtest=$(printf '%s\n' "$found" | cut -d' ' -f2 | sort -u | paste -sd,)" -Dsurefire.failIfNoSpecifiedTests=false \
         "-Dsteel.faults=$fault" "$@" test
+}
+
+slowest_classes() {
+    sed -n 's/\x1b\[[0-9;]*m//g; s/,//g; s/.*Tests run: .*Time elapsed: \([0-9.]*\) s.* -- in .*\.\(.*\)/\1 \2/p' "$1" \
+        | LC_ALL=C sort -rn | awk 'NR == 1 { print "steel test: the slowest classes:" } NR <= 20 { printf "  %5d s  %s\n", $1, $2 }'
 }
 
 # Adds up the closing line of every module, and names the first tests that failed, with the start of what they said.

@@ -31,11 +31,11 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-java@v6
         with: {distribution: temurin, java-version: 17, cache: maven}
-      - run: ./steel test --quick
+      - run: ./steel test
 
   full:
     needs: [format-and-compile, quick]
-    timeout-minutes: 75
+    timeout-minutes: 90
     runs-on: ubuntu-24.04
     # The tests install Debian packages and create network namespaces and sandboxes, which needs a privileged root.
     container:
@@ -48,7 +48,9 @@ jobs:
       - uses: actions/setup-node@v7
         with: {node-version: 22}
       - run: git config --global --add safe.directory "$PWD"
-      - run: ./steel test
+      - uses: mamba-org/setup-micromamba@v2
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
+      - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

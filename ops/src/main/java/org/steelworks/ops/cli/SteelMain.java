@@ -32,8 +32,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
-            "steel test [--goldens DIR] runs the project's tests; steel test --real runs those that need"
-                    + " a real model.",
+            "steel test runs the project's quick tests; steel test --help lists the larger tiers.",
             "A model or tokenizer can be a Hugging Face Hub name, owner/name[@revision]. It is downloaded"
                     + " once, into the huggingface_hub cache. HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE"
                     + " apply.",

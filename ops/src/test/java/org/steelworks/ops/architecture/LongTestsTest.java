@@ -2,28 +2,81 @@ package org.steelworks.ops.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that {@code steel test --long} runs every test that the default run excludes. */
+/** Checks that {@code steel test --long} runs every test that {@code --all} excludes. */
 class LongTestsTest {
     private static final Path REPO_ROOT = Path.of("..");
     private static final Pattern LONG_TEST_MARKER =
             Pattern.compile("(?m)^ *@Tag\\(\"long\"\\)$|^(final )?class .* implements Fuzzed");
 
-    @Test
-    void shouldListAllLongTestsAndNoDeletedOnes() throws IOException {
-        List<String> listed = Files.readAllLines(REPO_ROOT.resolve(".ci/long-tests")).stream()
-                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+    private record Row(int slice, double minutes, String test, boolean hasProperties) {}
+
+    private static List<Row> rows() throws Exception {
+        return CiScript.run("long-slices.sh", REPO_ROOT, "slice_rows .ci/long-tests").stream()
                 .map(line -> line.split(" +"))
-                .map(words -> words[0] + " " + words[1] + ".java")
+                .map(words -> new Row(
+                        Integer.parseInt(words[0]),
+                        Double.parseDouble(words[1].replace("~", "")),
+                        words[2] + " " + words[3] + ".java",
+                        words.length > 4))
                 .toList();
+    }
+
+    @Test
+    void shouldNumberSlicesConsecutivelyAndKeepEachWithinTwentyMinutes() throws Exception {
+        Map<Integer, Double> minutes = new TreeMap<>();
+        rows().forEach(row -> minutes.merge(row.slice(), row.minutes(), Double::sum));
+
+        assertThat(minutes).allSatisfy((slice, sum) -> {
+            assertThat(slice).isBetween(1, minutes.size());
+            assertThat(sum).as("minutes of slice %d", slice).isLessThanOrEqualTo(20);
+        });
+    }
+
+    @Test
+    void shouldGiveEachRowOnlyItsOwnProperties(@TempDir Path folder) throws Exception {
+        Files.writeString(
+                folder.resolve("table"),
+                """
+                # a comment
+                1  1 ops  ATest
+                1  1 ops  BTest seconds=9 # another comment
+                1  1 eval CTest
+                1  1 ops  DTest seconds=3 kills=2
+                11 1 ops  ETest
+                """);
+
+        assertThat(CiScript.run("long-slices.sh", folder, "slice_rows table 1 | maven_calls"))
+                .containsExactly(
+                        "-pl ops,eval -Dtest=ATest,CTest -Dsurefire.groups=long",
+                        "-pl ops -Dtest=BTest -Dseconds=9",
+                        "-pl ops -Dtest=DTest -Dseconds=3 -Dkills=2");
+    }
+
+    @Test
+    void shouldDeriveTheSliceAndSeedFromTheCommit(@TempDir Path folder) throws Exception {
+        Files.writeString(Files.createDirectory(folder.resolve(".ci")).resolve("long-tests"), "1\n2\n3\n");
+        String slices = "git() { echo $count; }; for count in 7 8 9; do slice_of_commit .; done";
+
+        assertThat(CiScript.run("long-slices.sh", folder, slices)).containsExactly("2", "3", "1");
+        assertThat(CiScript.run("long-slices.sh", folder, "git() { echo 00000ffabc; }; seed_of_commit ."))
+                .containsExactly("255");
+        assertThat(CiScript.run("long-slices.sh", folder, "git() { false; }; slice_of_commit .; seed_of_commit ."))
+                .containsExactly("1", "0");
+    }
+
+    @Test
+    void shouldListAllLongTestsAndNoDeletedOnes() throws Exception {
         List<String> all = new ArrayList<>();
         List<String> tagged = new ArrayList<>();
         for (String module : List.of(
@@ -47,6 +100,11 @@ class LongTestsTest {
             }
         }
 
-        assertThat(listed).containsAll(tagged).isSubsetOf(all);
+        assertThat(rows()).map(Row::test).containsAll(tagged).isSubsetOf(all);
+        assertThat(rows())
+                .as("a row without properties runs only tagged tests")
+                .filteredOn(row -> !row.hasProperties())
+                .map(Row::test)
+                .isSubsetOf(tagged);
     }
 }

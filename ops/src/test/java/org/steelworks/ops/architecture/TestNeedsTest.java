@@ -3,7 +3,6 @@ package org.steelworks.ops.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks how {@code steel test} finds and lists the tests that a user other than root cannot run. */
+/** Checks how {@code steel test} finds and lists the tests that a user or machine cannot run. */
 class TestNeedsTest {
     private static final Path REPO_ROOT = Path.of("..").toAbsolutePath();
     private static final Map<String, Pattern> FIXTURES_BY_NEED = Map.of(
@@ -55,8 +54,21 @@ class TestNeedsTest {
     }
 
     @Test
-    void shouldLeaveNothingOutForRoot() throws Exception {
-        assertThat(shell("id() { echo 0; }; PATH=/nonexistent; unmet_needs")).isEmpty();
+    void shouldProbeForNamespacesAsRoot() throws Exception {
+        assertThat(shell("id() { echo 0; }; unshare() { true; }; unmet_needs"))
+                .noneMatch(line -> line.startsWith("needs-root"));
+        assertThat(shell("id() { echo 0; }; unshare() { echo not permitted; false; }; unmet_needs"))
+                .contains("needs-root this system forbids namespaces or mounts (not permitted)");
+    }
+
+    @Test
+    void shouldKnowEveryNeed() throws Exception {
+        assertThat(shell("all_needs | tr , '\\n' | cut -d- -f2"))
+                .containsExactlyInAnyOrderElementsOf(FIXTURES_BY_NEED.keySet());
+    }
+
+    @Test
+    void shouldNameWhatAnotherUserLacks() throws Exception {
         assertThat(shell("id() { echo 1000; }; PATH=/nonexistent; unmet_needs"))
                 .map(line -> line.substring(0, line.indexOf(' ')))
                 .contains("needs-root", "needs-ssh", "needs-openssl", "needs-bubblewrap");
@@ -88,13 +100,6 @@ class TestNeedsTest {
     }
 
     private List<String> shell(String commands) throws Exception {
-        String script = REPO_ROOT.resolve(".ci/test-needs.sh").toString();
-        Process shell = new ProcessBuilder("sh", "-uc", ". \"$0\"; " + commands, script)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(shell.waitFor()).as(output).isZero();
-        return output.lines().map(String::strip).toList();
+        return CiScript.run("test-needs.sh", folder, commands);
     }
 }

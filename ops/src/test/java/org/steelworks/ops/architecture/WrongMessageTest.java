@@ -29,6 +29,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.core.testkit.Fuzzed;
 import org.steelworks.core.testkit.MalformedInputs;
@@ -51,7 +52,7 @@ class WrongMessageTest implements Fuzzed {
 
     @Test
     void shouldDeserializeOrCleanlyRejectMutatedMessages(Random random) throws Exception {
-        ActorTestKit kit = ActorTestKit.create();
+        ActorTestKit kit = ActorKits.create();
         try {
             for (MalformedInputs inputs : inputs(kit)) {
                 inputs.run(500, random);
@@ -63,7 +64,7 @@ class WrongMessageTest implements Fuzzed {
 
     @Override
     public List<MalformedInputs> readers(Path folder) throws Exception {
-        return inputs(ActorTestKit.create());
+        return inputs(ActorKits.create());
     }
 
     private static List<MalformedInputs> inputs(ActorTestKit kit) {

@@ -26,8 +26,9 @@ import org.steelworks.ops.lab.drill.StepClock;
  * Tests that a run stays bit-identical to a fault-free run under random faults. The faults hit all machines of a
  * simulated cluster, including the scheduler's.
  *
- * <p>Long mode, {@code -Dsteel.campaign.faults=N}, continues until N faults have been injected. It uses three machines
- * that can host the scheduler and two worker machines. It adds bursts of machine failures and database outages.
+ * <p>Long mode, {@code -Dsteel.campaign.faults=N}, continues until N faults of all kinds have been injected. It uses
+ * three machines that can host the scheduler and two worker machines. It adds bursts of machine failures and database
+ * outages.
  */
 @Timeout(7200)
 @Faults({15, 68})
@@ -129,19 +130,20 @@ class CampaignSystemTest {
         SplittableRandom seeds = new SplittableRandom(seed);
         List<FaultOutcome> faults = new ArrayList<>();
         for (int phase = 0;
-                phase < WORKERS_PER_PHASE.size() || injectedKinds(faults).size() < FAULT_COUNT;
+                phase < WORKERS_PER_PHASE.size()
+                        || injectedKinds(faults).size() < FAULT_COUNT
+                        || !injectedKinds(faults).containsAll(List.of(FaultKind.values()));
                 phase++) {
             if (phase < WORKERS_PER_PHASE.size()) {
                 int workers = WORKERS_PER_PHASE.get(phase);
                 await("the run is scaled").atMost(LabRun.TIMEOUT).until(() -> scale.to(workers));
                 awaitWorkers(campaign, steps, workers);
             }
-            int faultsInPhase =
-                    (FAULT_COUNT - injectedKinds(faults).size()) / Math.max(1, WORKERS_PER_PHASE.size() - phase);
+            int faultsInPhase = Math.max(0, FAULT_COUNT - injectedKinds(faults).size())
+                    / Math.max(1, WORKERS_PER_PHASE.size() - phase);
             faults.addAll(
                     injectFaults(campaign, seeds.nextLong(), MEAN_FAULT_INTERVAL_SECONDS * (1.2 * faultsInPhase + 3)));
         }
-        assertThat(injectedKinds(faults)).contains(FaultKind.values());
         return faults;
     }
 

@@ -22,7 +22,8 @@ import org.steelworks.core.testkit.Faults;
  * Tests recovery from each of the {@link LabFaults}, injected one by one into a run on a lab cluster with default
  * settings. The run must be bit-identical to a fault-free run. Prints the timings for docs/internals/fault-tests.md.
  *
- * <p>{@code -Dsteel.faults=12,35} selects faults by number, and {@code all} selects every fault.
+ * <p>{@code -Dsteel.faults=12,35} selects faults by number, and {@code all} selects every fault. A range such as
+ * {@code 1-20} or {@code 21-} selects scenarios by their first number, so two ranges never share a scenario.
  *
  * <p>The fast counterparts are {@link CampaignSystemTest} and {@link ControlNodesSystemTest}.
  */
@@ -50,9 +51,7 @@ class FailureMatrixSystemTest {
     Stream<DynamicTest> faults() throws Exception {
         List<Method> scenarios = Arrays.stream(LabFaults.class.getDeclaredMethods())
                 .filter(scenario -> scenario.isAnnotationPresent(Faults.class))
-                .filter(scenario -> SELECTED_FAULTS.contains("all")
-                        || Arrays.stream(faultNumbers(scenario))
-                                .anyMatch(number -> SELECTED_FAULTS.contains(Integer.toString(number))))
+                .filter(scenario -> SELECTED_FAULTS.stream().anyMatch(selection -> selects(selection, scenario)))
                 .sorted(Comparator.comparing(FailureMatrixSystemTest::faultNumbers, Arrays::compare))
                 .toList();
         assertThat(scenarios).as("fault scenarios matching %s", SELECTED_FAULTS).isNotEmpty();
@@ -70,6 +69,18 @@ class FailureMatrixSystemTest {
                 Stream.of(DynamicTest.dynamicTest(
                         "the bits of a calm run",
                         () -> labRun.stopAndCompare(runReplicas, recipe, dir.resolve("calm")))));
+    }
+
+    private static boolean selects(String selection, Method scenario) {
+        if (selection.equals("all")) {
+            return true;
+        }
+        int[] numbers = faultNumbers(scenario);
+        String[] range = selection.split("-", -1);
+        int first = Integer.parseInt(range[0]);
+        return range.length == 1
+                ? Arrays.stream(numbers).anyMatch(number -> number == first)
+                : numbers[0] >= first && (range[1].isEmpty() || numbers[0] <= Integer.parseInt(range[1]));
     }
 
     private static int[] faultNumbers(Method scenario) {

@@ -9,13 +9,16 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.ActorKits;
 
 /**
  * Runs {@code -Dsteel.lives=N} random scenarios with a growing corpus. A failure reports its seed, and
- * {@code -Dsteel.seed=N} reruns only that scenario.
+ * {@code -Dsteel.seed=N} reruns only that scenario. With both properties, the series starts at that seed.
  */
 class GrowingCorpusScenarioTest {
-    private static final int SCENARIO_COUNT = Integer.getInteger("steel.lives", 8);
+    private static final long FIRST_SEED = Long.getLong("steel.seed", 0);
+    private static final int SCENARIO_COUNT =
+            Integer.getInteger("steel.lives", Long.getLong("steel.seed") == null ? 8 : 1);
 
     private static ActorTestKit kit;
 
@@ -24,7 +27,7 @@ class GrowingCorpusScenarioTest {
 
     @BeforeAll
     static void startKit() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll
@@ -34,10 +37,7 @@ class GrowingCorpusScenarioTest {
 
     @Test
     void shouldTrainEachSampleOncePerEpochDespiteCrashesAndDataChanges() throws Exception {
-        Long selectedSeed = Long.getLong("steel.seed");
-        for (long seed = selectedSeed == null ? 0 : selectedSeed;
-                seed < (selectedSeed == null ? SCENARIO_COUNT : selectedSeed + 1);
-                seed++) {
+        for (long seed = FIRST_SEED; seed < FIRST_SEED + SCENARIO_COUNT; seed++) {
             Path folder = Files.createDirectories(dir.resolve("seed-" + seed));
             try (GrowingCorpusScenario run = new GrowingCorpusScenario(seed, folder, kit)) {
                 run.runScenario();
@@ -46,7 +46,7 @@ class GrowingCorpusScenarioTest {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
         }
-        if (selectedSeed == null) {
+        if (SCENARIO_COUNT > 1) {
             assertThat(GrowingCorpusScenario.EVENT_COUNTS)
                     .containsOnlyKeys(
                             "a set rests",
