@@ -19,9 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * repeated.
  */
 abstract class ChangingDataScenario {
-    /** The length of a finite run. It leaves time to kill the run, even on a fast machine. */
-    static final int STEPS = 200;
-
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @TempDir
@@ -62,6 +59,28 @@ abstract class ChangingDataScenario {
                     .asLong(-1);
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
+        }
+    }
+
+    /** Trains with two workers, and kills all processes after at least 30 steps. */
+    void trainAndKill(Path recipe, Path run) throws Exception {
+        Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
+        try {
+            new TrainedRun(run).awaitStep(30);
+        } finally {
+            SteelProcess.kill(training);
+        }
+    }
+
+    /** Resumes with one worker, and interrupts the run after at least 100 more steps, which cross an epoch's end. */
+    void resumeAndInterrupt(Path recipe, Path run) throws Exception {
+        long killedStep = new TrainedRun(run).steps();
+        Process training = steelProcess("train", recipe, "--dir", run, "--workers", 1, "--resume");
+        try {
+            new TrainedRun(run).awaitStep(killedStep + 100);
+            SteelProcess.interrupt(training);
+        } finally {
+            training.destroyForcibly();
         }
     }
 

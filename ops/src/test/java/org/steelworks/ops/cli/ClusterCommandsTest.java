@@ -125,7 +125,9 @@ class ClusterCommandsTest {
     @Faults(25)
     void shouldShowCachedJobsWhileTheSchedulerIsDown() {
         String job = steel("submit", recipe).out().strip();
-        Awaitility.await().until(() -> steel("status").out().contains(job));
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> steel("status").out().contains(job));
         server.stopScheduler();
 
         assertThat(steel("jobs").out()).contains(job);

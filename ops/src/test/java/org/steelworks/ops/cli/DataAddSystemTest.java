@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,30 +72,21 @@ class DataAddSystemTest extends ChangingDataScenario {
 
     @Test
     void shouldUseAddedDataWhenAKilledRunResumes() throws Exception {
-        Path recipe = enableShuffling(TinyRun.write(dir, STEPS));
+        Path recipe = enableShuffling(TinyRun.write(dir, TinyRun.ENDLESS));
         Path run = dir.resolve("run");
-        Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
-        try {
-            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 30);
-            SteelProcess.kill(training);
-        } finally {
-            training.destroyForcibly();
-        }
-        assertThat(new TrainedRun(run).steps()).isLessThan(STEPS);
+        trainAndKill(recipe, run);
         CliRun added = CliRun.of("data", "add", "--dir", run, TinyRun.writeExtraShards(dir, "more", 13));
         assertThat(added.exitCode()).as(added.err()).isZero();
         CliRun duplicateAdd = CliRun.of("data", "add", "--dir", run, dir.resolve("more"));
         assertThat(duplicateAdd.exitCode()).isEqualTo(2);
         assertThat(duplicateAdd.err()).contains("more/tiny_process0_0000000000.bin has the same content");
 
-        CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
-        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
+        resumeAndInterrupt(recipe, run);
         assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
         assertMatchesUninterruptedRun(recipe, run);
 
         Files.move(dir.resolve("more"), dir.resolve("away"));
-        CliRun missingData = CliRun.of("ledger", "verify", run, "--from", STEPS);
+        CliRun missingData = CliRun.of("ledger", "verify", run, "--from", new TrainedRun(run).steps());
         assertThat(missingData.exitCode()).isNotZero();
         assertThat(missingData.err()).contains(dir.resolve("more").toString());
     }

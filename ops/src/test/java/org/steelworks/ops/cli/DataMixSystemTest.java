@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -78,16 +76,9 @@ class DataMixSystemTest extends ChangingDataScenario {
     @Test
     @Tag("long")
     void shouldUseNewWeightsWhenAKilledRunResumes() throws Exception {
-        Path recipe = enableShuffling(TinyRun.writeMixture(dir, STEPS));
+        Path recipe = enableShuffling(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
         Path run = dir.resolve("run");
-        Process training = steelProcess("train", recipe, "--dir", run, "--workers", 2);
-        try {
-            Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> new TrainedRun(run).steps() >= 30);
-            SteelProcess.kill(training);
-        } finally {
-            training.destroyForcibly();
-        }
-        assertThat(new TrainedRun(run).steps()).isLessThan(STEPS);
+        trainAndKill(recipe, run);
         CliRun reweighted = CliRun.of("data", "mix", "--dir", run, "0=5");
         assertThat(reweighted.exitCode()).as(reweighted.err()).isZero();
         assertThat(reweighted.err()).contains("The run in " + run + " has new weights: set 0 5.0, set 1 2.0");
@@ -103,9 +94,7 @@ class DataMixSystemTest extends ChangingDataScenario {
                 .contains("data.train is [weight 1.0, weight 0.4], the run has [weight 1.0, weight 2.0]")
                 .contains("steel data mix");
 
-        CliRun resumed = CliRun.of("train", recipe, "--dir", run, "--workers", 1, "--resume");
-        assertThat(resumed.exitCode()).as(resumed.err()).isZero();
-        assertThat(new TrainedRun(run).steps()).isEqualTo(STEPS);
+        resumeAndInterrupt(recipe, run);
         assertThat(lastStepBeforeChange(run, 0)).isGreaterThanOrEqualTo(30);
         assertMatchesUninterruptedRun(recipe, run);
     }

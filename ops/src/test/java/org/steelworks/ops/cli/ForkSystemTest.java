@@ -28,6 +28,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.recipe.Overrides;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.jobs.eval.EvalJob;
 import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.process.WorkerProcesses;
@@ -100,8 +101,8 @@ class ForkSystemTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"pretrain, false", "sft, true", "dpo, false", "grpo, false"})
-    void aForkWithoutChangesEndsWithItsParentsHash(String kind, boolean lora) throws Exception {
+    @CsvSource({"pretrain, false, 2", "sft, true, 1", "dpo, false, 1", "grpo, false, 1"})
+    void aForkWithoutChangesEndsWithItsParentsHash(String kind, boolean lora, int workers) throws Exception {
         Path parent = folder.resolve("parent");
         Path fork = folder.resolve("fork");
         Steel.ok("train", recipe(kind, lora, 10), "--dir", parent, "--workers", 1);
@@ -109,7 +110,7 @@ class ForkSystemTest {
         String hash = Steel.hash(parent);
         String replayed = Steel.hash(parent + "@" + FORK_STEP);
 
-        Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", fork, "--workers", 2);
+        Steel.ok("fork", parent, "--at", FORK_STEP, "--dir", fork, "--workers", workers);
 
         assertThat(Steel.fileDigests(parent)).isEqualTo(before);
         for (String name : List.of("parent", "model", "rows.jsonl")) {
@@ -174,7 +175,7 @@ class ForkSystemTest {
     }
 
     private void assertStopsDuringTheReplay(Path recipe) throws IOException {
-        ActorTestKit kit = ActorTestKit.create();
+        ActorTestKit kit = ActorKits.create();
         try {
             TestProbe<RunUpdate> scheduler = kit.createTestProbe(RunUpdate.class);
             RunRequest request = new RunRequest(

@@ -3,8 +3,12 @@ package org.steelworks.ops.cli;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
@@ -17,7 +21,7 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 
 /**
  * Extracts the folders that an earlier release wrote. They go to their original location, because the journals contain
- * absolute paths.
+ * absolute paths. A file lock keeps the tests of other checkouts out until {@link #close}.
  */
 final class ReleasedFolders implements AutoCloseable {
     static final Path ROOT = Path.of("/tmp/steelworks-released");
@@ -31,9 +35,11 @@ final class ReleasedFolders implements AutoCloseable {
     record RunDigests(String state, String ledger) {}
 
     private final Path root;
+    private final FileChannel lock;
 
-    private ReleasedFolders(Path root) {
+    private ReleasedFolders(Path root, FileChannel lock) {
         this.root = root;
+        this.lock = lock;
     }
 
     static ReleasedFolders extract() throws IOException {
@@ -41,7 +47,28 @@ final class ReleasedFolders implements AutoCloseable {
     }
 
     static ReleasedFolders extract(String archive, Path root) throws IOException {
-        remove(root);
+        FileChannel lock = openLockFile(root);
+        try {
+            lock.lock();
+            remove(root);
+            unzip(archive, root);
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+        return new ReleasedFolders(root, lock);
+    }
+
+    /** The file stays after the test, so every user must be able to open it. */
+    private static FileChannel openLockFile(Path root) throws IOException {
+        Path file = root.resolveSibling(root.getFileName() + ".lock");
+        if (file.toFile().createNewFile()) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
+        }
+        return FileChannel.open(file, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static void unzip(String archive, Path root) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(resource(archive))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path file = root.resolve(entry.getName());
@@ -49,7 +76,6 @@ final class ReleasedFolders implements AutoCloseable {
                 Files.copy(zip, file);
             }
         }
-        return new ReleasedFolders(root);
     }
 
     /**
@@ -102,6 +128,8 @@ final class ReleasedFolders implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        remove(root);
+        try (lock) {
+            remove(root);
+        }
     }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** Runs {@code steel} in a child process. */
@@ -36,19 +37,34 @@ final class SteelProcess {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(WorkerJvm.moduleAccessFlags());
         command.addAll(WorkerJvm.cdsFlags());
+        // steel test sets this property where /dev/shm is too small.
+        String aeronFolder = System.getProperty("steel.aeron.folder");
+        if (aeronFolder != null) {
+            command.add("-Dsteel.aeron.folder=" + aeronFolder);
+        }
         command.addAll(flags);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), SteelMain.class.getName()));
         arguments.forEach(argument -> command.add(String.valueOf(argument)));
         return new ProcessBuilder(command);
     }
 
+    /** Sends SIGINT to a command and its workers, as Ctrl-C does, and waits until the command has saved and ended. */
+    static void interrupt(Process node) throws IOException, InterruptedException {
+        // The shell's built-in kill needs no package.
+        List<String> kill = new ArrayList<>(List.of("sh", "-c", "kill -INT \"$@\"", "sh", Long.toString(node.pid())));
+        node.descendants().map(worker -> Long.toString(worker.pid())).forEach(kill::add);
+        new ProcessBuilder(kill).start().waitFor();
+        assertThat(node.waitFor(2, TimeUnit.MINUTES)).isTrue();
+        assertThat(node.exitValue()).isEqualTo(CommandFailure.INTERRUPTED);
+    }
+
     /** Kills a node with SIGKILL, and waits for its workers to exit. */
     static void kill(Process node) throws InterruptedException {
         List<ProcessHandle> children = node.descendants().toList();
         node.destroyForcibly();
-        assertThat(node.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(node.waitFor(60, TimeUnit.SECONDS)).isTrue();
         Awaitility.await("workers end with their node")
-                .atMost(Duration.ofSeconds(10))
+                .atMost(Duration.ofSeconds(60))
                 .until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
     }
 }

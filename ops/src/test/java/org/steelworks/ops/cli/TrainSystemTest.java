@@ -2,8 +2,8 @@ package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,72 +23,85 @@ import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.node.process.WorkerProcesses;
 
 /**
  * Tests bit-exact recovery with real processes and a mixture of two shard sets. The node and workers are killed, and
  * the run must match a fault-free one.
  */
-@Timeout(300)
+@Timeout(600)
 class TrainSystemTest {
-    private static final int STEPS = 60;
+    private static final int CHECKPOINT_INTERVAL = 20;
     private static final int VOCAB_SIZE = 61;
     private static final int BLOCK_TOKENS = 13;
     private static final int BLOCKS = 160;
     private static final int SMALL_SET_BLOCKS = 30;
 
-    private static Path folder;
+    @TempDir
+    private Path folder;
 
-    @BeforeAll
-    static void trainReferenceRun(@TempDir Path dir) throws Exception {
-        folder = dir;
-        writeRecipe();
-        trainToCompletion("calm", 1);
-    }
+    private Process node;
 
-    @Test
-    void shouldCheckpointOnSigintAndResumeBitExactly() throws Exception {
-        Process node = startTraining("interrupted", 2);
-        try {
-            awaitStep(STEPS / 12, "interrupted");
-            List<String> kill = new ArrayList<>(List.of("kill", "-INT", Long.toString(node.pid())));
-            node.descendants().map(worker -> Long.toString(worker.pid())).forEach(kill::add);
-            assertThat(new ProcessBuilder(kill).start().waitFor()).isZero();
-            assertThat(node.waitFor(60, TimeUnit.SECONDS)).isTrue();
-        } finally {
-            node.destroyForcibly();
+    @AfterEach
+    void killNode() throws InterruptedException {
+        if (node != null) {
+            SteelProcess.kill(node);
         }
-
-        assertThat(node.exitValue()).isEqualTo(CommandFailure.INTERRUPTED);
-        long savedStep = trainedRun("interrupted").steps();
-        assertThat(savedStep).isLessThan(STEPS);
-        assertThat(folder.resolve("interrupted/checkpoints/step-%08d".formatted(savedStep)))
-                .exists();
-        trainToCompletion("interrupted", 2, "--resume", "--set", "checkpoint.every_minutes=0.001");
-        assertMatchesReference("interrupted");
-        assertThat(checkpointSteps("interrupted"))
-                .as("timed checkpoints")
-                .anyMatch(step -> step > savedStep && step % 20 != 0);
-        assertThat(folder.resolve("interrupted/checkpoints/step-00000040"))
-                .as("one of the two retained checkpoints")
-                .exists();
     }
 
-    /** The node and all its workers are killed. */
+    /** The run is endless, so that it cannot finish before a fault. */
     @Test
-    void shouldResumeAMovedRunWithMoreWorkersAfterAKill() throws Exception {
-        killAt(STEPS / 2, "before", 2);
-        Files.move(folder.resolve("before"), folder.resolve("moved"));
+    void shouldMatchAFaultFreeRunAfterAnInterruptKillsAndAMove() throws Exception {
+        writeRecipe();
+        TrainedRun run = startTraining("before", 1);
+        run.awaitStep(5);
+        SteelProcess.interrupt(node);
+        long savedStep = run.steps();
+        assertThat(checkpoint(run, savedStep)).exists();
 
-        CliRun refused = run(
-                "moved",
-                2,
-                "--resume",
-                "--threads",
-                "2",
-                "--set",
-                "train.optimizer.lr=2.0e-3",
-                "--set",
-                "data.train=[{path: shards}, {path: more, weight: 2}]");
+        startTraining("before", 2, "--resume");
+        run.awaitStep(savedStep + 5);
+        node.children()
+                .filter(WorkerProcesses::isWorker)
+                .findFirst()
+                .orElseThrow()
+                .destroyForcibly();
+        await("the worker is lost", () -> !eventSteps(run, "lost").isEmpty());
+        run.awaitStep(run.steps() + CHECKPOINT_INTERVAL);
+        SteelProcess.kill(node);
+        long killedStep = run.steps();
+        Files.move(run.dir(), folder.resolve("moved"));
+        assertChangedHyperparametersRejected();
+
+        TrainedRun moved = startTraining("moved", 3, "--resume", "--set", "checkpoint.every_minutes=0.001");
+        moved.awaitStep(killedStep + CHECKPOINT_INTERVAL);
+        await("three workers train", () -> Files.readString(moved.dir().resolve("metrics.jsonl"))
+                .contains("\"workers\":3"));
+        await("a timed checkpoint", () -> eventSteps(moved, "checkpoint").stream()
+                .anyMatch(step -> step > killedStep && step % CHECKPOINT_INTERVAL != 0));
+        SteelProcess.interrupt(node);
+
+        int steps = (int) moved.steps();
+        moved.assertSameAs(
+                TrainedRun.reference(folder.resolve("recipe.yaml"), folder.resolve("reference"), steps), steps);
+        assertThat(eventSteps(moved, "checkpoint"))
+                .as("timed checkpoints do not displace the recipe's")
+                .anyMatch(step -> step % CHECKPOINT_INTERVAL == 0 && Files.exists(checkpoint(moved, step)));
+        assertThat(run.dir()).doesNotExist();
+    }
+
+    private void assertChangedHyperparametersRejected() {
+        CliRun refused = CliRun.of(arguments(
+                        "moved",
+                        2,
+                        "--resume",
+                        "--threads",
+                        "2",
+                        "--set",
+                        "train.optimizer.lr=2.0e-3",
+                        "--set",
+                        "data.train=[{path: shards}, {path: more, weight: 2}]")
+                .toArray());
         assertThat(refused.exitCode())
                 .as("resuming with different hyperparameters is rejected")
                 .isEqualTo(CommandFailure.USAGE);
@@ -96,76 +109,47 @@ class TrainSystemTest {
                 .contains("data.train is [weight 1.0, weight 2.0], the run has [weight 1.5, weight 1.0]")
                 .contains("train.optimizer.lr is 0.002, the run has 0.001")
                 .contains("cluster.threads_per_worker is 2, the run has 1");
-        trainToCompletion("moved", 3, "--resume");
-
-        assertMatchesReference("moved");
-        assertThat(folder.resolve("before")).doesNotExist();
-        assertThat(Files.readAllLines(folder.resolve("moved/metrics.jsonl")))
-                .last()
-                .asString()
-                .contains("\"workers\":3");
     }
 
-    private static List<Long> checkpointSteps(String run) throws IOException {
+    private static Path checkpoint(TrainedRun run, long step) {
+        return run.dir().resolve("checkpoints/step-%08d".formatted(step));
+    }
+
+    private static List<Long> eventSteps(TrainedRun run, String type) throws IOException {
         List<Long> steps = new ArrayList<>();
-        for (String line : Files.readAllLines(folder.resolve(run).resolve("events.jsonl"))) {
-            JsonNode event = new ObjectMapper().readTree(line);
-            if (event.path("type").asText().equals("checkpoint")) {
+        for (String line : Files.readAllLines(run.dir().resolve("events.jsonl"))) {
+            JsonNode event = Steel.JSON.readTree(line);
+            if (event.path("type").asText().equals(type)) {
                 steps.add(event.path("step").asLong());
             }
         }
         return steps;
     }
 
-    private static void killAt(long step, String run, int workers) throws Exception {
-        Process node = startTraining(run, workers);
-        try {
-            awaitStep(step, run);
-            SteelProcess.kill(node);
-        } finally {
-            node.destroyForcibly();
-        }
-        assertThat(trainedRun(run).steps()).isLessThan(STEPS);
+    /** A file's last line may be incomplete while the run writes it. */
+    private static void await(String description, Callable<Boolean> condition) {
+        Awaitility.await(description)
+                .ignoreExceptionsInstanceOf(JsonProcessingException.class)
+                .atMost(Duration.ofMinutes(3))
+                .until(condition);
     }
 
-    private static void awaitStep(long step, String run) {
-        Awaitility.await("step " + step)
-                .atMost(Duration.ofMinutes(2))
-                .pollInterval(Duration.ofMillis(50))
-                .until(() -> trainedRun(run).steps() >= step);
-    }
-
-    private static TrainedRun trainedRun(String run) {
+    private TrainedRun startTraining(String run, int workers, String... extraArguments) throws IOException {
+        node = SteelProcess.start(
+                folder.resolve(run + ".log"),
+                List.of("-XX:+UseSerialGC", "-Xmx512m"),
+                arguments(run, workers, extraArguments));
         return new TrainedRun(folder.resolve(run));
     }
 
-    private static void assertMatchesReference(String run) throws IOException {
-        trainedRun(run).assertSameAs(trainedRun("calm"), STEPS);
-    }
-
-    /** Trains in a process that can be killed. */
-    private static Process startTraining(String run, int workers) throws IOException {
-        return SteelProcess.start(
-                folder.resolve(run + ".log"), List.of("-XX:+UseSerialGC", "-Xmx512m"), arguments(run, workers));
-    }
-
-    private static void trainToCompletion(String run, int workers, String... extraArguments) {
-        CliRun trained = run(run, workers, extraArguments);
-        assertThat(trained.exitCode()).as(trained.err()).isZero();
-    }
-
-    private static CliRun run(String run, int workers, String... extraArguments) {
-        return CliRun.of(arguments(run, workers, extraArguments).toArray());
-    }
-
-    private static List<Object> arguments(String run, int workers, String... extraArguments) {
+    private List<Object> arguments(String run, int workers, String... extraArguments) {
         List<Object> arguments = new ArrayList<>(
                 List.of("train", folder.resolve("recipe.yaml"), "--dir", folder.resolve(run), "--workers", workers));
         arguments.addAll(List.of(extraArguments));
         return arguments;
     }
 
-    private static void writeRecipe() throws IOException {
+    private void writeRecipe() throws IOException {
         ModelSpec model = ModelSpec.builder()
                 .vocabSize(VOCAB_SIZE)
                 .hiddenSize(16)
@@ -192,18 +176,18 @@ class TrainSystemTest {
                   micro_batch: 1
                   accumulate: 2
                   optimizer: {name: adamw, lr: 1.0e-3, grad_clip: 1.0}
-                  schedule: {name: cosine, warmup_steps: 5}
+                  schedule: {name: cosine, warmup_steps: 5, decay_steps: 200}
                   precision: fp32
                   seed: 11
                   ignore_index: 60
-                checkpoint: {every_steps: 20, keep: 2}
+                checkpoint: {every_steps: %d, keep: 2}
                 """
-                        .formatted(BLOCK_TOKENS - 1, STEPS),
+                        .formatted(BLOCK_TOKENS - 1, TinyRun.ENDLESS, CHECKPOINT_INTERVAL),
                 StandardCharsets.UTF_8);
     }
 
     /** Writes a shard in Steel-LLM's format: magic, version 1, type code 4 (int32), token count, tokens. */
-    private static void writeShard(String set, int blocks, long factor) throws IOException {
+    private void writeShard(String set, int blocks, long factor) throws IOException {
         int tokens = BLOCK_TOKENS * blocks;
         ByteBuffer bytes = ByteBuffer.allocate(24 + 4 * tokens).order(ByteOrder.LITTLE_ENDIAN);
         bytes.put("LITPKDS".getBytes(StandardCharsets.US_ASCII))

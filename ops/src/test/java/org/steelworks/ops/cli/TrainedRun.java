@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.awaitility.Awaitility;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
 import org.steelworks.checkpoint.store.DirectoryStore;
@@ -30,6 +32,14 @@ record TrainedRun(Path dir) {
     long steps() throws IOException {
         Path metrics = dir.resolve("metrics.jsonl");
         return Files.exists(metrics) ? Files.readAllLines(metrics).size() : 0;
+    }
+
+    /** Waits until the metrics file has at least this many steps. */
+    void awaitStep(long step) {
+        Awaitility.await("step " + step)
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(50))
+                .until(() -> steps() >= step);
     }
 
     /** Returns the state hash of the given step's checkpoint. */

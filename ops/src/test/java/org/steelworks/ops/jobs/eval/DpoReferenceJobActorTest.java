@@ -19,6 +19,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.finetune.example.RowsProgress;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.run.files.RunRecipes;
@@ -57,7 +58,7 @@ class DpoReferenceJobActorTest {
                         ReferencePass.ScoresMissing.class, () -> TuningRun.prepare(gpuSpec, run))
                 .pairs();
 
-        ActorTestKit kit = ActorTestKit.create();
+        ActorTestKit kit = ActorKits.create();
         try {
             RunRequest request = new RunRequest(
                     new JobId("dpo-1"),

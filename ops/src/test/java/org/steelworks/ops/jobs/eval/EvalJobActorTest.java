@@ -30,6 +30,7 @@ import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.Thinking;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.eval.run.EvalRun;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.run.ExampleOptions;
@@ -56,7 +57,7 @@ class EvalJobActorTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         scheduler = kit.createTestProbe(RunUpdate.class);
         TinyModel.write(temp.resolve("model"));
         StringBuilder table = new StringBuilder(",Question,A,B,C,D,Answer\n");

@@ -32,6 +32,7 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.clean.actor.UnitHost;
 import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.run.files.RunObservation;
@@ -50,7 +51,7 @@ class PrepareJobActorTest {
 
     @BeforeEach
     void start() throws IOException {
-        kit = ActorTestKit.create(ConfigFactory.parseString("steel.tasks.unit.memory = 256MiB"));
+        kit = ActorKits.create(ConfigFactory.parseString("steel.tasks.unit.memory = 256MiB"));
         scheduler = kit.createTestProbe(RunUpdate.class);
         Files.writeString(
                 temp.resolve("short.yaml"),

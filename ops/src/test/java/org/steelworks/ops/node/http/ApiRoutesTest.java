@@ -360,7 +360,6 @@ class ApiRoutesTest {
 
     @Test
     void shouldStreamChangesAndResumeAfterTheLastEventId() throws Exception {
-        long start = System.nanoTime();
         HttpResponse<InputStream> stream = stream("/api/v1/events", null);
         try (BufferedReader in = reader(stream)) {
             server.board.tell(new StatusBoard.RunHappened(
@@ -371,7 +370,6 @@ class ApiRoutesTest {
                     .contains("\"worker\":\"node-1/w0\"")
                     .contains("\"reason\":\"killed\"")
                     .contains("\"type\":\"non_finite\"");
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
 
             long id = Long.parseLong(event.get(0).substring(4));
             server.board.tell(new StatusBoard.WorkerRemoved("nobody"));

@@ -41,6 +41,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessSettings;
@@ -117,7 +118,7 @@ public final class RunningServer implements AutoCloseable {
                 .withFallback(ConfigFactory.load());
         JobSettings jobs = JobSettings.from(config, folder);
         JournalSchema.ensure(jobs.database());
-        kit = ActorTestKit.create("http", jobs.pekkoConfig().withFallback(config));
+        kit = ActorKits.create("http", jobs.pekkoConfig().withFallback(config));
         scheduler = kit.spawn(JobScheduler.create(
                 jobs,
                 new RecipeReader(path -> MODEL),

@@ -26,6 +26,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 class JobMetersActorTest {
@@ -35,7 +36,7 @@ class JobMetersActorTest {
     @TempDir
     Path folder;
 
-    private final ActorTestKit kit = ActorTestKit.create();
+    private final ActorTestKit kit = ActorKits.create();
     private final Meters meters = new Meters();
     private final ActorRef<JobMeters.Command> actor =
             kit.spawn(JobMeters.create(meters, Clock.fixed(Instant.ofEpochMilli(START), ZoneOffset.UTC)));

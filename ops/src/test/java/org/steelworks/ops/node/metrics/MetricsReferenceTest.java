@@ -25,6 +25,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.ReferencePage;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.run.curves.SampleSteps;
@@ -105,7 +106,7 @@ class MetricsReferenceTest {
         meters.recordQueueTime(1);
         meters.remoteMessage("in", 1, 1);
         meters.documents("read", "kept", 1);
-        ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString(ONE_NODE));
+        ActorTestKit kit = ActorKits.create(ConfigFactory.parseString(ONE_NODE));
         try {
             Cluster cluster = Cluster.get(kit.system());
             cluster.join(cluster.selfAddress());

@@ -11,11 +11,12 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 class PeerSuspicionTest {
     private static ActorTestKit node() {
-        return ActorTestKit.create(
+        return ActorKits.create(
                 "peers",
                 ConfigFactory.parseMap(Map.of(
                                 "pekko.actor.provider",

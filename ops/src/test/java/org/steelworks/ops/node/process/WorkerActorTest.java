@@ -37,6 +37,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 
 class WorkerActorTest {
@@ -58,7 +59,7 @@ class WorkerActorTest {
 
     @BeforeEach
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         coordinator = kit.createTestProbe(SlotProtocol.FromSlot.class);
         process = kit.createTestProbe(WorkerProtocol.ToWorker.class);
     }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
@@ -22,7 +23,7 @@ class BoardBroadcasterActorTest {
     @TempDir
     Path dir;
 
-    private final ActorTestKit kit = ActorTestKit.create();
+    private final ActorTestKit kit = ActorKits.create();
 
     @AfterEach
     void stop() {

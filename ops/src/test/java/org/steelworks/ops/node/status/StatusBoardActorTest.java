@@ -33,6 +33,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.StatusChange.Subject;
 import org.steelworks.ops.platform.health.ActorView;
 
@@ -49,7 +50,7 @@ class StatusBoardActorTest {
 
     @BeforeEach
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         board = kit.spawn(
                 StatusBoard.create(Clock.fixed(Instant.ofEpochMilli(START_MS), ZoneOffset.UTC), "node-1", dir));
         source = StatusBoard.source(board, kit.system());

@@ -40,6 +40,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
@@ -49,7 +50,7 @@ import org.steelworks.ops.run.files.RunRecipes;
 /** Tests hub model names in recipes, from parsing to the start of the run. */
 @Timeout(60)
 class HubJobsTest {
-    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final ActorTestKit KIT = ActorKits.create();
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final String RECIPE_SUFFIX = "data: {train: [{path: rows.jsonl}]}, train: {global_batch: 8}}";
     private static final String SFT = "{kind: sft, model: {init: acme/tiny}, " + RECIPE_SUFFIX;

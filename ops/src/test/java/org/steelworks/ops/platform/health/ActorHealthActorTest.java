@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.ActorHealthReporter;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.StatusBoard;
@@ -34,7 +35,7 @@ class ActorHealthActorTest {
 
     @BeforeEach
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
         source = StatusBoard.source(kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir)), kit.system());
         ActorHealth health = new ActorHealth("node-1", Clock.systemUTC());
         Behavior<String> behavior = Behaviors.receiveMessage(message -> {

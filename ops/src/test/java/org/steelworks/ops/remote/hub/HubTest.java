@@ -14,6 +14,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -357,7 +358,9 @@ class HubTest {
         FutureTask<Path> other = new FutureTask<>(() -> fetch(REPO_ID));
         new Thread(first).start();
         new Thread(other).start();
-        Awaitility.await().until(() -> notes.contains("Waiting for another process that downloads " + WEIGHTS));
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> notes.contains("Waiting for another process that downloads " + WEIGHTS));
         releaseDownload.countDown();
         assertComplete(first.get());
         assertComplete(other.get());
@@ -407,7 +410,7 @@ class HubTest {
         FutureTask<Path> download = new FutureTask<>(() -> fetch(REPO_ID));
         Thread thread = new Thread(download);
         thread.start();
-        Awaitility.await().until(() -> !notes.isEmpty() || download.isDone());
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> !notes.isEmpty() || download.isDone());
         thread.interrupt();
         thread.join();
         assertThat(notes).singleElement().asString().endsWith("trying again in 301 s");

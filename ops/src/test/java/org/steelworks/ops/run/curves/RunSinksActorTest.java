@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.metrics.Meters;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
@@ -35,7 +36,7 @@ class RunSinksActorTest {
 
     @BeforeEach
     void start() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterEach

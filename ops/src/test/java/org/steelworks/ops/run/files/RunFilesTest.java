@@ -63,6 +63,7 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
@@ -89,7 +90,7 @@ class RunFilesTest {
 
     @BeforeAll
     static void startKit() {
-        kit = ActorTestKit.create();
+        kit = ActorKits.create();
     }
 
     @AfterAll

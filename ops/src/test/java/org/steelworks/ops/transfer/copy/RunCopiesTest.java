@@ -45,13 +45,14 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.cli.TinyModel;
 
 class RunCopiesTest {
     private static final RunId RUN = new RunId("copied");
     private static final String CHECKPOINT_FOLDER = "step-00000001";
 
-    private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
+    private final ActorTestKit kit = ActorKits.create(ConfigFactory.parseString("pekko.actor.provider = local"));
 
     @TempDir
     private Path dir;

@@ -13,10 +13,10 @@ import org.apache.pekko.stream.javadsl.Source;
 import org.apache.pekko.util.ByteString;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.testkit.ActorKits;
 
 class UploadWatchdogTest {
-    private static final ActorTestKit KIT =
-            ActorTestKit.create(ConfigFactory.parseString("pekko.actor.provider = local"));
+    private static final ActorTestKit KIT = ActorKits.create(ConfigFactory.parseString("pekko.actor.provider = local"));
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
