@@ -51,7 +51,7 @@ $usage" 2 ;;
     mkdir -p "$top/lib/tokenizer" "$top/share/man/man1" "$top/share/completion" || fail "cannot write to $work"
     copy_jars
     "$jdk/bin/java" -cp "$class_path" org.steelworks.ops.admin.notices.ThirdPartyNotices \
-        "$home/licenses" "$third_party" "$top/THIRD-PARTY-NOTICES.txt" || fail "the third-party notices could not be written"
+        "$home/ops/licenses" "$third_party" "$top/THIRD-PARTY-NOTICES.txt" || fail "the third-party notices could not be written"
     cp "$home/steel" "$home/README.md" "$home/README.zh.md" "$home/LICENSE" "$home/NOTICE" "$top/" \
         && cp -R "$home/docs" "$top/" \
         && cp -R "$home/ops/kit" "$top/share/" \

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The content of {@code licenses/libraries.yaml}.
+ * The content of {@code ops/licenses/libraries.yaml}.
  *
  * @param standard for each text that many libraries share, the licence names that need it
  * @param individual the names of licences that need a library's own text
