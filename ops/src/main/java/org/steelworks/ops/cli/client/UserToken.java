@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.Secrets;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.platform.machine.UserConfig;
 
 /** The token in the user's config folder, {@code ~/.config/steel/token} (mode 0600). */
 public final class UserToken {
@@ -17,14 +18,9 @@ public final class UserToken {
 
     private UserToken() {}
 
-    /** Returns the current user's token file. Honours {@code XDG_CONFIG_HOME}. */
+    /** Returns the current user's token file. */
     static Path file() {
-        String config = System.getenv("XDG_CONFIG_HOME");
-        String home = System.getenv("HOME");
-        Path folder = config != null && Path.of(config).isAbsolute()
-                ? Path.of(config)
-                : Path.of(home == null || home.isEmpty() ? System.getProperty("user.home") : home, ".config");
-        return folder.resolve("steel").resolve("token");
+        return UserConfig.folder().resolve("token");
     }
 
     /** Reads the token from the given file, else from {@code STEEL_TOKEN}, else from the user's token file. */

@@ -13,6 +13,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.machine.UserConfig;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.mlflow.MlflowCredentials;
 import org.steelworks.ops.remote.s3.S3Credentials;
@@ -103,8 +104,11 @@ public final class AccessControl {
         denied.add(S3Cache.fromEnvironment().root());
         denied.add(MlflowCredentials.file(System.getenv()));
         denied.add(settings.nodeDir());
-        String config = System.getenv().getOrDefault("XDG_CONFIG_HOME", System.getProperty("user.home") + "/.config");
-        denied.add(Path.of(config, "steel").toAbsolutePath().normalize());
+        denied.add(UserConfig.folder().toAbsolutePath().normalize());
+        // A login of the same user may have another environment than the node.
+        denied.add(Path.of(System.getProperty("user.home"), ".config", "steel")
+                .toAbsolutePath()
+                .normalize());
         return withResolvedLinks(denied);
     }
 

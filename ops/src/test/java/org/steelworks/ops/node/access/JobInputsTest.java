@@ -21,6 +21,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.machine.UserConfig;
 import org.steelworks.ops.remote.hub.HubSettings;
 
 /**
@@ -60,6 +61,29 @@ class JobInputsTest {
                 ChildTasks.IN_PROCESS);
         base = write("base/config.json", "{}").getParent();
         jobDir = outside.resolve("node/jobs/job");
+    }
+
+    @Test
+    void shouldProtectTheUsersTokenWhereHomeDiffersFromThePasswdEntry() {
+        String passwdHome = System.setProperty("user.home", outside.toString());
+        try {
+            Path folder = UserConfig.folder();
+            Config config = ConfigFactory.parseMap(Map.of(
+                            AccessSettings.READ_ROOTS,
+                            List.of(readRoot.toString(), folder.getParent().toString())))
+                    .withFallback(ConfigFactory.load());
+            access = new AccessControl(
+                    AccessSettings.from(config, outside.resolve("node"), outside.resolve("node/jobs")),
+                    new HubSettings(
+                            Map.of("HF_HOME", outside.resolve("hf").toString(), "HF_HUB_OFFLINE", "1"), Duration.ZERO),
+                    ChildTasks.IN_PROCESS);
+            String recipe = "kind: sft\nmodel: {init: %s}\ndata: {train: [{path: %s}]}\ntrain: {global_batch: 1}\n";
+
+            assertThatThrownBy(() -> checkAtSubmit(recipe.formatted(base, folder.resolve("rows"))))
+                    .hasMessageContaining("may not read " + folder);
+        } finally {
+            System.setProperty("user.home", passwdHome);
+        }
     }
 
     @Test
