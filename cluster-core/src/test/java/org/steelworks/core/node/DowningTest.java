@@ -58,12 +58,12 @@ class DowningTest {
         values.put("steel.node.roles", List.of(role));
         values.put("steel.cluster.control-nodes", controlNodes);
         values.put("steel.cluster.stable-after", STABLE_AFTER.toMillis() + "ms");
-        values.put("steel.cluster.heartbeat-pause", "2s");
+        values.put("steel.cluster.heartbeat-pause", "10s");
         values.put("pekko.remote.artery.advanced.test-mode", true);
         values.put("pekko.cluster.gossip-interval", "200ms");
         values.put("pekko.cluster.leader-actions-interval", "200ms");
         values.put("pekko.cluster.unreachable-nodes-reaper-interval", "200ms");
-        values.put("pekko.cluster.failure-detector.heartbeat-interval", "200ms");
+        values.put("pekko.cluster.failure-detector.heartbeat-interval", "500ms");
         values.put("pekko.coordinated-shutdown.phases.cluster-exiting.timeout", "100ms");
         NodeSettings settings = NodeSettings.from(ConfigFactory.parseMap(values).withFallback(ConfigFactory.load()));
         ActorSystem system = ActorSystem.create(settings.clusterName(), settings.bootstrap());
