@@ -65,6 +65,7 @@ import picocli.CommandLine.Spec;
             "Questions with answers and conversations lead to SFT, preference pairs to DPO, plain documents to"
                     + " continued pretraining, and --reward to GRPO. DIR gets recipe.yaml with every choice, the run,"
                     + " and the exported model. With --cluster, the recipe is submitted instead."
+                    + " Without that option, this machine trains, even if STEEL_CLUSTER is set."
         },
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
@@ -279,8 +280,7 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private static void plan(OutputFolder folder, Request request, Planner planner)
-            throws IOException, InterruptedException {
+    private static void plan(OutputFolder folder, Request request, Planner planner) throws Exception {
         folder.begin(request);
         try {
             planner.plan();
@@ -351,6 +351,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 ? folder.run()
                 : StepArguments.resolveToLocal(spec, best.name(folder.run()));
         run(
+                spec,
                 "export",
                 new ExportCommand(),
                 List.of(
@@ -445,7 +446,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 arguments.add(option + "=" + value);
             }
         }
-        String id = run("submit", new SubmitCommand(), arguments);
+        String id = run(spec, "submit", new SubmitCommand(), arguments);
         spec.commandLine().getOut().println(id);
         String outcome = resume ? resumeJob(id) : "Submitted.";
         spec.commandLine()
@@ -467,7 +468,8 @@ public final class FinetuneCommand implements Callable<Integer> {
     }
 
     /** Runs another command of {@code steel}, and returns its standard output. */
-    private String run(String name, Callable<Integer> command, List<String> arguments) throws Exception {
+    static String run(CommandSpec spec, String name, Callable<Integer> command, List<String> arguments)
+            throws Exception {
         StringWriter output = new StringWriter();
         CommandLine commandLine = new CommandLine(command);
         spec.addSubcommand(name, commandLine);

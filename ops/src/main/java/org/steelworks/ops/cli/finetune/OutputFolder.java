@@ -38,6 +38,11 @@ record OutputFolder(Path dir) {
         return dir.resolve(SPLIT);
     }
 
+    /** The exported starting model, if training on documents starts from a run or an adapter. */
+    Path initialModel() {
+        return split().resolve("start");
+    }
+
     /** The file with the initial model's answers to the held-out questions. */
     Path initialAnswersFile() {
         return split().resolve("before.json");

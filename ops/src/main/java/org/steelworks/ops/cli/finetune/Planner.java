@@ -36,6 +36,7 @@ import org.steelworks.gpu.plan.OverheadPlan;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.train.DeviceChoice;
 import org.steelworks.ops.platform.machine.MachineFacts;
@@ -112,7 +113,7 @@ final class Planner {
     }
 
     /** Writes the data and the recipe. */
-    void plan() throws IOException, InterruptedException {
+    void plan() throws Exception {
         List<Path> data = DataArguments.local(command, request.data(), DataPart.Kind.TRAIN, folder.split());
         List<Path> validation =
                 DataArguments.local(command, request.validation(), DataPart.Kind.VALIDATION, folder.split());
@@ -202,7 +203,7 @@ final class Planner {
         return RunKind.GRPO;
     }
 
-    private FinetuneRule prepareDocuments(DataLayout layout, List<Path> validation) throws IOException {
+    private FinetuneRule prepareDocuments(DataLayout layout, List<Path> validation) throws Exception {
         if (reader.overrides().stream()
                 .anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING_OVERRIDE_PREFIX))) {
             throw new IllegalArgumentException(
@@ -210,17 +211,23 @@ final class Planner {
         }
         DocumentSplit split = DocumentSplit.write(layout, validation, folder.split());
         Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
+        String init = request.model();
+        String config =
+                Path.of(init).isAbsolute() ? modelDir.resolve("config.json").toString() : init;
         if (!Files.exists(modelDir.resolve("config.json"))) {
-            throw new IllegalArgumentException("training on documents starts from a Hugging Face folder, and "
-                    + modelDir + " has no config.json: if it is a run, export it with steel export first");
+            // A pretraining recipe needs that file, which a run or an adapter lacks.
+            modelDir = folder.initialModel();
+            FinetuneCommand.run(
+                    command,
+                    "export-start",
+                    new ExportCommand(),
+                    List.of(init, "--out=" + modelDir, "--dtype=float32"));
+            init = folder.dir().relativize(modelDir).toString();
+            config = init + "/config.json";
         }
-        boolean onHub = !Path.of(request.model()).isAbsolute();
-        draft = draft.withText(
-                        "model.config",
-                        onHub
-                                ? request.model()
-                                : modelDir.resolve("config.json").toString())
-                .withText("model.tokenizer", request.model())
+        draft = draft.withText("model.init", init)
+                .withText("model.config", config)
+                .withText("model.tokenizer", init)
                 .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
         ModelSpec model = reader.read(draft.with("data.sequence_length", 1))

@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli.finetune;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 import static org.steelworks.core.json.Mappers.JSON;
 
@@ -72,6 +73,26 @@ class FinetuneOptionsSystemTest {
     @Test
     void shouldLowerTheHeldOutLossOfABook() throws Exception {
         shouldTrainOnThisMachine(SampleData.DOCUMENT, "--lora", false, false);
+    }
+
+    @Test
+    @Tag("long")
+    void shouldTrainOnDocumentsFromARun() throws Exception {
+        prepare(SampleData.DOCUMENT, "--lora", false);
+        command.add("--set=train.precision=fp32");
+        ok(command);
+        RunRecord first = RunRecord.read(out.run());
+        Path next = folder.resolve("next");
+        command.set(1, out.run());
+        command.set(command.indexOf(out.dir()), next);
+
+        ok(command);
+
+        JsonNode summary = JSON.readTree(new OutputFolder(next).summary().toFile());
+        // Merging the adapter into the weights changes only the fp32 rounding.
+        assertThat(summary.path("loss_before").asDouble())
+                .isCloseTo(first.validationLosses().get(first.steps()), within(1e-3))
+                .isGreaterThan(summary.path("loss_after").asDouble());
     }
 
     @Tag("long")
