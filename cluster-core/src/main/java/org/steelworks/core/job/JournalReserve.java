@@ -110,7 +110,7 @@ public final class JournalReserve extends FilePathWrapper {
         }
 
         @Override
-        public int read(ByteBuffer destination, long position) throws IOException {
+        public synchronized int read(ByteBuffer destination, long position) throws IOException {
             return file.read(destination, position);
         }
 
