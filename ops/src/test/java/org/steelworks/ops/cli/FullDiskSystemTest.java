@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.testkit.Faults;
 
 /**
  * Fills the file system that holds a run's folder and its journal, in a private mount namespace.
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("needs-root")
 @Timeout(900)
+@Faults(48)
 class FullDiskSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final int DISK_BYTES = 32 << 20;
