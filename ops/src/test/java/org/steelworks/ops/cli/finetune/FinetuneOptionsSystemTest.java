@@ -18,8 +18,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +47,7 @@ import picocli.CommandLine;
  * The run on a book is the short form.
  */
 @Timeout(1200)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FinetuneOptionsSystemTest {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final long ENDLESS = 1_000_000;
@@ -52,10 +55,8 @@ class FinetuneOptionsSystemTest {
     /** Differs from the name of a local run's node, which lives in the same process. */
     private static final String NODE = "shared";
 
-    @TempDir
-    static Path clusterFolder;
-
-    private static LocalNode node;
+    private Path clusterFolder;
+    private LocalNode node;
 
     @TempDir
     Path folder;
@@ -63,8 +64,13 @@ class FinetuneOptionsSystemTest {
     private final List<Object> command = new ArrayList<>();
     private OutputFolder out;
 
+    @BeforeAll
+    void chooseClusterFolder(@TempDir Path dir) {
+        clusterFolder = dir;
+    }
+
     @AfterAll
-    static void stopCluster() {
+    void stopCluster() {
         if (node != null) {
             node.close();
         }
@@ -163,6 +169,7 @@ class FinetuneOptionsSystemTest {
         Path model = SampleData.padWithEndToken(TinyModel.write(folder.resolve("start")));
         out = new OutputFolder(folder.resolve("out"));
         Path file = data.writeTraining(folder, data.kind == RunKind.GRPO ? 10 : 50);
+        command.clear();
         command.addAll(List.of("finetune", model, "--data", file, "--out", out.dir(), method));
         if (validation) {
             command.addAll(List.of("--validation", data.writeValidation(folder, 4)));
@@ -263,14 +270,14 @@ class FinetuneOptionsSystemTest {
         return Stream.concat(command.stream(), Stream.of(option)).toList();
     }
 
-    private static JsonNode job(String id) throws IOException {
+    private JsonNode job(String id) throws IOException {
         return JSON.readTree(admin("jobs", "--json")).findParents("id").stream()
                 .filter(job -> job.path("id").asText().equals(id))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static String admin(Object... arguments) {
+    private String admin(Object... arguments) {
         return client(node.url(), node.tokenFile(), arguments);
     }
 

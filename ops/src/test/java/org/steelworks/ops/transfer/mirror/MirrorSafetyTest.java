@@ -45,7 +45,9 @@ class MirrorSafetyTest {
                 server,
                 URL,
                 dir.resolve(name),
-                token.equals("local") ? null : new JobOwner(token, 0, 0, name, !token.equals("admin")));
+                token.equals("local")
+                        ? null
+                        : new JobOwner(/* name= */ token, 0, 0, /* token= */ name, !token.equals("admin")));
     }
 
     private MirroredFolder mirroredRun(long... steps) throws IOException {
