@@ -161,7 +161,10 @@ public final class FaultyProxy implements AutoCloseable {
             ByteArrayOutputStream received = new ByteArrayOutputStream();
             try {
                 server.getOutputStream().write(body);
-                server.getInputStream().transferTo(received);
+                readResponse(
+                        new BufferedInputStream(server.getInputStream()),
+                        headerLines.get(0).startsWith("HEAD "),
+                        received);
             } catch (SocketException reset) {
                 // A server that refuses a request without reading its body resets the connection after its response.
                 LoggerFactory.getLogger(FaultyProxy.class).debug("The server reset its connection", reset);
@@ -173,16 +176,41 @@ public final class FaultyProxy implements AutoCloseable {
         }
     }
 
+    /** Follows the response's framing, because a busy SeaweedFS may close a connection only after two idle minutes. */
+    private static void readResponse(InputStream in, boolean headersOnly, OutputStream out) throws IOException {
+        List<String> lines = headerLines(in);
+        write(out, String.join("\r\n", lines) + "\r\n\r\n");
+        if (headersOnly) {
+            return;
+        }
+        Map<String, String> headers = parse(lines).headers();
+        if (!headers.containsKey("transfer-encoding")) {
+            out.write(in.readNBytes(Integer.parseInt(headers.getOrDefault("content-length", "0"))));
+            return;
+        }
+        int chunkBytes;
+        do {
+            String sizeLine = readThrough(in, "\r\n");
+            chunkBytes = Integer.parseInt(sizeLine.strip(), 16);
+            write(out, sizeLine);
+            out.write(in.readNBytes(chunkBytes + "\r\n".length()));
+        } while (chunkBytes > 0);
+    }
+
     private static List<String> headerLines(InputStream in) throws IOException {
+        return new ArrayList<>(readThrough(in, "\r\n\r\n").strip().lines().toList());
+    }
+
+    private static String readThrough(InputStream in, String end) throws IOException {
         StringBuilder text = new StringBuilder();
-        while (text.indexOf("\r\n\r\n", text.length() - 4) < 0) {
+        while (text.indexOf(end, text.length() - end.length()) < 0) {
             int next = in.read();
             if (next < 0) {
                 throw new EOFException();
             }
             text.append((char) next);
         }
-        return new ArrayList<>(text.toString().strip().lines().toList());
+        return text.toString();
     }
 
     private static Request parse(List<String> headerLines) {
