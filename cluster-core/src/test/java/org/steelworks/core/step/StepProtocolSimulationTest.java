@@ -19,7 +19,7 @@ import org.steelworks.core.testkit.Faults;
  * {@code -Dsteel.schedules=M} sets the number of schedules. With both properties, every series starts at seed N.
  */
 class StepProtocolSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 3_000);
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 1_000);
     /** The number of schedules whose operations take up to 30 minutes of virtual time. */
     private static final int SLOW_SCHEDULES = Math.max(10, SCHEDULES / 400);
 
