@@ -98,7 +98,9 @@ class LargeEmbeddingSystemTest {
     /** Runs a command in a separate process, which may use more memory than the test JVM. */
     private String steel(Object... arguments) throws Exception {
         Path log = folder.resolve(arguments[0] + ".log");
-        Process process = SteelProcess.start(log, List.of("-Xmx1g", "-XX:MaxDirectMemorySize=16g"), List.of(arguments));
+        // The CPU decoder keeps the weights on the heap, so the launcher gives this command a larger one too.
+        String heap = arguments[0].equals("generate") ? "-Xmx8g" : "-Xmx1g";
+        Process process = SteelProcess.start(log, List.of(heap, "-XX:MaxDirectMemorySize=16g"), List.of(arguments));
         try {
             assertThat(process.waitFor()).as(Files.readString(log)).isZero();
         } finally {
