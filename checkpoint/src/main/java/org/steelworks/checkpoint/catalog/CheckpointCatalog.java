@@ -161,12 +161,19 @@ public record CheckpointCatalog(Store store) {
         return names;
     }
 
-    /** Renames one checkpoint so that it is no longer listed. Returns its new name. */
+    /**
+     * Renames one checkpoint so that it is no longer listed. Returns its new name. An earlier checkpoint with that name
+     * gets the first free number, because it may be the only copy of another chapter's state.
+     */
     public String quarantine(long step) throws IOException {
         String folder = CheckpointMetadata.folder(step);
         String name = folder + QUARANTINE_SUFFIX;
         if (store.exists(name)) {
-            store.delete(name);
+            int number = 1;
+            while (store.exists(name + "-" + number)) {
+                number++;
+            }
+            store.rename(name, name + "-" + number);
         }
         store.rename(folder, name);
         store.syncFolder("");

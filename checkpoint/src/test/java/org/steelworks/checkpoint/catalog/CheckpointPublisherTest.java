@@ -81,6 +81,19 @@ class CheckpointPublisherTest {
     }
 
     @Test
+    void shouldKeepEveryCheckpointOfAStepThatIsSetAsideRepeatedly() throws IOException {
+        for (String node : List.of("a", "b", "c")) {
+            save(store, 20, 3, List.of(node + "/w0"));
+            new CheckpointCatalog(store).quarantine(20);
+        }
+
+        assertThat(store.list("step-00000020.doubtful-1")).contains("buckets-a-w0.safetensors");
+        assertThat(store.list("step-00000020.doubtful-2")).contains("buckets-b-w0.safetensors");
+        assertThat(store.list("step-00000020.doubtful")).contains("buckets-c-w0.safetensors");
+        assertThat(new CheckpointCatalog(store).list()).isEmpty();
+    }
+
+    @Test
     void shouldHashIdenticallyRegardlessOfSharding() throws IOException {
         CrashingStore other = new CrashingStore(2);
         CheckpointFolder threeMemberCheckpoint =
