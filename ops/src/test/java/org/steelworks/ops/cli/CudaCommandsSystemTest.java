@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -49,6 +50,7 @@ class CudaCommandsSystemTest {
     private Path folder;
 
     private final Map<String, String> environment = new HashMap<>();
+    private final List<String> unsetVariables = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
     @AfterEach
@@ -237,6 +239,23 @@ class CudaCommandsSystemTest {
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
     }
 
+    /** Downloads the pinned libraries from the package index that pip would use. */
+    @Test
+    @Timeout(3600)
+    void gpuInstallSetsUpTheLibrariesThatTrainingLoads() throws Exception {
+        unsetVariables.addAll(List.of("PYTORCH_LIBRARY_PATH", "PYTORCH_FLAVOR"));
+        environment.put("STEEL_CUDA_DIR", folder.resolve("cuda").toString());
+
+        assertThat(start("gpu", "install").waitFor()).as(output()).isZero();
+        assertThat(output()).contains("now installed", "steel doctor --gpu");
+        assertSucceeds(start("gpu", "install"));
+        assertThat(output()).contains("already installed");
+
+        assertSucceeds(train(TinyRun.write(folder, 3), "--workers", 1, "--threads", 1));
+        assertThat(run().steps()).isEqualTo(3);
+        assertThat(processesThatLaunched("flash_bwd")).isEqualTo(1);
+    }
+
     private Path injectCudaError(int gpu, int error, int afterLaunches) throws IOException {
         return Files.writeString(folder.resolve("fault-" + gpu), error + " " + afterLaunches);
     }
@@ -282,6 +301,7 @@ class CudaCommandsSystemTest {
                 .redirectOutput(folder.resolve("said").toFile());
         builder.environment().put("STAND_IN_FOLDER", folder.toString());
         builder.environment().putAll(environment);
+        unsetVariables.forEach(builder.environment()::remove);
         Process process = builder.start();
         processes.add(process);
         return process;

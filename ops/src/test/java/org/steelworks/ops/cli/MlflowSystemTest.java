@@ -170,6 +170,17 @@ class MlflowSystemTest {
     }
 
     @Test
+    void shouldSendARunThatWasTrainedWithoutATracker() throws IOException {
+        Path run = dir.resolve("old");
+        Steel.ok("train", TinyRun.write(dir, 3), "--dir", run, "--workers", 1);
+
+        Steel.ok("track", run, "--mlflow", server.url(), "--experiment", "archive");
+
+        assertThat(server.runs("archive").findValuesAsText("status")).containsExactly("FINISHED");
+        assertSameMetrics(server.runs("archive").get(0), run);
+    }
+
+    @Test
     void shouldSendEachValueOnceWhenLinesAreRewritten() throws IOException {
         Files.writeString(
                 dir.resolve("events.jsonl"),
