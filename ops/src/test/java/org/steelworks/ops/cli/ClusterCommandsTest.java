@@ -217,8 +217,8 @@ class ClusterCommandsTest {
                         server.system().scheduler())
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
-        server.board.tell(new StatusBoard.WorkerChanged(
-                new WorkerView("gpu-2/w0", "gpu-2", 1, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 0, null, 0, 0)));
+        server.board.tell(new StatusBoard.WorkerChanged(new WorkerView(
+                "gpu-2/w0", "gpu-2", 1, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 0, null, 0, 0, null)));
 
         CliRun drained = steel("drain", "gpu-2");
         assertThat(drained.exitCode()).as(drained.err()).isZero();

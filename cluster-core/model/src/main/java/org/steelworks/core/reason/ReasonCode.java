@@ -67,7 +67,8 @@ public enum ReasonCode {
     // Workers of a run
     REGISTERED("the worker registered with the run"),
     WORKER_RESTARTED("the worker started again"),
-    SLOT_GONE("the worker's node left the cluster or was drained"),
+    SLOT_GONE("the worker's node left the cluster or was drained, or the worker was excluded"),
+    EXCLUDED_ON_REQUEST("an operator drained the worker"),
     DRAIN_SAVE("the run saves a checkpoint before its workers drain"),
     SLOT_TAKEN("the worker serves run {0} now"),
     SCALED_DOWN("the run was scaled down to fewer workers"),

@@ -24,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,6 +34,7 @@ import java.util.function.LongSupplier;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.files.UploadId;
@@ -123,6 +125,16 @@ public final class ApiClient {
     JsonNode drain(String node, boolean drained) {
         return json(send(
                 post(request(nodePath(node) + "/drain"), JSON.createObjectNode().put("drained", drained))));
+    }
+
+    /** Excludes one worker from all runs, or returns it to service. The reason may be null. */
+    JsonNode drain(WorkerId worker, boolean drained, String reason) {
+        String path = "/api/v1/workers/" + requireValidName(worker.node(), "node", "status") + "%2Fw" + worker.slot();
+        return json(send(post(
+                request(path + "/drain"),
+                JSON.createObjectNode()
+                        .put("drained", drained)
+                        .put("reason", Objects.requireNonNullElse(reason, "")))));
     }
 
     /** Stops listing a lost node. */

@@ -22,6 +22,7 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Ended;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Why;
+import org.steelworks.ops.platform.health.ExclusionMark;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -74,6 +75,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /** For each slot, the run whose model was copied to this node for it. */
     private final Map<Integer, RunId> copiedModelBySlot = new HashMap<>();
 
+    private final Path nodeDir;
     private final Map<String, ProcessState> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet occupiedSlots = new BitSet();
@@ -92,6 +94,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
 
     private EvalHost(ActorContext<Command> context, int maxProcesses, Path node) throws IOException {
         super(context);
+        this.nodeDir = node;
         this.copies = new RunCopies(context.getSystem(), node.resolve("reference-copies"), false);
         this.maxProcesses = maxProcesses;
         this.log = node.resolve("logs").resolve("evaluation.log");
@@ -160,13 +163,14 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             return;
         }
         int slot = occupiedSlots.nextClearBit(0);
-        while (reference.isPresent() && trainingSlots.get(slot)) {
+        while ((reference.isPresent() && trainingSlots.get(slot)) || new ExclusionMark(nodeDir, slot).isSet()) {
             slot = occupiedSlots.nextClearBit(slot + 1);
         }
         if (slot >= maxProcesses) {
             assignment
                     .replyTo()
-                    .tell(new Ended(name, Why.BUSY, "the node has " + maxProcesses + " evaluation processes already"));
+                    .tell(new Ended(
+                            name, Why.BUSY, "all " + maxProcesses + " devices of the node are busy or excluded"));
             return;
         }
         occupiedSlots.set(slot);

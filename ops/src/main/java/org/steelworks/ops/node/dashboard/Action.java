@@ -68,6 +68,14 @@ record Action(String method, String path, String body, String label, String conf
                 drained ? translations.translate("action.drain.sure", node) : null);
     }
 
+    static Action exclude(String worker, boolean excluded, Words translations) {
+        return post(
+                "/api/v1/workers/" + worker.replace("/", "%2F") + "/drain",
+                "{\"drained\":" + excluded + "}",
+                translations.translate(excluded ? "action.exclude" : "action.undrain"),
+                translations.translate(excluded ? "action.exclude.sure" : "action.readmit.sure", worker));
+    }
+
     static Action dismiss(String node, Words translations) {
         return post(
                 "/api/v1/nodes/" + node + "/dismiss",

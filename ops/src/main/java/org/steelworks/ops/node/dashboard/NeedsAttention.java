@@ -16,7 +16,9 @@ final class NeedsAttention {
     }
 
     static boolean worker(WorkerView worker) {
-        return worker.state() == WorkerView.State.LOST || worker.state() == WorkerView.State.STOPPED;
+        return worker.state() == WorkerView.State.LOST
+                || worker.state() == WorkerView.State.STOPPED
+                || worker.exclusion() != null;
     }
 
     static boolean actor(ActorView actor) {

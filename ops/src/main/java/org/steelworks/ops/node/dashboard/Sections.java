@@ -86,11 +86,14 @@ record Sections(Html html, Words words) {
                         words.translate("col.action")),
                 emptyText);
         for (WorkerView worker : workers) {
+            Reason failure = worker.exclusion() == null
+                    ? worker.lastFailure()
+                    : worker.exclusion().reason();
             table.row(
                     worker.id(),
                     text(worker.id()),
                     words.badge(worker.state()),
-                    worker.lastFailure() == null ? "–" : words.reason(worker.lastFailure()),
+                    failure == null ? "–" : words.reason(failure),
                     text(worker.device()),
                     "#" + (worker.pid() == 0 ? "–" : Long.toString(worker.pid())),
                     worker.job() == null ? "–" : jobLink(worker.job()),
@@ -98,7 +101,9 @@ record Sections(Html html, Words words) {
                     "#" + (worker.generation() == 0 ? "–" : Long.toString(worker.generation())),
                     "#" + worker.restarts(),
                     words.age(worker.progressMs()),
-                    Action.restart(worker.id(), words).toHtml());
+                    Action.restart(worker.id(), words).toHtml() + " "
+                            + Action.exclude(worker.id(), worker.exclusion() == null, words)
+                                    .toHtml());
         }
         table.end();
     }

@@ -105,6 +105,7 @@ record Words(Language language) {
             case LOST -> badge("bad", "✕", "worker.lost");
             case STOPPED -> badge("bad", "■", "worker.stopped");
             case DRAINED -> badge("calm", "⇣", "worker.drained");
+            case EXCLUDED -> badge("bad", "⊘", "worker.excluded");
         };
     }
 

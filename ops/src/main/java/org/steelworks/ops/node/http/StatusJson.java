@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.http;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Instant;
@@ -24,6 +25,7 @@ import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.StatusChange;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
+import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.files.ReasonJson;
@@ -57,7 +59,19 @@ public final class StatusJson {
             long step,
             long generation,
             int restarts,
-            String lastFailure) {}
+            String lastFailure,
+            @JsonInclude(JsonInclude.Include.NON_NULL) WorkerExclusion exclusion) {}
+
+    record WorkerExclusion(String reason, boolean automatic, String since) {
+        static WorkerExclusion of(Exclusion exclusion) {
+            return exclusion == null
+                    ? null
+                    : new WorkerExclusion(
+                            exclusion.reason().english(),
+                            exclusion.automatic(),
+                            Instant.ofEpochMilli(exclusion.sinceMs()).toString());
+        }
+    }
 
     @SnakeCase
     record Node(
@@ -189,7 +203,8 @@ public final class StatusJson {
                 worker.step(),
                 worker.generation(),
                 worker.restarts(),
-                Objects.toString(worker.lastFailure(), null));
+                Objects.toString(worker.lastFailure(), null),
+                WorkerExclusion.of(worker.exclusion()));
     }
 
     public static ObjectNode job(JobView job) {

@@ -6,18 +6,23 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.WorkerView;
 
-/** Routes that restart a worker, drain a node, and dismiss a lost node. */
+/** Routes that restart or drain a worker, drain a node, and dismiss a lost node. */
 record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
     /** The maximum number of names to list in a hint. */
     private static final int MAX_HINT_NAMES = 20;
 
+    private static final int MAX_REASON_LENGTH = 200;
+
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.post("/api/v1/workers/{worker}/restart", Role.OPERATOR, this::restart),
+                Endpoint.post("/api/v1/workers/{worker}/drain", Role.OPERATOR, this::drainWorker),
                 Endpoint.post("/api/v1/nodes/{node}/drain", Role.OPERATOR, this::drain),
                 Endpoint.post("/api/v1/nodes/{node}/dismiss", Role.OPERATOR, this::dismiss));
     }
@@ -26,6 +31,27 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
         String worker = call.params().get("worker");
         return WorkerControl.restart(system, worker)
                 .thenCompose(answer -> respond(answer, "worker", worker, WorkerView::id));
+    }
+
+    private CompletionStage<HttpResponse> drainWorker(Call call) {
+        String worker = call.params().get("worker");
+        JsonBody body = JsonBody.of(call);
+        Reason reason = body.flag("drained", null) ? reason(body.text("reason")) : null;
+        return WorkerControl.exclude(system, worker, reason)
+                .thenCompose(answer -> respond(answer, "worker", worker, WorkerView::id));
+    }
+
+    private static Reason reason(String text) {
+        if (text == null || text.isBlank()) {
+            return ReasonCode.EXCLUDED_ON_REQUEST.of();
+        }
+        if (text.codePointCount(0, text.length()) > MAX_REASON_LENGTH
+                || text.chars().anyMatch(Character::isISOControl)) {
+            throw JsonBody.malformed(
+                    "the reason is too long or has a control character",
+                    "Write one line of at most " + MAX_REASON_LENGTH + " characters");
+        }
+        return Reason.plain(text);
     }
 
     private CompletionStage<HttpResponse> drain(Call call) {

@@ -15,6 +15,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
+import org.steelworks.ops.platform.health.Exclusion;
 
 /**
  * Keeps the process of one slot running. Used on the thread of the slot's actor.
@@ -322,7 +323,13 @@ final class SlotProcess {
     }
 
     /** @param whenUp the slot's state if its process is up */
-    SlotStatus status(SlotStatus.State whenUp, String run, long generation, long step, TrainSpec.Device device) {
+    SlotStatus status(
+            SlotStatus.State whenUp,
+            String run,
+            long generation,
+            long step,
+            TrainSpec.Device device,
+            Exclusion exclusion) {
         return new SlotStatus(
                 worker,
                 isUp() ? whenUp : state,
@@ -336,6 +343,7 @@ final class SlotProcess {
                 nativeArrays,
                 generation,
                 step,
-                device);
+                device,
+                exclusion);
     }
 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.platform.health.Exclusion;
 
 /**
  * The current status of a worker slot.
@@ -19,6 +20,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param generation the last generation that the process was asked to enter, or 0 for none
  * @param step the last step that the coordinator reported as recorded
  * @param device the device of the current run, or the CPU if there is no run
+ * @param exclusion why the worker is excluded, or null
  */
 public record SlotStatus(
         WorkerId worker,
@@ -33,7 +35,8 @@ public record SlotStatus(
         long nativeArrays,
         long generation,
         long step,
-        TrainSpec.Device device) {
+        TrainSpec.Device device,
+        Exclusion exclusion) {
     public enum State {
         /** The process runs but has not reported itself up. */
         STARTING,
@@ -46,6 +49,8 @@ public record SlotStatus(
         /** Given up after repeated startup failures. Retried occasionally and on request. */
         FAILED,
         /** Up, but its node is drained: it serves no run. */
-        DRAINED
+        DRAINED,
+        /** Up, but excluded from all runs. */
+        EXCLUDED
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.process;
 
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,12 +21,14 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.platform.health.Exclusion;
+import org.steelworks.ops.platform.health.ExclusionMark;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
  * Owns one device slot of a node. {@link SlotProcess} keeps its process running, and {@link SlotRun} serves one run at
- * a time. This actor forwards messages to them. It registers the slot with the receptionist unless the slot is drained
- * or has failed repeatedly.
+ * a time. This actor forwards messages to them. It registers the slot with the receptionist unless the slot is drained,
+ * is excluded or has failed repeatedly.
  *
  * <p>Starting a process blocks briefly, so spawn this actor on the blocking dispatcher. When the actor stops, a running
  * process is handed to the next actor through {@link RetainedWorkers}. A restart of the actor kills the process.
@@ -37,6 +40,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             permits Kill,
                     Restart,
                     Drain,
+                    Exclude,
                     DrainAgain,
                     ToSlot,
                     FromProcess,
@@ -58,6 +62,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** Drains the slot, so that it leaves its run and accepts no other, or makes it available again. */
     record Drain(boolean drained) implements Command {}
 
+    /** Excludes the worker from all runs on an operator's request. A null exclusion lifts the mark. */
+    record Exclude(Exclusion exclusion, ActorRef<WorkerControl.Answer> replyTo) implements Command {}
+
     private record ToSlot(SlotProtocol.ToSlot message) implements Command {}
 
     private record FromProcess(WorkerProtocol.FromWorker message) implements Command {}
@@ -78,7 +85,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotClaim claim;
     private final SlotProcess process;
     private final SlotRun run;
+    private final ExclusionMark exclusionMark;
     private boolean drained;
+    /** Null unless the worker is excluded. */
+    private Exclusion exclusion;
 
     static Behavior<Command> create(
             WorkerSettings settings,
@@ -120,6 +130,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.retainedWorkers = retainedWorkers;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
+        this.exclusionMark = new ExclusionMark(settings.dir(), slot);
+        this.exclusion = exclusionMark.read(clock.millis());
         this.listener = listener;
         this.timers = timers;
         this.slot = context.spawn(forwarding(context.getSelf(), ToSlot::new), "slot");
@@ -162,6 +174,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 .onMessage(Kill.class, kill -> handle(() -> process.kill(kill.reason())))
                 .onMessage(Restart.class, restart -> handle(this::onRestart))
                 .onMessage(Drain.class, this::onDrain)
+                .onMessage(Exclude.class, exclude -> handle(() -> onExclude(exclude)))
                 .onMessage(DrainAgain.class, again -> continueDraining())
                 .onSignal(PostStop.class, stop -> handle(() -> process.handOver(retainedWorkers, claim)))
                 .onSignal(PreRestart.class, restart -> handle(process::terminate))
@@ -174,7 +187,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void onToSlot(SlotProtocol.ToSlot message) {
-        boolean available = !drained && !process.hasFailed();
+        boolean available = isInService() && !process.hasFailed();
         if (available || !(message instanceof SlotProtocol.Claim)) {
             run.onToSlot(message);
         }
@@ -200,7 +213,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void register() {
-        if (!drained) {
+        if (isInService()) {
             getContext().getSystem().receptionist().tell(Receptionist.register(SlotProtocol.KEY, slot));
         }
     }
@@ -214,7 +227,37 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return this;
         }
         drained = drain.drained();
-        if (drained) {
+        return applyServiceState();
+    }
+
+    private boolean isInService() {
+        return !drained && exclusion == null;
+    }
+
+    private void onExclude(Exclude request) {
+        try {
+            exclusionMark.write(request.exclusion());
+        } catch (IOException e) {
+            request.replyTo()
+                    .tell(new WorkerControl.Answer(
+                            false, "node " + worker.node() + " cannot write to its folder: " + e.getMessage()));
+            return;
+        }
+        setExclusion(request.exclusion());
+        String effect = exclusion != null
+                ? "leaves its run and takes no new one"
+                : drained ? "is no longer excluded, but its node is still drained" : "is available for runs";
+        request.replyTo().tell(new WorkerControl.Answer(true, "worker " + worker + " " + effect));
+    }
+
+    private void setExclusion(Exclusion next) {
+        exclusion = next;
+        report();
+        applyServiceState();
+    }
+
+    private Behavior<Command> applyServiceState() {
+        if (!isInService()) {
             return continueDraining();
         }
         if (!process.isGivenUp()) {
@@ -226,7 +269,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     /** The slot stays registered until its run has released it. Otherwise the run would treat the worker as lost. */
     private Behavior<Command> continueDraining() {
-        if (!drained) {
+        if (isInService()) {
             return this;
         }
         if (claim.askToLeave()) {
@@ -234,7 +277,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
             return this;
         }
         if (claim.run() != null) {
-            run.leave("node " + worker.node() + " is drained");
+            run.leave(drained ? "node " + worker.node() + " is drained" : "the worker is excluded");
         }
         deregister();
         report();
@@ -243,7 +286,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void report() {
         boolean inRun = claim.run() != null;
-        SlotStatus.State idleState = drained ? SlotStatus.State.DRAINED : SlotStatus.State.IDLE;
+        SlotStatus.State idleState = drained
+                ? SlotStatus.State.DRAINED
+                : exclusion != null ? SlotStatus.State.EXCLUDED : SlotStatus.State.IDLE;
         listener.changed(process.status(
                 inRun ? SlotStatus.State.IN_RUN : idleState,
                 inRun ? claim.run().toString() : "",
@@ -252,7 +297,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 Optional.ofNullable(inRun ? claim.setup() : null)
                         .map(RunSetup::train)
                         .map(TrainSpec::device)
-                        .orElse(TrainSpec.Device.CPU)));
+                        .orElse(TrainSpec.Device.CPU),
+                exclusion));
     }
 
     private final class ProcessEvents implements SlotProcess.Listener {

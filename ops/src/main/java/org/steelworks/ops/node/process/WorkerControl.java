@@ -10,6 +10,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.reason.Reason;
 
 /**
  * Sends operator requests for workers from any node of the cluster. Each node's {@link WorkerSupervisor} is registered
@@ -40,6 +41,13 @@ public final class WorkerControl {
     public record Drain(String node, boolean drained, ActorRef<Answer> replyTo) implements Wish {}
 
     /**
+     * Excludes one worker from all runs. Persists across node restarts.
+     *
+     * @param reason why it is excluded, or null to lift the exclusion
+     */
+    public record Exclude(String worker, Reason reason, ActorRef<Answer> replyTo) implements Wish {}
+
+    /**
      * Drains a node that is about to stop, without persisting that. The reply has {@code done} set if no worker is in a
      * run.
      */
@@ -66,6 +74,16 @@ public final class WorkerControl {
      * @param worker the worker id, such as {@code node-1/w0}
      */
     public static CompletionStage<Answer> restart(ActorSystem<?> system, String worker) {
+        return askNodeOf(system, worker, replyTo -> new Restart(worker, replyTo));
+    }
+
+    /** Sends {@link Exclude}. The result fails only if the worker's node does not reply in time. */
+    public static CompletionStage<Answer> exclude(ActorSystem<?> system, String worker, Reason reason) {
+        return askNodeOf(system, worker, replyTo -> new Exclude(worker, reason, replyTo));
+    }
+
+    private static CompletionStage<Answer> askNodeOf(
+            ActorSystem<?> system, String worker, Function<ActorRef<Answer>, Wish> request) {
         String node;
         try {
             node = WorkerId.parse(worker).node();
@@ -73,7 +91,7 @@ public final class WorkerControl {
             return CompletableFuture.completedFuture(
                     new Answer(false, "'" + worker + "' is not a worker id such as node-1/w0"));
         }
-        return ask(system, node, replyTo -> new Restart(worker, replyTo), false);
+        return ask(system, node, request, false);
     }
 
     /** Drains or undrains a node. The result fails only if the node does not reply in time. */

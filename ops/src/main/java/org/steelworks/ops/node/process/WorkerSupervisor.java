@@ -24,6 +24,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalHost;
+import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -229,6 +230,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             restart.replyTo().tell(restart(restart.worker()));
         } else if (message.request() instanceof WorkerControl.Drain drain) {
             drain.replyTo().tell(drain(drain.drained()));
+        } else if (message.request() instanceof WorkerControl.Exclude request) {
+            exclude(request);
         } else if (message.request() instanceof WorkerControl.Leave leave) {
             setDrained(true);
             boolean allIdle =
@@ -243,15 +246,30 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
     private WorkerControl.Answer restart(String worker) {
         ActorRef<WorkerActor.Command> slot = slots.get(WorkerId.parse(worker).slot());
         if (slot == null) {
-            return new WorkerControl.Answer(
-                    false,
-                    leftovers.isEmpty()
-                            ? "node " + settings.node() + " has no worker " + worker + "; it has " + settings.slots()
-                                    + ", numbered from w0"
-                            : "the workers of " + settings.node() + " start in a moment");
+            return noSuchWorker(worker);
         }
         slot.tell(new WorkerActor.Restart());
         return new WorkerControl.Answer(true, "worker " + worker + " is being restarted");
+    }
+
+    private void exclude(WorkerControl.Exclude request) {
+        ActorRef<WorkerActor.Command> slot =
+                slots.get(WorkerId.parse(request.worker()).slot());
+        if (slot == null) {
+            request.replyTo().tell(noSuchWorker(request.worker()));
+            return;
+        }
+        Exclusion exclusion = request.reason() == null ? null : new Exclusion(request.reason(), false, clock.millis());
+        slot.tell(new WorkerActor.Exclude(exclusion, request.replyTo()));
+    }
+
+    private WorkerControl.Answer noSuchWorker(String worker) {
+        return new WorkerControl.Answer(
+                false,
+                leftovers.isEmpty()
+                        ? "node " + settings.node() + " has no worker " + worker + "; it has " + settings.slots()
+                                + ", numbered from w0"
+                        : "the workers of " + settings.node() + " start in a moment");
     }
 
     private WorkerControl.Answer drain(boolean shouldDrain) {

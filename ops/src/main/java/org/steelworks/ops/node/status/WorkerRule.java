@@ -44,6 +44,7 @@ final class WorkerRule {
                 worker.restarts(),
                 worker.lastFailure(),
                 worker.changedMs(),
-                worker.progressMs());
+                worker.progressMs(),
+                worker.exclusion());
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.status;
 
 import org.steelworks.core.reason.Reason;
+import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.StatusMessage;
 
 /**
@@ -18,6 +19,7 @@ import org.steelworks.ops.platform.health.StatusMessage;
  * @param lastFailure why its process last exited, or null if it never has
  * @param changedMs the time of the last state change, in epoch milliseconds
  * @param progressMs the time of the last progress in epoch milliseconds, or 0 before the first
+ * @param exclusion why it is excluded from all runs, or null
  */
 public record WorkerView(
         String id,
@@ -31,7 +33,8 @@ public record WorkerView(
         int restarts,
         Reason lastFailure,
         long changedMs,
-        long progressMs)
+        long progressMs,
+        Exclusion exclusion)
         implements StatusMessage {
 
     /** A worker's lifecycle state. */
@@ -49,6 +52,8 @@ public record WorkerView(
         /** The process exited and will not be restarted. */
         STOPPED,
         /** Its node is drained: it serves no run. */
-        DRAINED
+        DRAINED,
+        /** Excluded from all runs, while its node is not drained. */
+        EXCLUDED
     }
 }

@@ -129,7 +129,8 @@ final class StatusReporter {
                 status.restarts(),
                 status.lastFailure().isEmpty() ? null : status.lastFailure(),
                 changedMs,
-                status.lastProgress() == null ? 0 : status.lastProgress().toEpochMilli());
+                status.lastProgress() == null ? 0 : status.lastProgress().toEpochMilli(),
+                status.exclusion());
         workers.put(id, worker);
         board.accept(new StatusBoard.WorkerChanged(worker));
     }
@@ -142,6 +143,7 @@ final class StatusReporter {
             case BACKOFF -> WorkerView.State.LOST;
             case FAILED -> WorkerView.State.STOPPED;
             case DRAINED -> WorkerView.State.DRAINED;
+            case EXCLUDED -> WorkerView.State.EXCLUDED;
         };
     }
 }

@@ -203,7 +203,8 @@ class DashboardBrowserTest {
                 failure == null ? 0 : 1,
                 Reason.plain(failure),
                 now,
-                now - 400);
+                now - 400,
+                null);
     }
 
     @Test
@@ -345,7 +346,8 @@ class DashboardBrowserTest {
                 5,
                 Reason.plain(failure),
                 System.currentTimeMillis(),
-                0);
+                0,
+                null);
         signIn("/");
         assertThat(page.locator(".alarm[data-kind=worker_given_up]")).hasCount(0);
 

@@ -159,7 +159,8 @@ final class LargeCluster {
                 lost ? 1 : 0,
                 lost ? ReasonCode.PROCESS_KILLED.of() : null,
                 now - HOUR_MS,
-                idle ? now : now + step);
+                idle ? now : now + step,
+                null);
     }
 
     private void reportNodeStats(int node) {

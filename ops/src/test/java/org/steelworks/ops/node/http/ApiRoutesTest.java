@@ -291,7 +291,8 @@ class ApiRoutesTest {
                 1,
                 Reason.plain("exit 137"),
                 1,
-                0)));
+                0,
+                null)));
         startRun();
         await().atMost(Duration.ofSeconds(20))
                 .until(() -> json(server.get("/api/v1/status")).path("jobs").size() == 1);
@@ -386,8 +387,8 @@ class ApiRoutesTest {
 
     @Test
     void shouldCoalesceBurstsOfChangeEvents() throws Exception {
-        WorkerView worker =
-                new WorkerView("merged/w0", "merged", 1, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 0, null, 1, 1);
+        WorkerView worker = new WorkerView(
+                "merged/w0", "merged", 1, "cpu:0", null, WorkerView.State.IDLE, 0, 0, 0, null, 1, 1, null);
         try (BufferedReader in = reader(stream("/api/v1/events?every=100", null))) {
             for (int i = 0; i < 2; i++) {
                 for (int change = 0; change < 2_000; change++) {

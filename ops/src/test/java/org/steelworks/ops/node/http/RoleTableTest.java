@@ -75,6 +75,7 @@ class RoleTableTest {
             operator  POST /api/v1/jobs/{id}/data
             operator  POST /api/v1/jobs/{id}/mixture
             operator  POST /api/v1/workers/{worker}/restart
+            operator  POST /api/v1/workers/{worker}/drain
             operator  POST /api/v1/nodes/{node}/drain
             operator  POST /api/v1/nodes/{node}/dismiss
             submitter GET /api/v1/uploads

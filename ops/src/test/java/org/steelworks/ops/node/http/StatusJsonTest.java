@@ -76,8 +76,9 @@ class StatusJsonTest {
                     new ClusterView.Member("a:1", "a", List.of("control"), "up", true),
                     new ClusterView.Member("b:1", "b", List.of(), "up", false)),
             List.of(
-                    new WorkerView("w1", "a", 1, "cpu", "sft-0001", WorkerView.State.STARTING, 2, 3, 4, KILLED, 5, 6),
-                    new WorkerView("w2", "b", 0, "cpu", null, WorkerView.State.STARTING, 0, 0, 0, null, 0, 0)),
+                    new WorkerView(
+                            "w1", "a", 1, "cpu", "sft-0001", WorkerView.State.STARTING, 2, 3, 4, KILLED, 5, 6, null),
+                    new WorkerView("w2", "b", 0, "cpu", null, WorkerView.State.STARTING, 0, 0, 0, null, 0, 0, null)),
             List.of(FULL_JOB, MINIMAL_JOB),
             List.of(
                     new ActorView("/x", "feed", "a", ActorView.State.RUNNING, 1, 2, 3, "failed", 4, 5, 6),

@@ -36,7 +36,8 @@ class MetersTest {
                 List.of(
                         new ClusterView.Member("a", "n1", List.of("control"), "up", true),
                         new ClusterView.Member("b", "n2", List.of("gpu"), "up", false)),
-                List.of(new WorkerView("n1/w0", "n1", 1, "cpu:0", null, WorkerView.State.LOST, 0, 0, 0, null, 0, 0)),
+                List.of(new WorkerView(
+                        "n1/w0", "n1", 1, "cpu:0", null, WorkerView.State.LOST, 0, 0, 0, null, 0, 0, null)),
                 List.of(new JobView(
                         new JobId("pretrain-0001"),
                         "x",

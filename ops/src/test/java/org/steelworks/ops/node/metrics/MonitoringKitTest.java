@@ -89,7 +89,8 @@ class MonitoringKitTest {
                 2,
                 1,
                 List.of(new ClusterView.Member("pekko://steel@10.0.0.1:7601", "n1", List.of("control"), "up", true)),
-                List.of(new WorkerView("n1/w0", "n1", 1, "cpu:0", JOB, WorkerView.State.RUNNING, 7, 3, 0, null, 1, 1)),
+                List.of(new WorkerView(
+                        "n1/w0", "n1", 1, "cpu:0", JOB, WorkerView.State.RUNNING, 7, 3, 0, null, 1, 1, null)),
                 List.of(job),
                 List.of(new ActorView("/user/a", "feeder", "n1", ActorView.State.RUNNING, 5, 1, 1, null, 0, 0, 0)),
                 List.of(),

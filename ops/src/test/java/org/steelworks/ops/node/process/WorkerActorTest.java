@@ -513,4 +513,51 @@ class WorkerActorTest {
         claim.take(firstClaim);
         assertThat(claim.decide(other, SlotClaim.ORPHAN_TIMEOUT_NS + 1_000)).isEqualTo(SlotClaim.Decision.BUSY);
     }
+
+    @Test
+    void shouldStayExcludedUntilAnOperatorLiftsTheMark() {
+        startSupervisor();
+        simulateWorkerUp();
+        claim("run-1", coordinator);
+        coordinator.receiveMessage(DEADLINE);
+        Reason reason = Reason.plain("ECC errors");
+        assertThat(awaitReply(WorkerControl.exclude(kit.system(), "node-1/w1", reason))
+                        .reason())
+                .contains("has no worker node-1/w1");
+
+        awaitReply(WorkerControl.exclude(kit.system(), "node-1/w0", reason));
+        coordinator
+                .expectMessageClass(SlotProtocol.Leaving.class, DEADLINE)
+                .slot()
+                .tell(new SlotProtocol.Release(new RunId("run-1"), "drained"));
+        await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
+
+        kit.stop(supervisor, DEADLINE);
+        retainedWorkers.close();
+        history.clear();
+        slots.clear();
+        startSupervisor();
+        simulateWorkerUp();
+        awaitState(SlotStatus.State.EXCLUDED);
+        awaitReply(WorkerControl.drain(kit.system(), "node-1", true));
+        awaitState(SlotStatus.State.DRAINED);
+        awaitReply(WorkerControl.drain(kit.system(), "node-1", false));
+        assertThat(awaitState(SlotStatus.State.EXCLUDED).exclusion().reason()).isEqualTo(reason);
+        assertThat(registeredSlots()).isEmpty();
+
+        awaitReply(WorkerControl.exclude(kit.system(), "node-1/w0", null));
+        assertThat(awaitState(SlotStatus.State.IDLE).exclusion()).isNull();
+        assertThat(registeredSlots()).hasSize(1);
+        assertThat(folder.resolve("excluded-w0.json")).doesNotExist();
+    }
+
+    @Test
+    void shouldStayExcludedIfTheMarkIsDamaged() throws IOException {
+        Files.writeString(folder.resolve("excluded-w0.json"), "{\"reas");
+        startSupervisor();
+        simulateWorkerUp();
+
+        assertThat(awaitState(SlotStatus.State.EXCLUDED).exclusion().reason().english())
+                .contains("excluded-w0.json", "cannot be read");
+    }
 }

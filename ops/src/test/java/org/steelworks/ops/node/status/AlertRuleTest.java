@@ -484,7 +484,8 @@ class AlertRuleTest {
                 restarts,
                 Reason.plain("code 7"),
                 START_MS + elapsedMs,
-                0);
+                0,
+                null);
         history.worker(workers.put(view.id(), view), view, START_MS + elapsedMs);
     }
 

@@ -43,7 +43,7 @@ class BoardBroadcasterActorTest {
         ActorRef<BoardBroadcaster.Command> broadcaster = kit.spawn(BoardBroadcaster.create());
         for (WorkerView.State state : List.of(WorkerView.State.STARTING, WorkerView.State.IDLE)) {
             broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.WorkerChanged(
-                    new WorkerView("node-2/w0", "node-2", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6))));
+                    new WorkerView("node-2/w0", "node-2", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6, null))));
         }
         broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.RunHappened(
                 new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, Reason.plain("complete"), null))));

@@ -66,7 +66,7 @@ class StatusBoardActorTest {
     }
 
     private static WorkerView worker(String id, WorkerView.State state) {
-        return new WorkerView(id, "node-1", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6);
+        return new WorkerView(id, "node-1", 1, "cpu:0", null, state, 0, 0, 0, null, 5, 6, null);
     }
 
     private static JobView job(String id, JobState state) {
@@ -187,7 +187,8 @@ class StatusBoardActorTest {
                     0,
                     null,
                     5,
-                    6)));
+                    6,
+                    null)));
         }
         board.tell(new StatusBoard.JobChanged(new JobView(
                 new JobId("j"),

@@ -41,7 +41,8 @@ class StatusReporterTest {
                 0,
                 0,
                 0,
-                TrainSpec.Device.CPU));
+                TrainSpec.Device.CPU,
+                null));
         reporter.onSlotStatus(new SlotStatus(
                 worker,
                 SlotStatus.State.IN_RUN,
@@ -55,7 +56,8 @@ class StatusReporterTest {
                 0,
                 4,
                 120,
-                TrainSpec.Device.CUDA));
+                TrainSpec.Device.CUDA,
+                null));
 
         assertThat(updates)
                 .map(update -> ((StatusBoard.WorkerChanged) update).worker().device())
@@ -123,7 +125,8 @@ class StatusReporterTest {
                     incarnationAndCounters[2],
                     0,
                     0,
-                    TrainSpec.Device.CPU));
+                    TrainSpec.Device.CPU,
+                    null));
         }
         RunId run = new RunId("r");
         reporter.run(new RunObservation.StepRecorded(run, new RunProgress(10, 0, 0, 0, 0, 1, 1, null)));
