@@ -82,6 +82,7 @@ install_test_packages() {
     [ "$mode" != all ] || ensure_venv
     if [ "$mode" = long ]; then
         ensure_program nft nftables "address translation"
+        ensure_program g++ g++ "faulty devices"
         ! long_rows | rows_use "$home" SlurmCluster || ensure_program sbatch slurm-wlm "the sbatch script"
     fi
 }

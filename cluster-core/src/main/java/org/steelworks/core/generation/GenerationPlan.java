@@ -25,6 +25,8 @@ import java.util.List;
  * @param validation whether to run validation on the starting weights; null in older journals, which means
  *     {@code AS_DUE}
  * @param reason why the generation was formed
+ * @param inspectStep the step in which members check their own gradients, or 0 for none. A member that finds a
+ *     non-finite value reports a NaN loss
  */
 public record GenerationPlan(
         Generation generation,
@@ -39,7 +41,8 @@ public record GenerationPlan(
         DataPlace data,
         long savesSince,
         BaseValidation validation,
-        String reason) {
+        String reason,
+        long inspectStep) {
     /** Whether members run validation on the generation's starting weights. */
     public enum BaseValidation {
         /** Validate if the recipe schedules it and the step is not recorded yet. */
@@ -82,5 +85,10 @@ public record GenerationPlan(
             }
         }
         return sources;
+    }
+
+    /** Counts the steps that the run has skipped once this generation has finished. */
+    public long countSkippedSteps() {
+        return base.step() - base.appliedSteps() + (base.step() < skipStep && skipStep <= lastStep ? 1 : 0);
     }
 }

@@ -134,6 +134,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 ObjectiveSpec.Sft.class,
                 ParameterGroup.class,
                 MuonSpec.class,
-                MuonSpec.RateAdjustment.class);
+                MuonSpec.RateAdjustment.class,
+                SlotProtocol.Exclude.class);
     }
 }

@@ -16,6 +16,9 @@ public final class SlotProtocol {
     /** The receptionist key under which all slots register. */
     public static final ServiceKey<ToSlot> KEY = ServiceKey.create(ToSlot.class, "worker-slots");
 
+    /** The receptionist key of the slots that runs have excluded as faulty. */
+    public static final ServiceKey<ToSlot> FAULTY_KEY = ServiceKey.create(ToSlot.class, "faulty-worker-slots");
+
     private SlotProtocol() {}
 
     /** A message to a slot. */
@@ -40,6 +43,9 @@ public final class SlotProtocol {
 
     /** Releases the slot from the run. */
     public record Release(RunId run, String reason) implements ToSlot {}
+
+    /** Takes a faulty worker out of all runs, until an operator lifts the mark. Idempotent. */
+    public record Exclude(Reason reason) implements ToSlot {}
 
     /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}

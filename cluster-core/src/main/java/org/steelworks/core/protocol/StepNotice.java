@@ -111,6 +111,15 @@ public sealed interface StepNotice extends WireMessage {
      */
     record Differs(long generation, long step, int bucket, int primary) implements StepNotice {}
 
-    /** Loss or gradient of a step is not finite. */
-    record NonFinite(long generation, long step, Digest128 digest, String what) implements StepNotice {}
+    /**
+     * Loss or gradient of a step is not finite.
+     *
+     * @param members the indices of the members that reported a non-finite loss
+     */
+    record NonFinite(long generation, long step, Digest128 digest, String what, List<Integer> members)
+            implements StepNotice {
+        public NonFinite {
+            members = List.copyOf(members);
+        }
+    }
 }

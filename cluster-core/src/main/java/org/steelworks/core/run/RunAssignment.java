@@ -23,6 +23,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param otherMachines the policy if only workers with another fingerprint are available
  * @param newChapter whether the user asked to continue on such workers. The request lasts until the next step is
  *     recorded
+ * @param excludesFaulty whether the run may exclude a faulty worker from all other runs
  */
 public record RunAssignment(
         RunSetup setup,
@@ -30,19 +31,26 @@ public record RunAssignment(
         int workers,
         long fence,
         ClusterSpec.FingerprintMismatchPolicy otherMachines,
-        boolean newChapter) {
+        boolean newChapter,
+        boolean excludesFaulty) {
+    public RunAssignment withExclusions(boolean enabled) {
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, enabled);
+    }
+
     public RunAssignment withNewChapter(boolean requested) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested);
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested, excludesFaulty);
     }
 
     /** Returns a copy that never switches to workers with another fingerprint. */
     public RunAssignment withFixedFingerprint() {
-        return new RunAssignment(setup, plan, workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false);
+        return new RunAssignment(
+                setup, plan, workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
     public RunAssignment withInitialArithmetic(Arithmetic arithmetic) {
-        return new RunAssignment(setup.withArithmetic(arithmetic), plan, workers, fence, otherMachines, newChapter);
+        return new RunAssignment(
+                setup.withArithmetic(arithmetic), plan, workers, fence, otherMachines, newChapter, excludesFaulty);
     }
 
     /**
@@ -90,6 +98,6 @@ public record RunAssignment(
                 snapshotDue,
                 spec.checkpoint().everyNs(),
                 parts -> Digest128.combine(List.of(parts)));
-        return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false);
+        return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false, false);
     }
 }

@@ -72,6 +72,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private record Slots(Set<ActorRef<ToSlot>> present) implements Command {}
 
+    private record FaultySlots(Set<ActorRef<ToSlot>> faulty) implements Command {}
+
     private record SlotMessage(SlotProtocol.FromSlot message) implements Command {}
 
     record Recorded(RunStorage.Outcome outcome) implements Command {}
@@ -188,6 +190,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(SchedulerCommand.class, this::onSchedulerCommand)
                 .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
                 .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
+                .onCommand(FaultySlots.class, (state, slots) -> process(() -> driver.onFaultySlots(slots.faulty())))
                 .onCommand(
                         SlotMessage.class,
                         (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
@@ -266,8 +269,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         ports.start(new CoordinatorHost(context));
         driver = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
-                Receptionist.Listing.class, listing -> new Slots(listing.getAllServiceInstances(SlotProtocol.KEY)));
+                Receptionist.Listing.class,
+                listing -> listing.isForKey(SlotProtocol.KEY)
+                        ? new Slots(listing.getAllServiceInstances(SlotProtocol.KEY))
+                        : new FaultySlots(listing.getAllServiceInstances(SlotProtocol.FAULTY_KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
+        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.FAULTY_KEY, listings));
         timers.startTimerWithFixedDelay(new Tick(), TICK);
         return Effect().none().thenUnstashAll();
     }

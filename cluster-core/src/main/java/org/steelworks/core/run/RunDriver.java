@@ -55,6 +55,7 @@ final class RunDriver implements CoordinatorPort {
     private final DataStallMonitor dataStalls = new DataStallMonitor(this::publishEvent);
     private final long startNs;
     private final Chapters chapters;
+    private final AutomaticExclusions exclusions;
     private final WorkerRoster roster;
 
     private GenerationPlan pendingPlan;
@@ -91,7 +92,9 @@ final class RunDriver implements CoordinatorPort {
         this.durableStep = history.lastRecordedStep();
         this.stateMachine =
                 new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
-        this.roster = new WorkerRoster(assignment, slots, stateMachine, chapters, inbox, this::publishEvent, log);
+        this.exclusions = new AutomaticExclusions(assignment.setup().objective(), assignment.excludesFaulty());
+        this.roster =
+                new WorkerRoster(assignment, slots, exclusions, stateMachine, chapters, inbox, this::publishEvent, log);
         this.stopRequested = state.stopRequested();
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
@@ -221,7 +224,12 @@ final class RunDriver implements CoordinatorPort {
     // ---- inputs
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
+        exclusions.onAvailable(present);
         roster.onSlots(present);
+    }
+
+    void onFaultySlots(Set<ActorRef<ToSlot>> faulty) {
+        exclusions.onExcluded(faulty);
     }
 
     void onScale(int workers) {
@@ -315,6 +323,7 @@ final class RunDriver implements CoordinatorPort {
 
     void onTick() {
         roster.claim();
+        exclusions.resend(nowNs());
         stopWhenDue();
         if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && maySwitchChapter()) {
             chapters.switchFingerprintIfAllowed(slots.memberCount(), nowNs());
@@ -528,6 +537,11 @@ final class RunDriver implements CoordinatorPort {
     @Override
     public void expelIfSilent(Member member, Reason reason) {
         expel(member, new SlotProtocol.ExpelIfSilent(member, reason));
+    }
+
+    @Override
+    public void excludeFaulty(Member member, Reason reason) {
+        roster.excludeFaulty(member, reason);
     }
 
     private void expel(Member member, ToSlot command) {

@@ -26,6 +26,7 @@ final class WorkerRoster {
 
     private final RunAssignment assignment;
     private final SlotTable slots;
+    private final AutomaticExclusions exclusions;
     private final CoordinatorMachine machine;
     private final Chapters chapters;
     private final ActorRef<SlotProtocol.FromSlot> inbox;
@@ -39,6 +40,7 @@ final class WorkerRoster {
     WorkerRoster(
             RunAssignment assignment,
             SlotTable slots,
+            AutomaticExclusions exclusions,
             CoordinatorMachine machine,
             Chapters chapters,
             ActorRef<SlotProtocol.FromSlot> inbox,
@@ -46,6 +48,7 @@ final class WorkerRoster {
             Logger log) {
         this.assignment = assignment;
         this.slots = slots;
+        this.exclusions = exclusions;
         this.machine = machine;
         this.chapters = chapters;
         this.inbox = inbox;
@@ -175,6 +178,17 @@ final class WorkerRoster {
         exclude(member, reason);
         slots.keptOut(slot, reason, nowNs());
         slot.tell(new SlotProtocol.Release(run, reason.english()));
+    }
+
+    /** Keeps a faulty worker out of this run, and out of all others if {@link AutomaticExclusions} allows that. */
+    void excludeFaulty(Member member, Reason reason) {
+        ActorRef<ToSlot> slot = slots.slotOf(member);
+        if (slot != null) {
+            slots.markRefused(slot, reason, nowNs());
+            // The exclusion goes first, so that no other run can claim the released slot.
+            exclusions.request(slot, ReasonCode.NAMED.of(run, reason), nowNs());
+            slot.tell(new SlotProtocol.Release(run, reason.english()));
+        }
     }
 
     private void exclude(Member member, Reason reason) {

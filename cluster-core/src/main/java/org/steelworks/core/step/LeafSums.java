@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import java.util.Arrays;
+
 /**
  * The per-leaf results of a leaf range, other than its gradient, in leaf order.
  *
@@ -16,5 +18,14 @@ public record LeafSums(double[] losses, long[] targetCounts, double[] metrics) {
     /** Returns the number of logging metrics per leaf. */
     public int metricsPerLeaf() {
         return losses.length == 0 ? 0 : metrics.length / losses.length;
+    }
+
+    boolean hasFiniteLosses() {
+        return Arrays.stream(losses).allMatch(Double::isFinite);
+    }
+
+    /** Returns a copy that tells the other members that this range's gradient is not finite. */
+    public LeafSums markedNonFinite() {
+        return new LeafSums(Arrays.stream(losses).map(loss -> Double.NaN).toArray(), targetCounts, metrics);
     }
 }

@@ -2,6 +2,7 @@ package org.steelworks.core.step;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.steelworks.core.protocol.StepNotice;
 
 /** Reports the results of steps to the coordinator. No step waits for an answer to these reports. */
@@ -95,7 +96,12 @@ final class StepReporter {
                     context.generation(),
                     context.current().step,
                     outcome.decision().gradientDigest(),
-                    outcome.reason()));
+                    outcome.reason(),
+                    IntStream.range(0, context.memberCount())
+                            .filter(member ->
+                                    !context.current().prepared[member].leaves().hasFiniteLosses())
+                            .boxed()
+                            .toList()));
         }
     }
 

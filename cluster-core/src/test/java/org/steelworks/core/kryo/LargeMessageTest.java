@@ -124,7 +124,8 @@ class LargeMessageTest {
                 null,
                 0,
                 null,
-                "");
+                "",
+                0);
 
         WorkerProtocol.Enter arrived =
                 (WorkerProtocol.Enter) sendAndReceive(new WorkerProtocol.Enter(RUN, plan, endpoints, null));

@@ -57,7 +57,8 @@ class RunEventTest {
                 new DataPlace(12, 3),
                 number - 1,
                 GenerationPlan.BaseValidation.SKIP,
-                "because");
+                "because",
+                0);
     }
 
     static Stream<RunEvent> events() {

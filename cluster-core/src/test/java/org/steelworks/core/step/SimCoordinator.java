@@ -211,6 +211,9 @@ final class SimCoordinator implements CoordinatorPort {
 
     void onRegistered(Member member, long inGeneration, int hardwareVersion) {
         runWhenUnpaused(() -> {
+            if (world.nanSlotExcluded && member.worker().slot() == world.nanSlot) {
+                return;
+            }
             if (startingChapter || hardwareVersion < world.chapterHardwareVersion) {
                 return;
             }
@@ -431,6 +434,13 @@ final class SimCoordinator implements CoordinatorPort {
                 kill(member);
             }
         });
+    }
+
+    @Override
+    public void excludeFaulty(Member member, Reason reason) {
+        world.check(member.worker().slot() == world.nanSlot, "the healthy " + member + " is excluded");
+        world.nanSlotExcluded = true;
+        expel(member, reason);
     }
 
     private void kill(Member member) {

@@ -426,6 +426,11 @@ final class SimWorker implements StepPort {
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 losses[leaf - leaves.from()] = values.loss(step, leaf, weights);
             }
+            if (slot == world.nanSlot && step > 1 && leaves.size() < values.leaves) {
+                losses[0] = Double.NaN;
+                // Real NaN fills the whole sum, so that all attempts may have the same digest.
+                corruptionMask[0] = world.sharedMemory ? 0 : world.random.nextLong();
+            }
             if (injectNan) {
                 injectNan = false;
                 corruptionMask[0] = world.random.nextLong();

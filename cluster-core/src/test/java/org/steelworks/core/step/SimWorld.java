@@ -116,6 +116,11 @@ final class SimWorld {
     int overdueReports;
     /** The worker whose device is ten times as slow as the others', or -1. */
     int slowSlot = -1;
+
+    /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
+    int nanSlot = -1;
+
+    boolean nanSlotExcluded;
     /** The workers reported as slow, each with the number of steps into its generation at which that happened. */
     final Map<String, Long> reportedSlow = new TreeMap<>();
     /** Whether some leaves take fifty times as long as others. */
@@ -577,7 +582,7 @@ final class SimWorld {
             }
             case 8, 9 -> {
                 // A wrong gradient would go unnoticed in a step that is skipped anyway.
-                if (nonFiniteInjections < 2 && reference.nonFiniteStep == 0) {
+                if (nonFiniteInjections < 2 && nanSlot < 0 && reference.nonFiniteStep == 0) {
                     countFault("not finite once");
                     nonFiniteInjections++;
                     workers.get(targetSlot).injectNanLoss();

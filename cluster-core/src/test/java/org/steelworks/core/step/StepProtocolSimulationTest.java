@@ -170,6 +170,22 @@ class StepProtocolSimulationTest {
     }
 
     @Test
+    @Faults(57)
+    void shouldExcludeOnlyTheWorkerThatComputesNanAmidAllOtherFaults() {
+        int exclusions = 0;
+        for (long seed : seeds(SCHEDULES / 5)) {
+            SimWorld world = new SimWorld(seed);
+            // A wrong gradient would go unnoticed in a step that is skipped anyway.
+            if (world.slots > 1 && world.reference.nonFiniteStep == 0) {
+                world.nanSlot = (int) (seed % world.slots);
+                world.run();
+                exclusions += world.nanSlotExcluded ? 1 : 0;
+            }
+        }
+        assertCoverage("excluded workers", exclusions, SCHEDULES / 20);
+    }
+
+    @Test
     @Faults(58)
     void shouldDetectABitFlipAndRollBack() {
         int flips = 0;

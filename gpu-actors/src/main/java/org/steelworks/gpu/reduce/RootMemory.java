@@ -14,6 +14,7 @@ import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.tensor.FlatVectors;
@@ -101,6 +102,17 @@ public final class RootMemory {
     /** Returns a view of a bucket of a local root. */
     public ByteBuffer local(int bucket, LeafTree.Node node) {
         return local.get(node).bytes(buckets.bucket(bucket));
+    }
+
+    /** Whether a bucket of a local root has only finite values. Call before it is summed, which overwrites it. */
+    public boolean isFinite(int bucket, LeafTree.Node node) {
+        ByteBuffer values = local(bucket, node);
+        while (values.hasRemaining()) {
+            if (!Float.isFinite(dtype == DType.BF16 ? Bfloat16.value(values.getShort()) : values.getFloat())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns a view of an outgoing root's bucket: the per-machine sum if there is one, otherwise the local root. */

@@ -10,6 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -138,9 +139,14 @@ final class DeviceTasks {
                         || setup.train().device() != TrainSpec.Device.CPU
                 ? sumWindow
                 : null;
+        boolean inspects = machine.plan().inspectStep() == step;
+        AtomicBoolean nonFinite = new AtomicBoolean();
         RootListener listener = new RootListener() {
             @Override
             public void onRoot(LeafTree.Node root, int section) {
+                if (inspects && !isFinite(root, section)) {
+                    nonFinite.set(true);
+                }
                 sumWindow.open();
                 agentExecutor.accept(() -> rootReady(generation, step, root, section));
             }
@@ -155,12 +161,13 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
-                        LeafSums leafSums = runDevice.compute(
+                        LeafSums computed = runDevice.compute(
                                 step,
                                 leaves,
                                 leaf -> tokens(computeId, step, leaf),
                                 () -> currentComputeId.get() != computeId,
                                 listener);
+                        LeafSums leafSums = nonFinite.get() ? computed.markedNonFinite() : computed;
                         // Report before the remaining gradient sums run, so that they are not included in this member's
                         // compute time.
                         agentExecutor.accept(() -> machine.onLeavesDone(generation, step, leafSums, System.nanoTime()));
@@ -206,6 +213,16 @@ final class DeviceTasks {
             throw new IllegalStateException("the tokens of step " + step + ", leaf " + leaf + " are not in memory");
         }
         return tokens;
+    }
+
+    private boolean isFinite(LeafTree.Node root, int section) {
+        for (Bucket bucket : bucketsBySection.get(section)) {
+            DeviceProgress.advance();
+            if (!runDevice.roots().isFinite(bucket.ordinal(), root)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void rootReady(long generation, long step, LeafTree.Node root, int section) {

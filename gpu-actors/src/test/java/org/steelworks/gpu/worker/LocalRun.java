@@ -353,6 +353,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
+    public void excludeFaulty(Member member, Reason reason) {
+        expel(member, reason);
+    }
+
+    @Override
     public void expelIfSilent(Member member, Reason reason) {
         expel(member, reason);
     }

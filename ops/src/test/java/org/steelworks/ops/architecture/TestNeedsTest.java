@@ -16,12 +16,20 @@ import org.junit.jupiter.api.io.TempDir;
 class TestNeedsTest {
     private static final Path REPO_ROOT = Path.of("..").toAbsolutePath();
     private static final Map<String, Pattern> FIXTURES_BY_NEED = Map.of(
-            "root", Pattern.compile("new Lab(Run|Cluster)?\\(|LabRun\\.withSharedDatabase|\"(unshare|nsenter)\""),
-            "chromium", Pattern.compile("new TestBrowser\\("),
-            "postgresql", Pattern.compile("PostgresServer\\.start\\("),
-            "ssh", Pattern.compile("new SshMachine\\("),
-            "openssl", Pattern.compile("\"openssl\""),
-            "bubblewrap", Pattern.compile("PythonSandbox\\.open\\(\\)"));
+            "root",
+            Pattern.compile("new Lab(Run|Cluster)?\\(|LabRun\\.withSharedDatabase|\"(unshare|nsenter)\""),
+            "chromium",
+            Pattern.compile("new TestBrowser\\("),
+            "postgresql",
+            Pattern.compile("PostgresServer\\.start\\("),
+            "ssh",
+            Pattern.compile("new SshMachine\\("),
+            "openssl",
+            Pattern.compile("\"openssl\""),
+            "compiler",
+            Pattern.compile("ProcessBuilder\\(\\s*\"g\\+\\+\""),
+            "bubblewrap",
+            Pattern.compile("PythonSandbox\\.open\\(\\)"));
 
     @TempDir
     private Path folder;

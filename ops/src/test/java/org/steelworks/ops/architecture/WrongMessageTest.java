@@ -106,7 +106,8 @@ class WrongMessageTest implements Fuzzed {
                 null,
                 0,
                 null,
-                "");
+                "",
+                0);
         SavedBucket bucket = new SavedBucket(
                 1, List.of(88L, 4088L, 8088L), List.of(new Digest128(1, 2), new Digest128(3, 4), new Digest128(5, 6)));
         return List.of(

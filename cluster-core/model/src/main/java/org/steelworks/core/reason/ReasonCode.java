@@ -129,6 +129,8 @@ public enum ReasonCode {
             + " train.non_finite is stop. Lower train.optimizer.lr, look at the step's samples, or set"
             + " train.non_finite: skip"),
     NON_FINITE_VARIES("{0} with a different result on each of {1} tries: a device computes wrongly"),
+    NON_FINITE_DEVICE("{0} repeatedly computed NaN or infinity in step {1}, where other workers got finite results"),
+    NON_FINITE_COUNT("the run has skipped {0} of {1:step} because of NaN or infinity"),
     WEIGHTS_DIFFER("{0} and {1} have different weights of bucket {2} after step {3}: the memory of one of"
             + " them was corrupted after step {4}"),
 

@@ -609,9 +609,16 @@ public final class CoordinatorMachine {
             workers.releaseAllDrained();
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
         } else {
-            close(Type.ENDED, step, completed ? ReasonCode.COMPLETED.of() : stopIntent.reason());
+            close(Type.ENDED, step, completed ? completionReason(step) : stopIntent.reason());
             port.ended(step, completed);
         }
+    }
+
+    private Reason completionReason(long step) {
+        long skipped = plan().countSkippedSteps();
+        return ReasonCode.COMPLETED
+                .of()
+                .withDetail(skipped == 0 ? Reason.NONE : ReasonCode.NON_FINITE_COUNT.of(skipped, step));
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
@@ -627,24 +634,28 @@ public final class CoordinatorMachine {
     }
 
     private void onNonFinite(StepNotice.NonFinite notice, long nowNs) {
-        Reason description = ReasonCode.NON_FINITE.of(notice.step(), notice.what());
+        NonFiniteRule.Diagnosis diagnosis = planner.nonFinite().recordAttempt(plan(), notice);
+        Reason description = planner.nonFinite().description();
         notices.emit(Type.NON_FINITE, notice.step(), description);
-        switch (planner.nonFinite().recordAttempt(notice)) {
-            case REPRODUCIBLE -> {
-                if (settings.skipNonFinite()) {
-                    planner.skip(notice.step());
-                    changeGeneration(ReasonCode.NON_FINITE_SKIPPED.of(description), nowNs);
-                } else {
-                    onFailure(ReasonCode.NON_FINITE_STOPS.of(description), nowNs);
-                }
-            }
-            case NOT_REPRODUCIBLE ->
-                fail(ReasonCode.NON_FINITE_VARIES.of(
-                        description, planner.nonFinite().attempts()));
-            case UNDECIDED -> {
-                planner.rotateLeafRanges();
-                changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);
-            }
+        if (diagnosis instanceof NonFiniteRule.FaultyDevice faulty) {
+            Reason reason = ReasonCode.NON_FINITE_DEVICE.of(faulty.worker(), notice.step());
+            planner.nonFinite().reset();
+            workers.removeFaulty(faulty.worker(), reason);
+            progressWatch.recordFault(nowNs);
+            changeGeneration(reason, nowNs);
+        } else if (diagnosis instanceof NonFiniteRule.Unexplained unexplained) {
+            fail(ReasonCode.NON_FINITE_VARIES.of(description, unexplained.attempts()));
+        } else if (diagnosis instanceof NonFiniteRule.Undecided) {
+            changeGeneration(ReasonCode.NON_FINITE_RETRIED.of(description), nowNs);
+        } else if (settings.skipNonFinite()) {
+            planner.skip(notice.step());
+            notices.emit(
+                    Type.SKIPPED,
+                    notice.step(),
+                    ReasonCode.NON_FINITE_COUNT.of(plan().countSkippedSteps() + 1, notice.step()));
+            changeGeneration(ReasonCode.NON_FINITE_SKIPPED.of(description), nowNs);
+        } else {
+            onFailure(ReasonCode.NON_FINITE_STOPS.of(description), nowNs);
         }
     }
 

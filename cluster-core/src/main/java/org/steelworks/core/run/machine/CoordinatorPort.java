@@ -40,6 +40,9 @@ public interface CoordinatorPort {
      */
     void expelIfSilent(Member member, Reason reason);
 
+    /** Releases a worker whose device computes wrong results, and keeps it out of the run. */
+    void excludeFaulty(Member member, Reason reason);
+
     /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
     void journal(GenerationPlan sendPlan);
 

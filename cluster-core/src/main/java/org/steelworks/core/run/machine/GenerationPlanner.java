@@ -58,12 +58,6 @@ final class GenerationPlanner {
     private Reason reason = ReasonCode.RUN_STARTS.of();
 
     private List<Member> selectedMembers = List.of();
-    /**
-     * The offset by which leaf ranges are rotated among members, so that a non-finite step is recomputed on different
-     * workers.
-     */
-    private int rotation;
-
     private long skipStep = -1;
 
     GenerationPlanner(
@@ -190,8 +184,10 @@ final class GenerationPlanner {
         generations.nextNumber();
         Machines machines = Machines.of(selectedMembers);
         RankPlan ranks = RankPlan.of(settings.leaves(), machines);
+        long inspectStep = nonFinite.stepToInspect(base.step());
+        int rotation = inspectStep > 0 ? nonFinite.rotation(machines) : 0;
         if (rotation > 0) {
-            ranks = ranks.rotated(rotation % selectedMembers.size());
+            ranks = ranks.rotated(rotation);
         }
         Generation generation = new Generation(
                 generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
@@ -224,7 +220,8 @@ final class GenerationPlanner {
                 pendingData.position(),
                 savePlan.oldestValidGeneration(),
                 validation,
-                planReason.english());
+                planReason.english(),
+                inspectStep);
         generations.propose(pending, planReason);
         if (appliesDataChange) {
             port.persistDataChangePoint(pendingData.position());
@@ -262,13 +259,10 @@ final class GenerationPlanner {
         return nonFinite;
     }
 
-    void rotateLeafRanges() {
-        rotation++;
-    }
-
     /** @param step the step whose update later generations skip, or -1 for none */
     void skip(long step) {
         skipStep = step;
+        nonFinite.reset();
     }
 
     /**

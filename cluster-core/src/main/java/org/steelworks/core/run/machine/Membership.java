@@ -147,6 +147,17 @@ final class Membership {
         }
     }
 
+    /** Removes a worker whose device computes wrong results. The run does not wait for the state that it holds. */
+    void removeFaulty(WorkerId worker, Reason reason) {
+        for (Member member : all()) {
+            if (member.worker().equals(worker)) {
+                remove(member);
+                notices.emitForMember(Type.FAULTY, member, reason);
+                port.excludeFaulty(member, reason);
+            }
+        }
+    }
+
     private void remove(Member member) {
         registered.remove(member);
         liveness.remove(member);

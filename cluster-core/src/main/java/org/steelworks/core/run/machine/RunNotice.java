@@ -46,7 +46,9 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         FAILED,
         NETWORK,
         DATA_SLOW,
-        DATA_STEADY;
+        DATA_STEADY,
+        FAULTY,
+        SKIPPED;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

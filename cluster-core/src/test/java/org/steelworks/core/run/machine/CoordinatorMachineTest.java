@@ -63,6 +63,11 @@ class CoordinatorMachineTest {
         }
 
         @Override
+        public void excludeFaulty(Member member, Reason reason) {
+            calls.add("exclude " + member.worker().slot());
+        }
+
+        @Override
         public void expelIfSilent(Member member, Reason reason) {
             calls.add("expel if silent " + member.worker().slot());
         }

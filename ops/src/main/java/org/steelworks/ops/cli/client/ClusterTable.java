@@ -98,6 +98,11 @@ final class ClusterTable {
                 "GENERATION",
                 "RESTARTS",
                 "LAST FAILURE");
+        for (JsonNode worker : status.path("workers")) {
+            if (worker.has("exclusion")) {
+                out.println(text(worker, "id") + " is excluded: " + text(worker.path("exclusion"), "reason"));
+            }
+        }
         out.println();
         ClusterTable jobs =
                 new ClusterTable("JOB", "KIND", "STATE", "STEP", "WORKERS", "GENERATION", "LOST STEPS", "REASON");

@@ -75,7 +75,7 @@ final class QuickstartPipeline {
 
     /** Runs the stages on an embedded node, which is closed afterwards. */
     Path runOnNode(int port, Body body) throws Exception {
-        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port);
+        LocalNode.Options options = LocalNode.Options.embedded(dir.resolve("node"), workers, 1, port, Map.of());
         console.onNodeStarting(options.dir());
         CompilerDirectives.applyBesideWorkers();
         try (LocalNode node = LocalNode.start(options)) {

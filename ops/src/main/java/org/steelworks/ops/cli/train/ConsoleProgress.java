@@ -21,6 +21,8 @@ final class ConsoleProgress implements JobFollower.Listener {
             "examples",
             "lost",
             "expelled",
+            "faulty",
+            "skipped",
             "recovered",
             "joined",
             "overdue",

@@ -157,12 +157,11 @@ public final class LocalTraining {
                 RecipeEpochs.ofJob(recipe).forEach(command.commandLine().getErr()::println);
             }
         }
-        LocalNode.Options options = new LocalNode.Options(
+        LocalNode.Options options = LocalNode.Options.embedded(
                 folder.resolve("node"),
                 slots,
                 kernelThreads,
                 port,
-                true,
                 TrainingSettings.withNewChapter(chapter.requested()));
         NodeLog.redirectTo(options.dir());
         CompilerDirectives.applyBesideWorkers();

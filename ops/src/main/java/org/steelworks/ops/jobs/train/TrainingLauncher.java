@@ -120,6 +120,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final JobTasks tasks;
     private final JobMirror mirror;
     private final boolean newChapter;
+    private final boolean excludesFaulty;
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** DPO's reference pass on the GPU nodes, or null. */
@@ -171,6 +172,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.stash = stash;
         this.newChapter = request.newChapter()
                 || TrainingSettings.newChapter(context.getSystem().settings().config());
+        this.excludesFaulty =
+                TrainingSettings.excludesFaulty(context.getSystem().settings().config());
         this.tasks = new JobTasks(context.getSystem(), request);
         this.mirror = new JobMirror(request, node.localFeedNode().name());
         this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
@@ -529,8 +532,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         dataState.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();
         RunFolder folder = folder(dataState);
-        RunAssignment assignment =
-                assignment(spec, folder, dataState.validationBatches()).withNewChapter(newChapter);
+        RunAssignment assignment = assignment(spec, folder, dataState.validationBatches())
+                .withNewChapter(newChapter)
+                .withExclusions(excludesFaulty);
         Consumer<RunObservation> listeners =
                 new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
         files = new RunFiles(

@@ -6,6 +6,8 @@ import java.util.Map;
 
 /** The settings of a node that its training jobs read. */
 public final class TrainingSettings {
+    public static final String EXCLUDE_FAULTY = "steel.worker.exclude-faulty";
+
     private static final String NEW_CHAPTER = "steel.run.new-chapter";
 
     private TrainingSettings() {}
@@ -17,6 +19,10 @@ public final class TrainingSettings {
 
     static boolean newChapter(Config config) {
         return config.hasPath(NEW_CHAPTER) && config.getBoolean(NEW_CHAPTER);
+    }
+
+    static boolean excludesFaulty(Config config) {
+        return config.getBoolean(EXCLUDE_FAULTY);
     }
 
     static long shardCheckRate(Config config) {

@@ -32,7 +32,7 @@ final class AlertSection {
         linkToJob = false;
         renderAlerts(
                 snapshot.alerts().stream()
-                        .filter(alert -> alert.subject().equals(job.id().value()))
+                        .filter(alert -> alert.concernsJob(job.id().value()))
                         .toList(),
                 false);
     }
@@ -90,6 +90,9 @@ final class AlertSection {
     private void renderActions(Alert alert) {
         if (alert.kind() == Alert.Kind.WORKER_GIVEN_UP) {
             Action.restart(alert.subject(), words).render(html);
+        } else if (alert.kind() == Alert.Kind.WORKER_FAULTY || alert.kind() == Alert.Kind.WORKER_EXCLUDED) {
+            Action.exclude(alert.subject(), alert.kind() == Alert.Kind.WORKER_FAULTY, words)
+                    .render(html);
         } else if (alert.kind() == Alert.Kind.NODE_LOST) {
             Action.dismiss(alert.subject(), words).render(html);
         }

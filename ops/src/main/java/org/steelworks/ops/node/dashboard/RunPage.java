@@ -31,6 +31,7 @@ final class RunPage {
             "joined",
             "lost",
             "expelled",
+            "faulty",
             "generation",
             "recovered",
             "rollback",

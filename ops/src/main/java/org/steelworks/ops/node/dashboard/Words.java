@@ -180,6 +180,8 @@ record Words(Language language) {
                             "step_differs",
                             "unit_failed",
                             "expelled",
+                            "faulty",
+                            "skipped",
                             "failed",
                             "checkpoint_failed",
                             "mirror_failed",

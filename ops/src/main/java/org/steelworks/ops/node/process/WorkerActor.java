@@ -85,6 +85,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotClaim claim;
     private final SlotProcess process;
     private final SlotRun run;
+    private final Clock clock;
     private final ExclusionMark exclusionMark;
     private boolean drained;
     /** Null unless the worker is excluded. */
@@ -130,6 +131,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.retainedWorkers = retainedWorkers;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
+        this.clock = clock;
         this.exclusionMark = new ExclusionMark(settings.dir(), slot);
         this.exclusion = exclusionMark.read(clock.millis());
         this.listener = listener;
@@ -142,6 +144,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
+        if (exclusion != null) {
+            listIfFaulty();
+        }
         RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
@@ -187,6 +192,10 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void onToSlot(SlotProtocol.ToSlot message) {
+        if (message instanceof SlotProtocol.Exclude faulty) {
+            onFaulty(faulty.reason());
+            return;
+        }
         boolean available = isInService() && !process.hasFailed();
         if (available || !(message instanceof SlotProtocol.Claim)) {
             run.onToSlot(message);
@@ -250,8 +259,34 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         request.replyTo().tell(new WorkerControl.Answer(true, "worker " + worker + " " + effect));
     }
 
+    private void onFaulty(Reason reason) {
+        if (exclusion != null) {
+            return;
+        }
+        Exclusion finding = new Exclusion(reason, true, clock.millis());
+        getContext().getLog().warn("worker {} is excluded from all runs: {}", worker, reason);
+        try {
+            exclusionMark.write(finding);
+        } catch (IOException e) {
+            getContext().getLog().error("worker {} stays excluded only until its node restarts", worker, e);
+        }
+        setExclusion(finding);
+    }
+
+    /** Lets runs count the automatic exclusions of the whole cluster. */
+    private void listIfFaulty() {
+        getContext()
+                .getSystem()
+                .receptionist()
+                .tell(
+                        exclusion != null && exclusion.automatic()
+                                ? Receptionist.register(SlotProtocol.FAULTY_KEY, slot)
+                                : Receptionist.deregister(SlotProtocol.FAULTY_KEY, slot));
+    }
+
     private void setExclusion(Exclusion next) {
         exclusion = next;
+        listIfFaulty();
         report();
         applyServiceState();
     }

@@ -2,6 +2,7 @@ package org.steelworks.ops.node.status;
 
 import java.util.List;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.Keyed;
 
 /**
@@ -16,6 +17,17 @@ import org.steelworks.core.spec.Keyed;
 public record Alert(Kind kind, String subject, long sinceMs, List<String> arguments, Reason detail) {
     public Alert {
         arguments = List.copyOf(arguments);
+    }
+
+    /** Whether the alert is about a job, or about a worker's effect on it. */
+    public boolean concernsJob(String job) {
+        return switch (kind) {
+            case WORKER_FAULTY, WORKER_SLOW, WORKERS_REFUSED -> arguments.contains(job);
+            case WORKER_EXCLUDED ->
+                detail.is(ReasonCode.NAMED)
+                        && detail.arguments().get(0).english().equals(job);
+            default -> subject.equals(job);
+        };
     }
 
     /** How quickly an operator should respond. */
@@ -40,6 +52,9 @@ public record Alert(Kind kind, String subject, long sinceMs, List<String> argume
         NODE_UNREACHABLE(Severity.URGENT),
         NODE_LOST(Severity.URGENT),
         WORKER_GIVEN_UP(Severity.URGENT),
+        WORKER_FAULTY(Severity.URGENT),
+        STEPS_SKIPPED(Severity.URGENT),
+        WORKER_EXCLUDED(Severity.SOON),
         NODE_REFUSED(Severity.SOON),
         WORKER_RESTARTS(Severity.SOON),
         WORKERS_REFUSED(Severity.SOON),

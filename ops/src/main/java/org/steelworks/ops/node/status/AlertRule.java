@@ -10,6 +10,7 @@ import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Alert.Kind;
+import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
@@ -30,6 +31,9 @@ final class AlertRule {
      * a new status board.
      */
     private static final long MAX_CLOCK_SKEW_MS = 10_000;
+
+    /** The time for a faulty worker's node to report its exclusion. */
+    private static final long EXCLUSION_DELAY_MS = 10_000;
 
     private static final int RESTART_ALERT_THRESHOLD = 5;
     private static final long UNREACHABLE_MS = 10_000;
@@ -59,6 +63,8 @@ final class AlertRule {
         facts.nodes().forEach(rule::checkDisks);
         facts.nodes().forEach(rule::checkClockSkew);
         facts.workers().forEach(rule::worker);
+        facts.workers().forEach(rule::checkDevice);
+        facts.skippingRuns().forEach(rule::checkSkips);
         facts.refusedWorkers()
                 .forEach(refused -> rule.add(
                         Kind.WORKERS_REFUSED,
@@ -182,7 +188,23 @@ final class AlertRule {
         }
     }
 
+    private void checkDevice(WorkerView worker) {
+        Exclusion exclusion = worker.exclusion();
+        RunEvent finding = facts.faultyWorkers().get(worker.id());
+        if (exclusion != null && exclusion.automatic()) {
+            add(Kind.WORKER_EXCLUDED, worker.id(), exclusion.sinceMs(), exclusion.reason(), worker.id());
+        } else if (exclusion == null && finding != null && now - finding.timeMs() >= EXCLUSION_DELAY_MS) {
+            add(Kind.WORKER_FAULTY, worker.id(), finding.timeMs(), finding.reason(), worker.id(), finding.job());
+        }
+    }
+
     // ---- jobs
+
+    private void checkSkips(RunEvent skip) {
+        if (now - skip.timeMs() < FAILURE_ALERT_DURATION_MS) {
+            add(Kind.STEPS_SKIPPED, skip.job(), skip.timeMs(), skip.reason(), skip.job());
+        }
+    }
 
     private void job(JobView job) {
         RunFacts run = facts.runs().get(job.id().value());

@@ -27,6 +27,7 @@ final class BoardHistory {
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
     private final FailingMirrors mirrors = new FailingMirrors();
+    private final NumericalFaults numericalFaults = new NumericalFaults();
     private ClusterFacts.Scheduler scheduler;
 
     BoardHistory(long nowMs) {
@@ -55,6 +56,7 @@ final class BoardHistory {
     }
 
     void forgetJob(String id) {
+        numericalFaults.forgetJob(id);
         mirrors.forgetJob(id);
         forgetRun(id);
     }
@@ -67,6 +69,7 @@ final class BoardHistory {
 
     void event(RunEvent event) {
         mirrors.onEvent(event);
+        numericalFaults.onEvent(event);
         runs.computeIfPresent(event.job(), (job, facts) -> facts.withEvent(event));
         if (runs.containsKey(event.job())) {
             refusedWorkers.onEvent(event);
@@ -80,6 +83,7 @@ final class BoardHistory {
      * @param before the worker's previous view, or null
      */
     void worker(WorkerView before, WorkerView worker, long nowMs) {
+        numericalFaults.onWorker(before, worker);
         if (before == null || worker.restarts() <= before.restarts()) {
             return;
         }
@@ -148,6 +152,8 @@ final class BoardHistory {
                 refusedWorkers.current(),
                 slowWorkers.current(),
                 mirrors.current(),
+                numericalFaults.faultyWorkers(),
+                numericalFaults.skippingRuns(),
                 jobs,
                 runs);
     }

@@ -19,6 +19,8 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param refusedWorkers the nodes whose workers a run has excluded
  * @param slowWorkers the workers and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job
+ * @param faultyWorkers the event in which a run found each worker faulty
+ * @param skippingRuns the latest skipped step of each run that skips many
  * @param runs the observed history of each job, by id
  */
 record ClusterFacts(
@@ -33,6 +35,8 @@ record ClusterFacts(
         List<RefusedWorkers.Refused> refusedWorkers,
         List<SlowWorkers.Straggler> slowWorkers,
         Map<String, FailingMirrors.Failure> mirrors,
+        Map<String, RunEvent> faultyWorkers,
+        List<RunEvent> skippingRuns,
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {
     /**

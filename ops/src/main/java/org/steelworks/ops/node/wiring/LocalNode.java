@@ -34,6 +34,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.notify.NotifySettings;
@@ -78,8 +79,11 @@ public final class LocalNode implements AutoCloseable {
         /**
          * Options for the node of a single command, such as {@code train}, which submits or resumes its job explicitly.
          */
-        public static Options embedded(Path dir, int slots, int threads, int httpPort) {
-            return new Options(dir, slots, threads, httpPort, true, Map.of());
+        public static Options embedded(Path dir, int slots, int threads, int httpPort, Map<String, Object> settings) {
+            Map<String, Object> all = new HashMap<>(settings);
+            // The command's next job would wait forever for an excluded worker.
+            all.put(TrainingSettings.EXCLUDE_FAULTY, false);
+            return new Options(dir, slots, threads, httpPort, true, all);
         }
     }
 

@@ -10,12 +10,14 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,6 +30,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.testkit.ActorKits;
@@ -38,6 +41,8 @@ import org.steelworks.eval.run.PromptOptions;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.Style;
 import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.platform.health.Exclusion;
+import org.steelworks.ops.platform.health.ExclusionMark;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.Score;
@@ -244,5 +249,24 @@ class EvalJobActorTest {
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(2 + 3 + 1);
         assertThat(samples(temp.resolve("job/results"))).hasSize(3).isEqualTo(samples(temp.resolve("alone")));
         assertThat(EvalScores.read(temp.resolve("job")).get("piqa")).containsOnlyKeys("acc", "acc_norm");
+    }
+
+    @Test
+    void shouldNotEvaluateOnAnExcludedDevice() throws IOException {
+        Path node = temp.resolve("node");
+        new ExclusionMark(node, 0).write(new Exclusion(Reason.plain("ECC errors"), false, 0));
+        kit.spawn(EvalHost.create(1, node), DispatcherSelector.blocking());
+        TestProbe<Receptionist.Listing> listings = kit.createTestProbe();
+        kit.system().receptionist().tell(Receptionist.subscribe(EvalProtocol.KEY, listings.getRef()));
+        Set<ActorRef<EvalProtocol.Order>> hosts = Set.of();
+        while (hosts.isEmpty()) {
+            hosts = listings.receiveMessage(TIMEOUT).getServiceInstances(EvalProtocol.KEY);
+        }
+        TestProbe<EvalProtocol.Report> reports = kit.createTestProbe();
+
+        hosts.iterator().next().tell(new EvalProtocol.Order("p", "kind: eval", "", 0, 0, reports.getRef(), false));
+
+        assertThat(reports.expectMessageClass(EvalProtocol.Ended.class, TIMEOUT).why())
+                .isEqualTo(EvalProtocol.Why.BUSY);
     }
 }

@@ -522,4 +522,16 @@ class AlertRuleTest {
             }
         }
     }
+
+    @Test
+    void shouldAlertOnThreeSkippedStepsInAHundredEvenAfterTheJobHasEnded() {
+        for (long step : List.of(1L, 60L, 101L, 101L, 159L)) {
+            assertThat(alertsAt(0)).isEmpty();
+            history.event(new RunEvent(START_MS, "pretrain-0001", "skipped", 3L, null, step, Reason.NONE, null));
+        }
+        updateJob(0, JobState.SUCCEEDED, "", 200);
+
+        assertThat(kinds(alertsAt(MINUTE))).containsExactly(Kind.STEPS_SKIPPED);
+        assertThat(alertsAt(24 * 60 * MINUTE)).isEmpty();
+    }
 }

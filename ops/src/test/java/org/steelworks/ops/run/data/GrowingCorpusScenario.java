@@ -282,7 +282,8 @@ final class GrowingCorpusScenario implements AutoCloseable {
                         DataPlace.NONE,
                         0,
                         null,
-                        "test"),
+                        "test",
+                        0),
                 FINGERPRINT,
                 1e9);
     }

@@ -218,7 +218,8 @@ class RunFilesTest {
                 DataPlace.NONE,
                 0,
                 null,
-                "test");
+                "test",
+                0);
     }
 
     private static Decision decision(long step) {

@@ -160,7 +160,8 @@ class RunCopiesTest {
                 null,
                 0,
                 null,
-                "");
+                "",
+                0);
     }
 
     private void publish(int seed) throws IOException {

@@ -1,0 +1,151 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.testkit.Faults;
+
+/** Makes real workers compute infinite gradients. {@code StepProtocolSimulationTest} is the short form. */
+@Tag("long")
+@Tag("needs-compiler")
+@Faults(57)
+@Timeout(1200)
+class FaultyDeviceSystemTest {
+    @TempDir
+    Path dir;
+
+    private NodeProcesses nodes;
+
+    @BeforeEach
+    void startNode() throws Exception {
+        String library = dir.resolve("faulty-device.so").toString();
+        Process compiler = new ProcessBuilder(
+                        "g++", "-shared", "-fPIC", "-o", library, "src/test/native/faulty-device.cpp", "-ldl")
+                .redirectErrorStream(true)
+                .start();
+        assertThat(compiler.getInputStream()).hasContent("");
+        assertThat(compiler.waitFor()).isZero();
+        nodes = new NodeProcesses(dir.resolve("nodes"), Map.of("LD_PRELOAD", library, "FAULT_FOLDER", dir.toString()));
+        nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 3");
+        awaitStates("idle", "idle", "idle");
+    }
+
+    @AfterEach
+    void stopNode() throws InterruptedException {
+        nodes.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fp32", "bf16"})
+    void shouldRemoveFaultyWorkersAndKeepTheBits(String sums) throws Exception {
+        Path recipe = recipe(TinyRun.ENDLESS, sums);
+        TrainedRun run = new TrainedRun(dir.resolve("run"));
+        String job = nodes.ok("submit", recipe, "--dir", run.dir(), "--set", "cluster.workers.min=3");
+        run.awaitStep(5);
+
+        breakDevice(1);
+        awaitStates("running", "excluded", "running");
+        // Three workers allow one automatic exclusion, so the second faulty worker only leaves this run.
+        breakDevice(0);
+        awaitStates("idle", "excluded", "running");
+        run.awaitStep(run.steps() + 5);
+        nodes.ok("stop", job);
+        nodes.awaitJob(job, "stopped", ".*");
+        awaitAlerts("worker_faulty", "worker_excluded");
+
+        nodes.ok("drain", "control/w0", "--reason", "ticket 7");
+        nodes.ok("drain", "control/w1", "--undo");
+        awaitStates("excluded", "idle", "idle");
+        awaitAlerts();
+        assertThat(nodes.ok("status")).containsPattern("control/w0 .*ticket 7");
+        assertThat(nodes.steel("drain", "control/w0", "--reason", "two\nlines").err())
+                .contains("one line");
+        assertThat(nodes.steel("drain", "control/w3").err()).contains("has no worker control/w3");
+
+        int steps = (int) run.steps();
+        run.assertSameAs(TrainedRun.reference(recipe, dir.resolve("healthy"), steps), steps);
+    }
+
+    @Test
+    void shouldCountTheSkippedStepsOfADivergingJobAndExcludeNobody() throws Exception {
+        Path run = dir.resolve("run");
+        String job = nodes.ok(
+                "submit",
+                recipe(6, "fp32"),
+                "--dir",
+                run,
+                "--set",
+                "cluster.workers.min=3",
+                "--set",
+                "train.optimizer.lr=1e38");
+        nodes.awaitJob(job, "succeeded", ".*");
+
+        awaitStates("idle", "idle", "idle");
+        awaitAlerts("steps_skipped");
+        long skipped = Files.readAllLines(run.resolve("events.jsonl")).stream()
+                .filter(line -> line.contains("\"type\":\"skipped\""))
+                .count();
+        assertThat(run.resolve("events.jsonl"))
+                .content()
+                .containsPattern("\"ended\".*skipped " + skipped + " of 6 steps")
+                .doesNotContain("\"faulty\"");
+    }
+
+    private Path recipe(int steps, String sums) throws IOException {
+        Path recipe = TinyRun.write(dir, steps);
+        return Files.writeString(
+                recipe,
+                Files.readString(recipe)
+                        .replace("global_batch: 2", "global_batch: 6\n  non_finite: skip\n  reduce_dtype: " + sums)
+                        .replace("max: 1}, replicas: all", "max: 3}, replicas: 2"));
+    }
+
+    private List<JsonNode> workers() {
+        List<JsonNode> workers = new ArrayList<>();
+        nodes.json("status", "--json").path("workers").forEach(workers::add);
+        workers.sort(Comparator.comparing(worker -> worker.path("id").asText()));
+        return workers;
+    }
+
+    private void breakDevice(int slot) throws IOException {
+        Files.createFile(dir.resolve(workers().get(slot).path("pid").asText()));
+    }
+
+    private void awaitStates(String... states) {
+        eventually(() -> assertThat(workers())
+                .map(worker -> worker.path("state").asText())
+                .containsExactly(states));
+    }
+
+    /** Ignores other alerts, which may concern this machine's disk or load. */
+    private void awaitAlerts(String... kinds) {
+        eventually(() -> assertThat(
+                        nodes.json("status", "--json").path("attention").findValuesAsText("kind"))
+                .filteredOn(Set.of("worker_faulty", "worker_excluded", "steps_skipped")::contains)
+                .containsExactly(kinds));
+    }
+
+    private static void eventually(Runnable assertion) {
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(500))
+                .untilAsserted(assertion::run);
+    }
+}
