@@ -25,7 +25,7 @@ public final class BrowserSession {
         });
         page.onConsoleMessage(message -> {
             if (message.type().equals("error") || message.type().equals("warning")) {
-                consoleErrors.add(message.text());
+                consoleErrors.add(message.text() + " at " + message.location());
             }
         });
         page.onPageError(consoleErrors::add);

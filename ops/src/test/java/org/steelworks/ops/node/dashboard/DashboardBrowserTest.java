@@ -219,6 +219,8 @@ class DashboardBrowserTest {
                     .extracting(TarArchiveEntry::getName)
                     .contains(run.job() + "/model.safetensors", run.job() + "/config.json");
         }
+        // While a slow export runs, the browser shows a JSON answer, which cannot name an icon.
+        visit.ignoreErrors("/favicon.ico");
     }
 
     private void signIn(String path) {

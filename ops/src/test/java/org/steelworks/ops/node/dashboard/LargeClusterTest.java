@@ -193,7 +193,7 @@ class LargeClusterTest {
     void shouldStayUsableWhileAllWorkersStep() {
         open("/ui/cluster?workers=2");
         Locator step = row("workers", 3).locator("td.n").nth(1);
-        Locator button = row("workers", 3).locator("button");
+        Locator button = row("workers", 3).locator("button[data-call$='/restart']");
         button.scrollIntoViewIfNeeded();
         String worker = row("workers", 3).locator("th").innerText();
         List<String> dialogs = new ArrayList<>();
