@@ -120,7 +120,18 @@ class TuningSystemTest {
         while (kills < KILLS) {
             Process node = start(recipe, 1 + random.nextInt(3));
             try {
-                while (kills < KILLS && !node.waitFor(random.nextInt(MAX_KILL_INTERVAL_MS), TimeUnit.MILLISECONDS)) {
+                while (kills < KILLS) {
+                    // All kills fall into the first half of the run, however fast the machine is.
+                    long latestStep = (kills + 1L) * steps / (2L * KILLS);
+                    long killAtNs =
+                            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_KILL_INTERVAL_MS));
+                    // Every second kill waits for training, which a slow machine would not reach in time.
+                    boolean timed = kills % 2 == 1;
+                    while (run.steps() < latestStep && !(timed && System.nanoTime() >= killAtNs)) {
+                        assertThat(node.waitFor(20, TimeUnit.MILLISECONDS))
+                                .as("the run has ended")
+                                .isFalse();
+                    }
                     List<ProcessHandle> workers =
                             node.children().filter(WorkerProcesses::isWorker).toList();
                     kills++;
@@ -141,10 +152,10 @@ class TuningSystemTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "sft  | 20 | 1500 | 'data: {train: [{path: sft.jsonl}]}'",
-                "sft  | 20 | 1500 | 'data: {train: [{path: sft.jsonl}], packing: apart}'",
-                "dpo  | 20 | 1200 | 'data: {train: [{path: dpo.jsonl}]}'",
-                "grpo | 8  | 250  | 'data: {train: [{path: grpo.jsonl}]}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 12}'"
+                "sft  | 20 | 200 | 'data: {train: [{path: sft.jsonl}]}'",
+                "sft  | 20 | 200 | 'data: {train: [{path: sft.jsonl}], packing: apart}'",
+                "dpo  | 20 | 160 | 'data: {train: [{path: dpo.jsonl}]}'",
+                "grpo | 8  | 40  | 'data: {train: [{path: grpo.jsonl}]}; grpo: {completions: 3, prompt_tokens: 120, new_tokens: 12}'"
             })
     void shouldStayBitExactWhicheverProcessIsKilled(String kind, int shortSteps, int longSteps, String extraYaml)
             throws Exception {
