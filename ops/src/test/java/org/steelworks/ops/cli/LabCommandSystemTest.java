@@ -85,7 +85,8 @@ class LabCommandSystemTest {
         assertThat(guide.steel("plan ./tiny.yaml --workers 2 --machines 2 --lab"))
                 .contains("busiest of 2 machines");
         lab("cut 2 --data");
-        guide.steel("submit ./tiny.yaml --dir ./cut --set cluster.workers.min=2 --follow" + connection);
+        guide.steel("submit ./tiny.yaml --dir ./cut --set cluster.workers.min=2"
+                + " --set cluster.workers.max=2 --follow" + connection);
         assertThat(dir.resolve("cut/events.jsonl")).content().contains("\"expelled\"");
         lab("heal 2");
         lab("kill 2 --wipe");
