@@ -208,7 +208,7 @@ class HubSystemTest {
                     .dir();
             assertThat(steel(0, "data add --dir " + run + " " + source.getValue()))
                     .contains("1 shard more, 32 blocks");
-            Steel.ok("continue", run, "--steps", 50, "--workers", 1);
+            Steel.ok("continue", run, "--steps", "+46", "--workers", 1);
         }
 
         assertThat(Steel.hash(folder.resolve("hub@50"))).isEqualTo(Steel.hash(folder.resolve("local@50")));
