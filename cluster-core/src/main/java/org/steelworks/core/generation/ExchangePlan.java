@@ -58,22 +58,6 @@ public final class ExchangePlan {
             return new MachineRoots(List.copyOf(roots), List.copyOf(merged));
         }
 
-        private static List<LeafRange> mergeAdjacent(List<LeafRange> ranges) {
-            List<LeafRange> mergedRanges = new ArrayList<>();
-            for (LeafRange range : ranges.stream()
-                    .filter(candidate -> candidate.size() > 0)
-                    .sorted(Comparator.comparingInt(LeafRange::from))
-                    .toList()) {
-                int last = mergedRanges.size() - 1;
-                if (last >= 0 && mergedRanges.get(last).to() == range.from()) {
-                    mergedRanges.set(last, new LeafRange(mergedRanges.get(last).from(), range.to()));
-                } else {
-                    mergedRanges.add(range);
-                }
-            }
-            return mergedRanges;
-        }
-
         boolean sendsDirectly(LeafTree.Node node) {
             return merged.stream().anyMatch(sum -> sum.node.equals(node));
         }
@@ -91,6 +75,22 @@ public final class ExchangePlan {
         for (int machine = 0; machine < machines.count(); machine++) {
             rootsByMachine.add(MachineRoots.of(generation, tree, machines.members(machine)));
         }
+    }
+
+    static List<LeafRange> mergeAdjacent(List<LeafRange> ranges) {
+        List<LeafRange> mergedRanges = new ArrayList<>();
+        for (LeafRange range : ranges.stream()
+                .filter(candidate -> candidate.size() > 0)
+                .sorted(Comparator.comparingInt(LeafRange::from))
+                .toList()) {
+            int last = mergedRanges.size() - 1;
+            if (last >= 0 && mergedRanges.get(last).to() == range.from()) {
+                mergedRanges.set(last, new LeafRange(mergedRanges.get(last).from(), range.to()));
+            } else {
+                mergedRanges.add(range);
+            }
+        }
+        return mergedRanges;
     }
 
     /** Returns the subtree roots of all members, given their leaf ranges. */

@@ -3,9 +3,9 @@ package org.steelworks.core.generation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import org.steelworks.core.leaf.LeafRange;
-import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 
@@ -14,132 +14,93 @@ import org.steelworks.core.reason.ReasonCode;
  * per complete subtree in its range. Leaves are split among machines first and then within each machine, so that few
  * roots cross the network.
  *
- * <p>Leaves cost compute time, and roots cost traffic. The plan minimises the size of the largest range plus half the
- * number of roots. For example, three members split 64 leaves as 20, 22 and 22 with nine roots, instead of 21, 21 and
- * 22 with eleven. With several machines, only the roots sent between machines count.
+ * <p>Leaves cost compute time, and roots cost traffic and host memory. The plan is the fastest that {@link RankSearch}
+ * finds within each machine's memory. If none fits, it is the plan that lacks the least memory, and {@link #fits} is
+ * false. Every member gets at least one leaf.
  *
- * @param ranges one range per member, in leaf order
+ * @param ranges one range per member
  * @param reason the explanation for the journal
  */
-public record RankPlan(List<LeafRange> ranges, Reason reason) {
-    private static final double ROOT_COST = 0.5;
+public record RankPlan(RankInputs inputs, List<LeafRange> ranges, Reason reason) {
+    /**
+     * The host memory that a machine's members need together.
+     *
+     * @param machine the index in {@link Machines}
+     * @param limitBytes the machine's memory, or {@link Long#MAX_VALUE} if it is unknown
+     */
+    public record MachineMemory(int machine, long neededBytes, long limitBytes) {}
 
     /** Plans for a single machine. Every member needs a leaf, so {@code 1 <= members <= leaves}. */
     public static RankPlan of(int leaves, int members) {
-        return of(leaves, new int[] {members});
+        return of(leaves, Machines.even(1, members));
     }
 
-    /** @param machines the grouping, in which each machine's members must be contiguous */
+    /** Plans without speeds or memory limits. Each machine's members must be contiguous. */
     public static RankPlan of(int leaves, Machines machines) {
-        int[] memberCounts = new int[machines.count()];
-        for (int member = 0; member < machines.memberCount(); member++) {
-            memberCounts[machines.of(member)]++;
-        }
-        return of(leaves, memberCounts);
+        return of(RankInputs.uniform(leaves, machines, 1, WorkerMemory.UNKNOWN, 0));
     }
 
-    private static RankPlan of(int leaves, int[] memberCounts) {
-        int members = Arrays.stream(memberCounts).sum();
-        if (members < 1 || members > leaves) {
-            throw new IllegalArgumentException(
-                    "a step of " + leaves + " leaves has work for 1 to " + leaves + " members, not " + members);
-        }
-        LeafTree tree = new LeafTree(leaves);
-        int evenLeavesPerMember = (leaves + members - 1) / members;
-        RankPlan best = null;
-        double min = Double.MAX_VALUE;
-        // Every part has at least one root. This lower bound on the cost ends the search.
-        int parts = memberCounts.length == 1 ? members : memberCounts.length;
-        for (int maxLeaves = evenLeavesPerMember;
-                maxLeaves <= leaves && maxLeaves + ROOT_COST * parts < min;
-                maxLeaves++) {
-            Partition machinePartition = Partition.of(tree, new LeafRange(0, leaves), memberCounts, maxLeaves);
-            List<LeafRange> ranges = new ArrayList<>();
-            int roots = 0;
-            for (int machine = 0; machine < memberCounts.length; machine++) {
-                int[] ones = new int[memberCounts[machine]];
-                Arrays.fill(ones, 1);
-                Partition memberPartition = Partition.of(tree, machinePartition.ranges.get(machine), ones, maxLeaves);
-                ranges.addAll(memberPartition.ranges);
-                roots += memberPartition.roots;
-            }
-            boolean singleMachine = memberCounts.length == 1;
-            double cost = maxLeaves + ROOT_COST * (singleMachine ? roots : machinePartition.roots);
-            if (cost < min) {
-                min = cost;
-                best = new RankPlan(
-                        ranges,
-                        ReasonCode.LEAF_RANGES
-                                .of(maxLeaves, leaves, roots)
-                                .withDetail(
-                                        singleMachine
-                                                ? Reason.NONE
-                                                : ReasonCode.MACHINE_ROOTS.of(
-                                                        memberCounts.length, machinePartition.roots)));
-            }
-        }
-        return best;
-    }
-
-    /** Returns a copy in which member i gets the range of member {@code i + shift}, wrapping around. */
-    public RankPlan rotated(int shift) {
-        List<LeafRange> rotated = new ArrayList<>(ranges);
-        Collections.rotate(rotated, -shift);
-        return new RankPlan(rotated, reason.withDetail(ReasonCode.RANGES_ROTATED.of(shift)));
+    public static RankPlan of(RankInputs inputs) {
+        RankCosts costs = new RankCosts(inputs);
+        List<LeafRange> ranges = new RankSearch(costs, inputs.machines()).best();
+        int machines = inputs.machines().count();
+        Reason network = machines == 1
+                ? Reason.NONE
+                : ReasonCode.MACHINE_ROOTS.of(
+                        machines, Arrays.stream(costs.machineRoots(ranges)).sum());
+        Reason reason = ReasonCode.LEAF_RANGES.of(maxLeaves(ranges), inputs.leaves(), costs.roots(ranges));
+        return new RankPlan(inputs, ranges, reason.withDetail(network));
     }
 
     /**
-     * The partition of a leaf range that has the fewest subtree roots. Computed by dynamic programming over (remaining
-     * parts, first leaf).
+     * Estimates the seconds of a step with any ranges: the slowest member's leaves plus the exchange of roots. The
+     * update and the broadcast of weights are left out, because ranges do not affect them.
+     *
+     * @return NaN if no member's time per leaf is known
      */
-    private record Partition(List<LeafRange> ranges, int roots) {
-        /**
-         * @param fullRange the range to split, with 1 to {@code maxLeaves} leaves per member
-         * @param memberCounts the number of members in each part
-         * @param maxLeaves the maximum number of leaves per member
-         */
-        static Partition of(LeafTree tree, LeafRange fullRange, int[] memberCounts, int maxLeaves) {
-            int leaves = fullRange.size();
-            int[][] cost = new int[memberCounts.length + 1][leaves + 1];
-            int[][] end = new int[memberCounts.length + 1][leaves + 1];
-            for (int[] row : cost) {
-                Arrays.fill(row, Integer.MAX_VALUE);
-            }
-            cost[0][leaves] = 0;
-            int membersBefore = Arrays.stream(memberCounts).sum();
-            int membersFromHere = 0;
-            for (int partsLeft = 1; partsLeft <= memberCounts.length; partsLeft++) {
-                int members = memberCounts[memberCounts.length - partsLeft];
-                membersBefore -= members;
-                int membersAfter = membersFromHere;
-                membersFromHere += members;
-                // Consider only split points that leave a feasible number of leaves on both sides.
-                int first = Math.max(membersBefore, leaves - membersFromHere * maxLeaves);
-                int last = Math.min(membersBefore * maxLeaves, leaves - membersFromHere);
-                for (int from = first; from <= last; from++) {
-                    int min = Math.max(from + members, leaves - membersAfter * maxLeaves);
-                    int max = Math.min(from + members * maxLeaves, leaves - membersAfter);
-                    for (int to = min; to <= max; to++) {
-                        int total = cost[partsLeft - 1][to]
-                                + tree.rootCount(fullRange.from() + from, fullRange.from() + to);
-                        if (total < cost[partsLeft][from]) {
-                            cost[partsLeft][from] = total;
-                            end[partsLeft][from] = to;
-                        }
-                    }
-                }
-            }
-            List<LeafRange> ranges = new ArrayList<>();
-            int start = 0;
-            for (int partsLeft = memberCounts.length; partsLeft >= 1; partsLeft--) {
-                ranges.add(range(fullRange, start, end[partsLeft][start]));
-                start = end[partsLeft][start];
-            }
-            return new Partition(ranges, cost[memberCounts.length][0]);
+    public static double seconds(RankInputs inputs, List<LeafRange> ranges) {
+        if (ranges.size() != inputs.machines().memberCount()) {
+            throw new IllegalArgumentException("each of " + inputs.machines().memberCount()
+                    + " members needs one range, but there are " + ranges.size());
         }
+        RankCosts costs = new RankCosts(inputs);
+        return costs.timed() ? costs.stepCost(ranges) : Double.NaN;
+    }
 
-        private static LeafRange range(LeafRange fullRange, int from, int to) {
-            return new LeafRange(fullRange.from() + from, fullRange.from() + to);
-        }
+    /** The {@linkplain #seconds(RankInputs, List) estimate} for this plan. */
+    public double seconds() {
+        return seconds(inputs, ranges);
+    }
+
+    /** The size of the largest range. */
+    public int maxLeaves() {
+        return maxLeaves(ranges);
+    }
+
+    private static int maxLeaves(List<LeafRange> ranges) {
+        return ranges.stream().mapToInt(LeafRange::size).max().orElseThrow();
+    }
+
+    /** The machine that has the least memory left, or lacks the most. */
+    public MachineMemory fullestMachine() {
+        return Collections.max(
+                new RankCosts(inputs).memory(ranges),
+                Comparator.comparingLong(memory -> memory.neededBytes - memory.limitBytes));
+    }
+
+    /** Whether every machine has the memory for this plan. */
+    public boolean fits() {
+        MachineMemory fullest = fullestMachine();
+        return fullest.neededBytes <= fullest.limitBytes;
+    }
+
+    /**
+     * Returns a copy in which member i gets the range of member {@code i + shift}, wrapping around. The copy may be
+     * slower, and may not fit.
+     */
+    public RankPlan rotated(int shift) {
+        List<LeafRange> rotated = new ArrayList<>(ranges);
+        Collections.rotate(rotated, -shift);
+        return new RankPlan(inputs, rotated, reason.withDetail(ReasonCode.RANGES_ROTATED.of(shift)));
     }
 }

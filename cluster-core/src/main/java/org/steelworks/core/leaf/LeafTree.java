@@ -71,19 +71,31 @@ public final class LeafTree {
     /** Returns the size of {@link #roots} for the leaf range {@code [from, to)}, without building the list. */
     public int rootCount(int from, int to) {
         int count = 0;
-        int leaf = from;
-        while (leaf < to) {
-            int level = 0;
-            int end = leaf + 1;
-            // Climb while the parent starts at this leaf and ends within the range.
-            while (level < height && (leaf & ((2 << level) - 1)) == 0 && Math.min(leaves, leaf + (2 << level)) <= to) {
-                level++;
-                end = Math.min(leaves, leaf + (1 << level));
-            }
+        for (int leaf = from; leaf < to; leaf += subtreeLeaves(leaf, to)) {
             count++;
-            leaf = end;
         }
         return count;
+    }
+
+    /**
+     * Returns the most sums that exist at once while the leaves {@code [from, to)} are added in order: the finished
+     * roots, and one partial sum per level of the current subtree.
+     */
+    public int maxLiveSums(int from, int to) {
+        int max = 0;
+        int leaf = from;
+        for (int finished = 0; leaf < to; finished++) {
+            int size = subtreeLeaves(leaf, to);
+            max = Math.max(max, finished + Math.max(1, 32 - Integer.numberOfLeadingZeros(size - 1)));
+            leaf += size;
+        }
+        return max;
+    }
+
+    /** The size of the largest subtree that starts at {@code from} and ends by {@code to}. */
+    private int subtreeLeaves(int from, int to) {
+        int available = to == leaves ? to - from : Integer.highestOneBit(to - from);
+        return from == 0 ? available : Math.min(available, Integer.lowestOneBit(from));
     }
 
     private boolean inside(Node node, int from, int to) {
