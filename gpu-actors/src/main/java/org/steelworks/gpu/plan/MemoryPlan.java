@@ -141,11 +141,7 @@ public record MemoryPlan(
         int maxLive = 0;
         for (LeafRange range :
                 RankPlan.of(train.leaves(), Math.min(workers, train.leaves())).ranges()) {
-            int finished = 0;
-            for (LeafTree.Node root : tree.roots(range)) {
-                maxLive = Math.max(maxLive, finished + Math.max(1, partialSums(tree.end(root) - root.first())));
-                finished++;
-            }
+            maxLive = Math.max(maxLive, tree.maxLiveSums(range.from(), range.to()));
         }
         long staging = workers < train.leaves() ? table.maxVectorLength() : 0;
         return (table.elements() * maxLive + staging)

@@ -16,9 +16,10 @@ import org.steelworks.core.tensor.DType;
  * @param tokensPerSecond the throughput of all workers together
  * @param validationSeconds the duration of all validations
  * @param totalSeconds the duration of all steps and validations
+ * @param leafSeconds the time that one more leaf of the busiest worker adds to a step
  */
 public record ThroughputPlan(
-        double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds) {
+        double stepSeconds, double tokensPerSecond, double validationSeconds, double totalSeconds, double leafSeconds) {
     /** The forward pass's fraction of the combined forward and backward time. */
     private static final double FORWARD_FRACTION = 1.0 / 3;
 
@@ -176,19 +177,37 @@ public record ThroughputPlan(
                 / length
                 / coreFraction;
         double tokensPerStep = (double) train.globalBatch() * length;
-        return new ThroughputPlan(step, tokensPerStep / step, validation, train.steps() * step + validation);
+        return new ThroughputPlan(
+                step,
+                tokensPerStep / step,
+                validation,
+                train.steps() * step + validation,
+                train.accumulate() * microBatchSeconds / coreFraction);
     }
 
     /** Returns a plan in which each step waits the given time for the network. */
     public ThroughputPlan withExtraStepTime(double seconds, long steps) {
+        return withExtraTime(seconds, 0, steps);
+    }
+
+    /** Returns a plan in which each of the busiest worker's leaves takes the given time longer. */
+    public ThroughputPlan withExtraLeafTime(double seconds, long leaves, long steps) {
+        return withExtraTime(leaves * seconds, seconds, steps);
+    }
+
+    private ThroughputPlan withExtraTime(double seconds, double secondsPerLeaf, long steps) {
         double step = stepSeconds + seconds;
         return new ThroughputPlan(
-                step, tokensPerSecond * stepSeconds / step, validationSeconds, totalSeconds + steps * seconds);
+                step,
+                tokensPerSecond * stepSeconds / step,
+                validationSeconds,
+                totalSeconds + steps * seconds,
+                leafSeconds + secondsPerLeaf);
     }
 
     /** Returns a plan in which each step adds a forward pass of a reference model. */
     public ThroughputPlan withReferencePass(long steps) {
-        return withExtraStepTime(stepSeconds * FORWARD_FRACTION, steps);
+        return withExtraTime(stepSeconds * FORWARD_FRACTION, leafSeconds * FORWARD_FRACTION, steps);
     }
 
     private static double withoutUpdate(double seconds, double updateSeconds) {

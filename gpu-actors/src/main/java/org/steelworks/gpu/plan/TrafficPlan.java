@@ -37,8 +37,14 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
      * @param replicas the number of replicas of each bucket
      */
     public static TrafficPlan of(ParameterTable table, TrainSpec train, Machines machines, int replicas) {
+        return of(table, train, RankPlan.of(train.leaves(), machines), replicas);
+    }
+
+    /** Computes one step's traffic with the given leaf ranges. */
+    public static TrafficPlan of(ParameterTable table, TrainSpec train, RankPlan ranks, int replicas) {
+        Machines machines = ranks.inputs().machines();
         BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
-        Generation generation = generation(buckets, train.leaves(), machines, replicas);
+        Generation generation = generation(buckets, ranks, machines, replicas);
         ExchangePlan exchange = new ExchangePlan(generation, new LeafTree(train.leaves()));
         long[][] reduceBytes = new long[2][machines.count()];
         long[][] broadcastBytes = new long[2][machines.count()];
@@ -65,14 +71,14 @@ public record TrafficPlan(long reduceBytes, long broadcastBytes, long totalBytes
                         + Arrays.stream(broadcastBytes[0]).sum());
     }
 
-    private static Generation generation(BucketPlan buckets, int leaves, Machines machines, int replicas) {
+    private static Generation generation(BucketPlan buckets, RankPlan ranks, Machines machines, int replicas) {
         List<Member> members = new ArrayList<>();
         for (int member = 0; member < machines.memberCount(); member++) {
             members.add(new Member(new WorkerId("m" + machines.of(member), member), 1));
         }
         List<BitSet> none = Collections.nCopies(members.size(), new BitSet());
         HolderPlan holders = HolderPlan.ofUnits(buckets.units(), buckets.lengths(), machines, replicas, none, none);
-        return new Generation(1, members, RankPlan.of(leaves, machines).ranges(), holders.holders());
+        return new Generation(1, members, ranks.ranges(), holders.holders());
     }
 
     /**

@@ -78,6 +78,7 @@ public final class RunDevice implements AutoCloseable {
     private final SteelDecoder decoder;
     private final DeviceVectors weights;
     private final LeafComputation leaves;
+    private final long initialFreeBytes;
     private final BucketReducer reducer;
     private final Optimizer optimizer;
     private final UpdatePlan updatePlan;
@@ -184,6 +185,7 @@ public final class RunDevice implements AutoCloseable {
         this.rewardFunction = rewardFunction;
         this.reference =
                 setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
+        this.initialFreeBytes = compute.memory().freeBytes();
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.optimizer = Optimizer.of(host, compute, train);
@@ -224,20 +226,27 @@ public final class RunDevice implements AutoCloseable {
         return new Fingerprint(items);
     }
 
-    /**
-     * Creates the gradient pool. Call before the weights are uploaded, because the memory plan subtracts their size
-     * from the free device memory.
-     */
+    /** The device's free memory before the weights were uploaded. The memory plan subtracts their size from it. */
+    public long initialFreeBytes() {
+        return initialFreeBytes;
+    }
+
     private GradientPool createGradientPool(RunSetup setup) {
         ParameterTable table = decoder.table();
         TrainSpec train = setup.train();
-        long free = compute.memory().freeBytes();
         int chunkRows = SteelDecoder.headChunkRows(setup.model().vocabSize(), train.device());
         return new GradientPool(
                 decoder,
                 roots,
                 new GradientSumTransfer(compute, table, roots.dtype(), pinnedMemory.pinning(BufferSource.PRIVATE)),
-                count -> DevicePlan.of(table, train, count, setup.sequenceLength(), setup.objective(), chunkRows, free)
+                count -> DevicePlan.of(
+                                table,
+                                train,
+                                count,
+                                setup.sequenceLength(),
+                                setup.objective(),
+                                chunkRows,
+                                initialFreeBytes)
                         .sumsOnHost());
     }
 

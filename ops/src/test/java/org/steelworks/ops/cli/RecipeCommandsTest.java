@@ -223,6 +223,20 @@ class RecipeCommandsTest {
     }
 
     @Test
+    void planWarnsIfTheRunWouldNotFitAfterTheLossOfAMachine() {
+        // Two worker processes alone take 540 MiB.
+        CliRun run = CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--host-memory", 0.5);
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.out())
+                .containsPattern("one machine fewer .* s per step")
+                .contains("of 512.00 MiB, which does not fit");
+        assertThat(run.err()).contains("after the loss of a machine", "keep a spare machine");
+        assertThat(CliRun.of("plan", recipe, "--host-memory", 0).err()).contains("positive number of GiB");
+        assertThat(CliRun.of("plan", recipe, "--host-memory", 8).err()).contains("set --machines");
+    }
+
+    @Test
     void planKeepsItsJsonFieldsAndNumberTypes() {
         String json = CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--json")
                 .out();

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
@@ -100,6 +101,12 @@ public final class PlanCommand implements Callable<Integer> {
     private Double gpuMemory;
 
     @Option(
+            names = "--host-memory",
+            paramLabel = "GiB",
+            description = "Memory of one machine in the plan for one machine fewer (default: that of this machine).")
+    private Double hostMemory;
+
+    @Option(
             names = "--dir",
             paramLabel = "D",
             description = "Folder of a fine-tuning run that has started, from which the number of examples is read.")
@@ -131,6 +138,15 @@ public final class PlanCommand implements Callable<Integer> {
         }
         if (gpuMemory != null && !(gpuMemory > 0)) {
             throw new CommandFailure(CommandFailure.USAGE, "--gpu-memory must be a positive number of GiB, such as 80");
+        }
+        if (hostMemory != null && !(hostMemory > 0)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--host-memory must be a positive number of GiB, such as 512");
+        }
+        if (hostMemory != null && machines == 1) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--host-memory applies to the plan for one machine fewer; set --machines to 2 or more");
         }
         WorkerLayout layout = new WorkerLayout(workerCount, machines, lab);
         if (dir != null && !Files.isDirectory(dir.resolve(TuningRun.FOLDER))) {
@@ -170,6 +186,15 @@ public final class PlanCommand implements Callable<Integer> {
         memoryShortages.forEach(shortage -> spec.commandLine().getErr().println("does not fit: " + shortage));
         if (memoryShortages.isEmpty() && plan.oneWorkerFewer() != null) {
             warnIfWorkerLossExceedsMemory(plan, layout);
+        }
+        PlanReport.OneMachineFewer afterLoss = plan.oneMachineFewer();
+        if (afterLoss != null && Boolean.FALSE.equals(afterLoss.fits())) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: after the loss of a machine, another one needs "
+                            + PlanText.size(afterLoss.neededHostBytes()) + ", and it has "
+                            + PlanText.size(afterLoss.hostMemoryBytes())
+                            + "; keep a spare machine in the cluster, or use fewer workers per machine");
         }
         if (!missing.isEmpty()) {
             return CommandFailure.USAGE;
@@ -260,8 +285,9 @@ public final class PlanCommand implements Callable<Integer> {
         List<PlanReport.Scaling> scaling = null;
         PlanReport.Pace throughput = null;
         String throughputUnknownReason = null;
+        ThroughputProbe probe = null;
         try {
-            ThroughputProbe probe = new ThroughputProbe(run, workload, layout.workersOnHost());
+            probe = new ThroughputProbe(run, workload, layout.workersOnHost());
             ThroughputPlan timing = probe.plan(layout, network);
             scaling = network == null ? null : scaling(probe, layout, network);
             double overhead = OverheadPlan.seconds(
@@ -303,6 +329,9 @@ public final class PlanCommand implements Callable<Integer> {
                         ? afterWorkerLoss(
                                 workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
                         : null,
+                network == null
+                        ? null
+                        : afterMachineLoss(run, layout.withoutOneMachine(), probe, network, freeGpuBytes),
                 network == null ? null : traffic(run, layout, network),
                 scaling,
                 throughput,
@@ -362,6 +391,31 @@ public final class PlanCommand implements Callable<Integer> {
                 after.leaves() >= SPARE_THRESHOLD * before.leaves() || (after.offloadsSums() && !before.offloadsSums()),
                 after.device() == null ? null : after.device().total(),
                 after.device() == null ? null : after.offloadsSums());
+    }
+
+    /** @param probe null if this machine cannot run the recipe, which also makes its memory irrelevant */
+    private PlanReport.OneMachineFewer afterMachineLoss(
+            RunSpec.Training run,
+            WorkerLayout remaining,
+            ThroughputProbe probe,
+            NetworkPlan network,
+            long freeGpuBytes) {
+        long localBytes = probe == null ? 0 : MachineFacts.read().memoryBytes();
+        long machineBytes = hostMemory == null ? localBytes : (long) Math.ceil(hostMemory * (1L << 30));
+        RankPlan ranks = remaining.ranks(
+                run,
+                WorkerNeeds.reported(run, machineBytes, freeGpuBytes),
+                probe == null ? 0 : probe.plan(remaining, network).leafSeconds());
+        TrafficPlan traffic = remaining.traffic(run, ranks);
+        return new PlanReport.OneMachineFewer(
+                remaining.machines(),
+                remaining.workers(),
+                ranks.maxLeaves(),
+                probe == null ? null : probe.plan(remaining, network, ranks).stepSeconds(),
+                traffic.reduceBytes() + traffic.broadcastBytes(),
+                ranks.fullestMachine().neededBytes(),
+                machineBytes == 0 ? null : machineBytes,
+                machineBytes == 0 ? null : ranks.fits());
     }
 
     private Optional<GpuBudget> gpu() {

@@ -31,6 +31,7 @@ record PlanReport(
         @JsonUnwrapped Gpu gpu,
         int leavesPerWorker,
         OneFewer oneWorkerFewer,
+        OneMachineFewer oneMachineFewer,
         Network network,
         List<Scaling> scaling,
         Pace pace,
@@ -61,6 +62,26 @@ record PlanReport(
             boolean spareRecommended,
             Long deviceMemoryBytes,
             Boolean partialSumsOnHost) {}
+
+    /**
+     * The plan after one machine fails.
+     *
+     * @param stepSeconds null if the speed is unknown
+     * @param networkBytes the traffic of the busiest machine in one step
+     * @param neededHostBytes the need of all workers of the fullest machine
+     * @param hostMemoryBytes a machine's memory. If it is unknown, this and {@code fits} are null
+     */
+    @SnakeCase
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record OneMachineFewer(
+            int machines,
+            int workers,
+            int leavesPerWorker,
+            Double stepSeconds,
+            long networkBytes,
+            long neededHostBytes,
+            Long hostMemoryBytes,
+            Boolean fits) {}
 
     @SnakeCase
     record Network(

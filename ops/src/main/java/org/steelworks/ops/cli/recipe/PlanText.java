@@ -45,6 +45,9 @@ final class PlanText {
         if (plan.oneWorkerFewer() != null) {
             printAfterWorkerLoss(out, plan.oneWorkerFewer(), plan.leavesPerWorker());
         }
+        if (plan.oneMachineFewer() != null) {
+            printAfterMachineLoss(out, plan.oneMachineFewer());
+        }
         if (plan.network() != null) {
             printNetwork(out, plan.network());
         }
@@ -77,6 +80,25 @@ final class PlanText {
                     "The busiest worker would compute "
                             + afterLoss.leavesPerWorker() + " leaves instead of " + leavesBefore
                             + ". Keep a spare worker in the cluster.");
+        }
+    }
+
+    private static void printAfterMachineLoss(PrintWriter out, PlanReport.OneMachineFewer afterLoss) {
+        int leaves = afterLoss.leavesPerWorker();
+        row(
+                out,
+                "one machine fewer",
+                "the busiest worker computes " + leaves + (leaves == 1 ? " leaf" : " leaves")
+                        + (afterLoss.stepSeconds() == null
+                                ? ""
+                                : ", " + duration(afterLoss.stepSeconds()) + " per step"));
+        String verdict = afterLoss.fits() == null
+                ? "; use --host-memory to plan within a limit"
+                : " of " + size(afterLoss.hostMemoryBytes())
+                        + (afterLoss.fits() ? ", which fits" : ", which does not fit");
+        row(out, "  host memory", "the fullest machine needs " + size(afterLoss.neededHostBytes()) + verdict);
+        if (afterLoss.networkBytes() > 0) {
+            row(out, "  network", size(afterLoss.networkBytes()) + " per step to and from the busiest machine");
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
@@ -175,6 +176,15 @@ public final class ThroughputProbe {
      * @param network null for one machine
      */
     public ThroughputPlan plan(WorkerLayout layout, NetworkPlan network) {
+        return plan(layout, network, null);
+    }
+
+    /**
+     * Estimates the run's duration with the given leaf ranges.
+     *
+     * @param ranks null to divide the leaves evenly
+     */
+    public ThroughputPlan plan(WorkerLayout layout, NetworkPlan network, RankPlan ranks) {
         int workers = layout.activeWorkers(run);
         int localWorkers = Math.min(workers, layout.workersPerMachine());
         boolean cuda = train.device() == TrainSpec.Device.CUDA;
@@ -195,12 +205,14 @@ public final class ThroughputProbe {
         if (run.objective() != null && run.objective().needsReferenceModel()) {
             pace = pace.withReferencePass(train.steps());
         }
-        long leaves = (train.leaves() + (long) workers - 1) / workers;
-        pace = pace.withExtraStepTime(
-                leaves * run.train().leafSequences() * generationSeconds * slowdown, train.steps());
+        long evenLeaves = (train.leaves() + (long) workers - 1) / workers;
+        long leaves = ranks == null ? evenLeaves : ranks.maxLeaves();
+        pace = pace.withExtraLeafTime(
+                run.train().leafSequences() * generationSeconds * slowdown, evenLeaves, train.steps());
+        pace = pace.withExtraStepTime((leaves - evenLeaves) * pace.leafSeconds(), train.steps());
         if (layout.machines() > 1) {
             double networkSeconds = network.addedSeconds(
-                    layout.traffic(run),
+                    ranks == null ? layout.traffic(run) : layout.traffic(run, ranks),
                     pace.stepSeconds(),
                     leaves * train.accumulate(),
                     busyCores,
@@ -210,6 +222,10 @@ public final class ThroughputProbe {
         // as in the metrics of a run, a row counts as data.sequence_length tokens
         double tokens = (double) train.globalBatch() * run.data().sequenceLength();
         return new ThroughputPlan(
-                pace.stepSeconds(), tokens / pace.stepSeconds(), pace.validationSeconds(), pace.totalSeconds());
+                pace.stepSeconds(),
+                tokens / pace.stepSeconds(),
+                pace.validationSeconds(),
+                pace.totalSeconds(),
+                pace.leafSeconds());
     }
 }

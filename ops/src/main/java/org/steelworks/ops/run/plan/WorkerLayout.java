@@ -1,6 +1,9 @@
 package org.steelworks.ops.run.plan;
 
 import org.steelworks.core.generation.Machines;
+import org.steelworks.core.generation.RankInputs;
+import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.gpu.plan.TrafficPlan;
@@ -45,6 +48,11 @@ public record WorkerLayout(int workers, int machines, boolean lab) {
         return new WorkerLayout(workersPerMachine() * count, count, lab);
     }
 
+    /** The layout after the loss of the machine with the most workers. */
+    public WorkerLayout withoutOneMachine() {
+        return new WorkerLayout(workers - workersPerMachine(), machines - 1, lab);
+    }
+
     /** Returns the number of workers that share this physical host's CPUs. */
     public int workersOnHost() {
         return lab ? workers : workersPerMachine();
@@ -70,11 +78,26 @@ public record WorkerLayout(int workers, int machines, boolean lab) {
 
     /** The network traffic between machines in one step. */
     public TrafficPlan traffic(RunSpec.Training run) {
+        return TrafficPlan.of(ParameterTable.of(run.model().spec()), run.train(), activeMachines(run), replicas(run));
+    }
+
+    /** The network traffic with the given leaf ranges. */
+    public TrafficPlan traffic(RunSpec.Training run, RankPlan ranks) {
+        return TrafficPlan.of(ParameterTable.of(run.model().spec()), run.train(), ranks, replicas(run));
+    }
+
+    /**
+     * Plans the leaf ranges as a run's coordinator does.
+     *
+     * @param leafSeconds 0 if unknown
+     */
+    public RankPlan ranks(RunSpec.Training run, WorkerMemory memory, double leafSeconds) {
+        return RankPlan.of(
+                RankInputs.uniform(run.train().leaves(), activeMachines(run), replicas(run), memory, leafSeconds));
+    }
+
+    private Machines activeMachines(RunSpec.Training run) {
         int active = activeWorkers(run);
-        return TrafficPlan.of(
-                ParameterTable.of(run.model().spec()),
-                run.train(),
-                Machines.even(Math.min(machines, active), active),
-                replicas(run));
+        return Machines.even(Math.min(machines, active), active);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.run.plan;
 
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -7,6 +8,7 @@ import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.MemoryRule;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.Placement;
 
@@ -41,6 +43,21 @@ public record WorkerNeeds(int leaves, MemoryPlan host, DevicePlan device) {
         DevicePlan device =
                 DevicePlan.of(table, train, leaves, sequenceLength, run.objective(), headChunkRows, deviceBytes);
         return new WorkerNeeds(leaves, device.sumsOnHost() ? host.withSumsOnHost(table, train, workers) : host, device);
+    }
+
+    /** What a worker of the run would report. A size of 0 means unknown. */
+    public static WorkerMemory reported(RunSpec.Training run, long machineBytes, long deviceBytes) {
+        ParameterTable table = ParameterTable.of(run.model().spec());
+        int headChunkRows =
+                SteelDecoder.headChunkRows(table.spec().vocabSize(), run.train().device());
+        return MemoryRule.workerMemory(
+                table,
+                run.train(),
+                run.data().sequenceLength(),
+                run.objective(),
+                headChunkRows,
+                machineBytes,
+                deviceBytes);
     }
 
     /** The GPU memory requirements of any worker of the run, for sequences of up to {@code sequenceLength} tokens. */
