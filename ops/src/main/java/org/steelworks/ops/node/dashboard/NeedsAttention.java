@@ -22,6 +22,10 @@ final class NeedsAttention {
     }
 
     static boolean actor(ActorView actor) {
-        return actor.state() != ActorView.State.RUNNING || actor.mailbox() >= LONG_MAILBOX;
+        return switch (actor.state()) {
+            case RUNNING -> actor.mailbox() >= LONG_MAILBOX;
+            case STOPPED -> false;
+            case BUSY, RESTARTING, FAILED -> true;
+        };
     }
 }

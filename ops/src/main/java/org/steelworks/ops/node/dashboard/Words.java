@@ -129,6 +129,7 @@ record Words(Language language) {
             case BUSY -> badge("busy", "◔", "actor.busy");
             case RESTARTING -> badge("bad", "↻", "actor.restarting");
             case STOPPED -> badge("calm", "■", "actor.stopped");
+            case FAILED -> badge("bad", "✕", "actor.failed");
         };
     }
 

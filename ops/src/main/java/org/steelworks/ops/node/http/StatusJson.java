@@ -259,7 +259,7 @@ public final class StatusJson {
                 actor.path(),
                 actor.role(),
                 actor.node(),
-                lowercaseName(actor.state()),
+                actor.state().ended() ? "stopped" : lowercaseName(actor.state()),
                 actor.mailbox(),
                 actor.restarts(),
                 actor.progressMs() == 0 ? null : time(actor.progressMs()),

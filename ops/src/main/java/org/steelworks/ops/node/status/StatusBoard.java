@@ -110,7 +110,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private final BoundedTable<WorkerView> workers =
             new BoundedTable<>(MAX_WORKERS, worker -> worker.state() == WorkerView.State.STOPPED);
     private final BoundedTable<ActorView> actors =
-            new BoundedTable<>(MAX_ACTORS, actor -> actor.state() == ActorView.State.STOPPED);
+            new BoundedTable<>(MAX_ACTORS, actor -> actor.state().ended());
     private final BoundedTable<JobView> jobs =
             new BoundedTable<>(MAX_JOBS, job -> job.state().ended());
     private final BoundedTable<NodeFigures> nodes = new BoundedTable<>(MAX_NODES, figures -> false);

@@ -92,7 +92,7 @@ public final class ActorHealth {
 
         private ActorView.State state() {
             if (stopped) {
-                return ActorView.State.STOPPED;
+                return failed ? ActorView.State.FAILED : ActorView.State.STOPPED;
             }
             if (failed) {
                 return ActorView.State.RESTARTING;

@@ -34,6 +34,13 @@ public record ActorView(
         BUSY,
         /** Failed; its supervisor starts it again. */
         RESTARTING,
-        STOPPED
+        /** Ended normally. */
+        STOPPED,
+        /** Ended by a failure. */
+        FAILED;
+
+        public boolean ended() {
+            return this == STOPPED || this == FAILED;
+        }
     }
 }

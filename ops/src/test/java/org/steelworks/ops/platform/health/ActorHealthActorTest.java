@@ -49,7 +49,7 @@ class ActorHealthActorTest {
         });
         actor = kit.spawn(
                 Behaviors.supervise(health.monitored(String.class, "smelter", behavior))
-                        .onFailure(SupervisorStrategy.restart()),
+                        .onFailure(SupervisorStrategy.restart().withLimit(2, Duration.ofHours(1))),
                 "smelter",
                 ActorHealth.props());
         kit.spawn(ActorHealthReporter.create(health));
@@ -104,8 +104,18 @@ class ActorHealthActorTest {
 
     @Test
     void shouldReportAStoppedActor() {
+        actor.tell("fail");
         actor.tell("end");
 
         awaitView(view -> view.state() == ActorView.State.STOPPED);
+    }
+
+    @Test
+    void shouldReportAnActorThatAFailureEnded() {
+        for (int i = 0; i < 3; i++) {
+            actor.tell("fail");
+        }
+
+        assertThat(awaitView(view -> view.state().ended()).state()).isEqualTo(ActorView.State.FAILED);
     }
 }
