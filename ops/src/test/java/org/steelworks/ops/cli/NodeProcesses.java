@@ -1,5 +1,9 @@
 package org.steelworks.ops.cli;
 
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -124,6 +128,14 @@ final class NodeProcesses implements AutoCloseable {
         command.addAll(List.of("--cluster", "http://127.0.0.1:" + httpPort));
         command.addAll(List.of("--token-file", folder.resolve(CONTROL).resolve("token")));
         return CliRun.of(command.toArray());
+    }
+
+    /** Sends a GET request to the control node as its administrator. */
+    HttpResponse<String> get(String path) throws IOException, InterruptedException {
+        String token = Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
+                .header("Authorization", "Bearer " + token).build();
+        return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
 
     /** Returns a command's JSON output, or an empty object if it fails or the control node is not up yet. */

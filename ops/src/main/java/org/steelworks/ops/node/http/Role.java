@@ -4,13 +4,13 @@ import java.util.Locale;
 
 /** A token's permission level. Each role includes the preceding ones. */
 public enum Role {
-    /** Read everything except training data. */
+    /** Read everything except training data and workers' logs. */
     VIEWER,
     /** Submit jobs. */
     SUBMITTER,
     /** Change jobs, their data and worker processes. */
     OPERATOR,
-    /** Make and revoke tokens. */
+    /** Make and revoke tokens, and read workers' logs. */
     ADMIN;
 
     /** Whether this role has all permissions of {@code required}. */

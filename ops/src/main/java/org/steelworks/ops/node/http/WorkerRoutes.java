@@ -2,6 +2,7 @@ package org.steelworks.ops.node.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -12,7 +13,7 @@ import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.WorkerView;
 
-/** Routes that restart or drain a worker, drain a node, and dismiss a lost node. */
+/** Routes that restart or drain a worker, read its log, drain a node, and dismiss a lost node. */
 record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
     /** The maximum number of names to list in a hint. */
     private static final int MAX_HINT_NAMES = 20;
@@ -21,10 +22,22 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
 
     List<Endpoint> endpoints() {
         return List.of(
+                // A worker's log covers the jobs of all owners, and may quote their data.
+                Endpoint.get("/api/v1/workers/{worker}/logs", Role.ADMIN, this::logs),
+                // Under /ui, a refusal is a page instead of JSON.
+                Endpoint.get("/ui/workers/{worker}/logs", Role.ADMIN, this::logs),
                 Endpoint.post("/api/v1/workers/{worker}/restart", Role.OPERATOR, this::restart),
                 Endpoint.post("/api/v1/workers/{worker}/drain", Role.OPERATOR, this::drainWorker),
                 Endpoint.post("/api/v1/nodes/{node}/drain", Role.OPERATOR, this::drain),
                 Endpoint.post("/api/v1/nodes/{node}/dismiss", Role.OPERATOR, this::dismiss));
+    }
+
+    private CompletionStage<HttpResponse> logs(Call call) {
+        String worker = call.params().get("worker");
+        long before = call.longQueryParameter("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
+        return WorkerControl.readLog(system, worker, before).thenCompose(answer -> answer.done()
+                ? CompletableFuture.completedFuture(Responses.text(200, answer.reason().isEmpty() ? "[No lines]\n" : answer.reason()))
+                : respond(answer, "worker", worker, WorkerView::id));
     }
 
     private CompletionStage<HttpResponse> restart(Call call) {

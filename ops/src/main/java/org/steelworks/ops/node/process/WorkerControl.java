@@ -47,6 +47,9 @@ public final class WorkerControl {
      */
     public record Exclude(String worker, Reason reason, ActorRef<Answer> replyTo) implements Wish {}
 
+    /** Reads the page of a worker's log that ends at byte offset {@code before}, or at the end of the log. */
+    public record ReadLog(String worker, long before, ActorRef<Answer> replyTo) implements Wish {}
+
     /**
      * Drains a node that is about to stop, without persisting that. The reply has {@code done} set if no worker is in a
      * run.
@@ -57,7 +60,7 @@ public final class WorkerControl {
      * The outcome of a request.
      *
      * @param done false if the request was refused, or for {@link Leave} is not complete yet
-     * @param reason a human-readable sentence
+     * @param reason a human-readable sentence, or the text that {@link ReadLog} requested
      */
     public record Answer(boolean done, String reason) implements Message {}
 
@@ -80,6 +83,11 @@ public final class WorkerControl {
     /** Sends {@link Exclude}. The result fails only if the worker's node does not reply in time. */
     public static CompletionStage<Answer> exclude(ActorSystem<?> system, String worker, Reason reason) {
         return askNodeOf(system, worker, replyTo -> new Exclude(worker, reason, replyTo));
+    }
+
+    /** Sends {@link ReadLog}. The result fails only if the worker's node does not reply in time. */
+    public static CompletionStage<Answer> readLog(ActorSystem<?> system, String worker, long before) {
+        return askNodeOf(system, worker, replyTo -> new ReadLog(worker, before, replyTo));
     }
 
     private static CompletionStage<Answer> askNodeOf(

@@ -32,7 +32,7 @@ import org.steelworks.ops.transfer.copy.RunCopies;
  * then starts one {@link WorkerActor} per slot. When the supervisor stops, those actors stop too and leave their
  * processes in {@link RetainedWorkers}.
  *
- * <p>Writes the pid file, so spawn it on the blocking dispatcher.
+ * <p>Writes the pid file and reads logs, so spawn it on the blocking dispatcher.
  */
 public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Command> {
 
@@ -232,6 +232,8 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
             drain.replyTo().tell(drain(drain.drained()));
         } else if (message.request() instanceof WorkerControl.Exclude request) {
             exclude(request);
+        } else if (message.request() instanceof WorkerControl.ReadLog request) {
+            request.replyTo().tell(readLog(request));
         } else if (message.request() instanceof WorkerControl.Leave leave) {
             setDrained(true);
             boolean allIdle =
@@ -261,6 +263,19 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         }
         Exclusion exclusion = request.reason() == null ? null : new Exclusion(request.reason(), false, clock.millis());
         slot.tell(new WorkerActor.Exclude(exclusion, request.replyTo()));
+    }
+
+    private WorkerControl.Answer readLog(WorkerControl.ReadLog request) {
+        int slot = WorkerId.parse(request.worker()).slot();
+        if (slot >= settings.slots()) {
+            return noSuchWorker(request.worker());
+        }
+        try {
+            return new WorkerControl.Answer(true, LogTail.page(settings.log(slot), Math.max(0, request.before())));
+        } catch (IOException e) {
+            return new WorkerControl.Answer(false, "node " + settings.node() + " cannot read the log " + e.getMessage()
+                    + "; restarting the worker creates a missing log");
+        }
     }
 
     private WorkerControl.Answer noSuchWorker(String worker) {

@@ -83,6 +83,8 @@ class RoleTableTest {
             submitter GET /api/v1/uploads/in-place
             submitter PUT /api/v1/uploads/{id}/files/{hash}
             submitter DELETE /api/v1/uploads/{id}
+            admin     GET /api/v1/workers/{worker}/logs
+            admin     GET /ui/workers/{worker}/logs
             admin     GET /api/v1/tokens
             admin     POST /api/v1/tokens
             admin     DELETE /api/v1/tokens/{id}
