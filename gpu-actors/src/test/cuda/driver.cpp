@@ -2,6 +2,7 @@
 #include <cuda.h>
 
 #include <cstdio>
+#include <cstdlib>
 
 #include "device.h"
 
@@ -30,6 +31,18 @@ EXPORT CUresult cuDeviceGet(CUdevice* device, int index) {
 
 EXPORT CUresult cuDeviceGetName(char* name, int length, CUdevice) {
     snprintf(name, length, "Stand-in");
+    return CUDA_SUCCESS;
+}
+
+// The first byte is the device's number on the machine, by which nvml.cpp finds it.
+EXPORT CUresult cuDeviceGetUuid(CUuuid* uuid, CUdevice device) {
+    if (device < 0 || device >= device_count()) {
+        return CUDA_ERROR_INVALID_DEVICE;
+    }
+    uuid->bytes[0] = static_cast<char>(atoi(visible_devices()[device].c_str()));
+    for (int i = 1; i < 16; i++) {
+        uuid->bytes[i] = static_cast<char>(0xf0 + i);
+    }
     return CUDA_SUCCESS;
 }
 
@@ -113,3 +126,17 @@ UNSUPPORTED(cuModuleLoadDataEx)
 UNSUPPORTED(cuModuleUnload)
 UNSUPPORTED(cuOccupancyMaxActiveBlocksPerMultiprocessor)
 UNSUPPORTED(cuTensorMapEncodeTiled)
+
+// libtorch looks these up before its first call of NVML.
+UNSUPPORTED(cuMemAddressFree)
+UNSUPPORTED(cuMemAddressReserve)
+UNSUPPORTED(cuMemCreate)
+UNSUPPORTED(cuMemExportToShareableHandle)
+UNSUPPORTED(cuMemGetAllocationGranularity)
+UNSUPPORTED(cuMemImportFromShareableHandle)
+UNSUPPORTED(cuMemMap)
+UNSUPPORTED(cuMemRelease)
+UNSUPPORTED(cuMemSetAccess)
+UNSUPPORTED(cuMemUnmap)
+UNSUPPORTED(cuMemsetD32Async)
+UNSUPPORTED(cuStreamWriteValue32)

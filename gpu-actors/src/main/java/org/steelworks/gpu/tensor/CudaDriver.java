@@ -2,8 +2,11 @@ package org.steelworks.gpu.tensor;
 
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -43,6 +46,19 @@ public final class CudaDriver {
         callChecked("cuInit", 0);
         callChecked("cuDeviceGetCount", (Object) count);
         return count[0];
+    }
+
+    /** The UUIDs of the visible GPUs in CUDA's order, as {@code nvidia-smi} prints them. */
+    public static List<String> uuids() {
+        return IntStream.range(0, deviceCount()).mapToObj(CudaDriver::uuid).toList();
+    }
+
+    private static String uuid(int ordinal) {
+        byte[] bytes = new byte[16];
+        // Version 2 of this function would name a MIG instance instead of its GPU.
+        callChecked("cuDeviceGetUuid", bytes, device(ordinal));
+        ByteBuffer halves = ByteBuffer.wrap(bytes);
+        return "GPU-" + new UUID(halves.getLong(), halves.getLong());
     }
 
     /** The device name, such as {@code NVIDIA H800}. */

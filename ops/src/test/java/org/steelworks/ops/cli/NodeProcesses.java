@@ -1,13 +1,13 @@
 package org.steelworks.ops.cli;
 
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -132,9 +132,11 @@ final class NodeProcesses implements AutoCloseable {
 
     /** Sends a GET request to the control node as its administrator. */
     HttpResponse<String> get(String path) throws IOException, InterruptedException {
-        String token = Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
+        String token =
+                Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
-                .header("Authorization", "Bearer " + token).build();
+                .header("Authorization", "Bearer " + token)
+                .build();
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
 

@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 import org.steelworks.core.html.Html;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
-/** The dashboard page that lists the cluster's members, workers and actors with their health. */
+/** The dashboard page that lists the cluster's members, GPUs, workers and actors with their health. */
 record ClusterPage(Html html, Words words) {
 
     static String render(Language language, ClusterSnapshot snapshot, PageRequest request) {
@@ -17,6 +17,7 @@ record ClusterPage(Html html, Words words) {
             Sections sections = new Sections(html, words);
             sections.filter(request);
             new MembersSection(html, words, sections).render(snapshot, request);
+            new GpuSection(html, words, sections).render(GpuSection.rows(snapshot), request);
             sections.workers(snapshot.workers(), request);
             sections.actors(snapshot.actors(), request);
         });
@@ -26,6 +27,10 @@ record ClusterPage(Html html, Words words) {
     private void renderTableOfContents(ClusterSnapshot snapshot) {
         html.open("nav", "class", "pages contents", "aria-label", words.translate("cluster.title"));
         renderLink("members", MembersSection.withMissing(snapshot), NeedsAttention::member);
+        List<GpuSection.Row> gpus = GpuSection.rows(snapshot);
+        if (!gpus.isEmpty()) {
+            renderLink("gpus", gpus, GpuSection.Row::needsAttention);
+        }
         renderLink("workers", snapshot.workers(), NeedsAttention::worker);
         renderLink("actors", snapshot.actors(), NeedsAttention::actor);
         html.close("nav");

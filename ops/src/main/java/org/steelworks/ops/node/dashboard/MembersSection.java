@@ -81,7 +81,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                             ? "–"
                             : usageMeter(node.memoryTotal() - node.memoryFree(), node.memoryTotal(), ""),
                     node == null ? "–" : disks(node),
-                    node == null || node.devices().isEmpty() ? "–" : devices(node),
+                    node == null ? "–" : devices(node),
                     node == null ? "–" : words.age(node.atMs()),
                     node == null ? "–" : Words.build(node),
                     Sections.text(String.join(", ", member.roles())),
@@ -132,11 +132,17 @@ record MembersSection(Html html, Words words, Sections sections) {
     }
 
     private String devices(NodeFigures node) {
-        if (node.devices().size() > MAX_SEPARATE_DEVICES) {
-            return combinedMeter(node.devices());
+        List<NodeFigures.Device> readable = node.devices().stream()
+                .filter(gpu -> gpu.health().problem() == null)
+                .toList();
+        if (readable.isEmpty()) {
+            return "–";
+        }
+        if (readable.size() > MAX_SEPARATE_DEVICES) {
+            return combinedMeter(readable);
         }
         StringBuilder meters = new StringBuilder();
-        for (NodeFigures.Device device : node.devices()) {
+        for (NodeFigures.Device device : readable) {
             meters.append(Words.utilizationMeter(
                     device.busy(),
                     device.name() + " " + percent(device.busy()) + ", " + ByteSize.format(device.memoryUsed()) + " / "

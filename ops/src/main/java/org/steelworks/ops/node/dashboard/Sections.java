@@ -103,7 +103,13 @@ record Sections(Html html, Words words) {
                     words.age(worker.progressMs()),
                     Action.restart(worker.id(), words).toHtml() + " "
                             + Action.exclude(worker.id(), worker.exclusion() == null, words)
-                                    .toHtml() + " " + new Html().element("a", words.translate("action.log"), "href", "/ui/workers/" + worker.id() + "/logs"));
+                                    .toHtml() + " "
+                            + new Html()
+                                    .element(
+                                            "a",
+                                            words.translate("action.log"),
+                                            "href",
+                                            "/ui/workers/" + worker.id() + "/logs"));
         }
         table.end();
     }

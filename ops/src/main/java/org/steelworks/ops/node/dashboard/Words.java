@@ -133,6 +133,10 @@ record Words(Language language) {
         };
     }
 
+    String gpuBadge(boolean needsAttention) {
+        return needsAttention ? badge("bad", "✕", "gpu.check") : badge("good", "●", "gpu.normal");
+    }
+
     /** Returns the badge for a cluster member's status. Being unreachable overrides the status. */
     String memberBadge(String status, boolean reachable) {
         if (!reachable) {

@@ -26,6 +26,7 @@ import org.steelworks.ops.node.status.StatusChange;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.health.Exclusion;
+import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.files.ReasonJson;
@@ -97,7 +98,21 @@ public final class StatusJson {
     record Disk(String path, long bytes, long freeBytes) {}
 
     @SnakeCase
-    record Device(String name, double busy, long memoryBytes, long memoryUsedBytes) {}
+    record Device(
+            String name,
+            double busy,
+            long memoryBytes,
+            long memoryUsedBytes,
+            String uuid,
+            Integer nvmlIndex,
+            Integer temperatureCelsius,
+            List<String> throttling,
+            Long eccCorrected,
+            Long eccUncorrected,
+            List<Xid> xidErrors,
+            String problem) {}
+
+    record Xid(int code, long count, String last) {}
 
     record MissingNode(String name, String address, String status, String since, List<String> roles) {}
 
@@ -178,9 +193,28 @@ public final class StatusJson {
                 node.clockAheadMs() / 1000.0,
                 new Hardware(hardware.cpuBf16(), hardware.gpus(), hardware.gpuCapability(), hardware.gpuMemory()),
                 map(node.disks(), disk -> new Disk(disk.path(), disk.total(), disk.free())),
-                map(node.devices(), gpu -> new Device(gpu.name(), gpu.busy(), gpu.memoryTotal(), gpu.memoryUsed())),
+                map(node.devices(), StatusJson::device),
                 address,
                 otherBuild);
+    }
+
+    private static Device device(NodeFigures.Device gpu) {
+        GpuHealth health = gpu.health();
+        return new Device(
+                gpu.name(),
+                gpu.busy(),
+                gpu.memoryTotal(),
+                gpu.memoryUsed(),
+                health.uuid(),
+                health.index(),
+                health.temperature(),
+                health.throttling() == null ? null : map(health.throttling(), GpuHealth.Throttle::key),
+                health.eccCorrected(),
+                health.eccUncorrected(),
+                health.xids() == null
+                        ? null
+                        : map(health.xids(), xid -> new Xid(xid.code(), xid.count(), time(xid.lastMs()))),
+                health.problem());
     }
 
     private static MissingNode missing(KnownNode node) {

@@ -35,9 +35,11 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
     private CompletionStage<HttpResponse> logs(Call call) {
         String worker = call.params().get("worker");
         long before = call.longQueryParameter("before", Long.MAX_VALUE, 0, Long.MAX_VALUE);
-        return WorkerControl.readLog(system, worker, before).thenCompose(answer -> answer.done()
-                ? CompletableFuture.completedFuture(Responses.text(200, answer.reason().isEmpty() ? "[No lines]\n" : answer.reason()))
-                : respond(answer, "worker", worker, WorkerView::id));
+        return WorkerControl.readLog(system, worker, before)
+                .thenCompose(answer -> answer.done()
+                        ? CompletableFuture.completedFuture(
+                                Responses.text(200, answer.reason().isEmpty() ? "[No lines]\n" : answer.reason()))
+                        : respond(answer, "worker", worker, WorkerView::id));
     }
 
     private CompletionStage<HttpResponse> restart(Call call) {

@@ -290,8 +290,6 @@ public final class Meters implements StepListener {
         Map<Tags, Double> cpuUtilization = new HashMap<>();
         Map<Tags, Double> memory = new HashMap<>();
         Map<Tags, Double> disks = new HashMap<>();
-        Map<Tags, Double> gpus = new HashMap<>();
-        Map<Tags, Double> gpuMemory = new HashMap<>();
         for (NodeFigures node : nodes) {
             if (node.busy() != null) {
                 cpuUtilization.put(Tags.of("node", node.node()), node.busy());
@@ -300,17 +298,11 @@ public final class Meters implements StepListener {
             node.disks()
                     .forEach(
                             disk -> disks.put(Tags.of("node", node.node(), "path", disk.path()), (double) disk.free()));
-            node.devices().forEach(device -> {
-                Tags tags = Tags.of("node", node.node(), "gpu", device.name());
-                gpus.put(tags, device.busy());
-                gpuMemory.put(tags, (double) device.memoryUsed());
-            });
         }
         setGauge("steel.node.cpu.ratio", "CPU utilization of a machine, as a share of its cores", cpuUtilization);
         setGauge("steel.node.memory.free.bytes", "Memory available to programs", memory);
         setGauge("steel.node.disk.free.bytes", "Free space on the file systems of a node and its runs", disks);
-        setGauge("steel.gpu.utilization.ratio", "GPU utilization, as a share of time", gpus);
-        setGauge("steel.gpu.memory.used.bytes", "GPU memory in use", gpuMemory);
+        GpuGauge.ALL.forEach(gauge -> setGauge(gauge.name(), gauge.description(), gauge.rows(nodes)));
     }
 
     private void checkpoints(ClusterSnapshot snapshot) {

@@ -44,7 +44,9 @@ public final class LogTail {
             file.readFully(bytes);
             int skipped = start == 0 ? 0 : firstBoundary(bytes);
             String text = new String(bytes, skipped, bytes.length - skipped, StandardCharsets.UTF_8);
-            return start == 0 ? text : "[For earlier lines, use this address with ?before=" + (start + skipped) + "]\n" + text;
+            return start == 0
+                    ? text
+                    : "[For earlier lines, use this address with ?before=" + (start + skipped) + "]\n" + text;
         }
     }
 

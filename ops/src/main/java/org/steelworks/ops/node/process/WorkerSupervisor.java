@@ -273,8 +273,10 @@ public final class WorkerSupervisor extends AbstractBehavior<WorkerSupervisor.Co
         try {
             return new WorkerControl.Answer(true, LogTail.page(settings.log(slot), Math.max(0, request.before())));
         } catch (IOException e) {
-            return new WorkerControl.Answer(false, "node " + settings.node() + " cannot read the log " + e.getMessage()
-                    + "; restarting the worker creates a missing log");
+            return new WorkerControl.Answer(
+                    false,
+                    "node " + settings.node() + " cannot read the log " + e.getMessage()
+                            + "; restarting the worker creates a missing log");
         }
     }
 

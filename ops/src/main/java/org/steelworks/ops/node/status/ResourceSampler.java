@@ -1,7 +1,6 @@
 package org.steelworks.ops.node.status;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,10 +21,10 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.SystemMemory;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
+import org.steelworks.ops.platform.machine.GpuMonitor;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.platform.machine.SystemStatsParser;
@@ -35,17 +34,11 @@ import org.steelworks.ops.platform.version.ProductVersion;
  * Samples the machine's resource usage every few seconds: CPU, memory, GPUs, and the file systems of the node and of
  * active runs. Unreadable values are omitted.
  *
- * <p>Queries disks and runs {@code nvidia-smi}, so spawn it on the blocking dispatcher.
+ * <p>Queries disks and GPUs, so spawn it on the blocking dispatcher.
  */
 public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Command> {
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
-    private static final Path DEVICE = Path.of("/dev/nvidiactl");
-    private static final List<String> SMI = List.of(
-            "nvidia-smi",
-            "--query-gpu=index,utilization.gpu,memory.total,memory.used",
-            "--format=csv,noheader,nounits");
-    private static final long SMI_TIMEOUT_SECONDS = 4;
 
     /** Internal messages only: timer ticks and job updates. */
     public sealed interface Command {}
@@ -133,6 +126,8 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
             cpuUtilization = previousCpuTicks == null ? null : cpuTicks.utilizationSince(previousCpuTicks);
             previousCpuTicks = cpuTicks;
         }
+        // Before the timestamp, so that a slow GPU does not look like a wrong clock.
+        List<NodeFigures.Device> devices = GpuMonitor.LOCAL.sample(clock.millis());
         SystemMemory memory = SystemMemory.read();
         return new NodeFigures(
                 node,
@@ -143,7 +138,7 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
                 memory.total(),
                 memory.available(),
                 disks(dir, runDirs.values()),
-                Files.exists(DEVICE) ? devices() : List.of(),
+                devices,
                 processors,
                 version.product(),
                 version.build(),
@@ -183,17 +178,5 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
             }
         }
         return disks;
-    }
-
-    private List<NodeFigures.Device> devices() {
-        ProcessBuilder query = new ProcessBuilder(SMI).redirectErrorStream(true);
-        try (ChildProcess process = ChildProcess.start(query)) {
-            process.stdin().close();
-            return process.waitFor(Duration.ofSeconds(SMI_TIMEOUT_SECONDS))
-                    ? SystemStatsParser.devices(new String(process.stdout().readAllBytes(), StandardCharsets.UTF_8))
-                    : List.of();
-        } catch (IOException e) {
-            return List.of();
-        }
     }
 }

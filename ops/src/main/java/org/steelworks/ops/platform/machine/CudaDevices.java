@@ -13,6 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.steelworks.gpu.tensor.CudaDriver;
+import org.steelworks.gpu.tensor.DeviceMissingException;
 
 /**
  * The NVIDIA devices that this process may use. Each worker sees exactly one.
@@ -86,6 +88,22 @@ public record CudaDevices(List<String> names) {
         } catch (IOException e) {
             // no driver, or a container that hides its files
             return Map.of();
+        }
+    }
+
+    /**
+     * Returns the devices' UUIDs, or none without a working driver. Only CUDA can resolve numbers and abbreviations,
+     * because NVML ignores {@code CUDA_VISIBLE_DEVICES} and has its own order.
+     */
+    List<String> uuids() {
+        if (names.stream().allMatch(name -> name.matches("GPU-[0-9a-f-]{36}"))) {
+            return names;
+        }
+        try {
+            return CudaDriver.unavailableReason().isPresent() ? List.of() : CudaDriver.uuids();
+        } catch (DeviceMissingException e) {
+            // a worker reports the driver's error when a run needs the device
+            return List.of();
         }
     }
 

@@ -76,10 +76,10 @@ public record NodeFigures(
     /**
      * An accelerator.
      *
-     * @param name such as {@code cuda:0}
-     * @param busy its utilization as a fraction
+     * @param name such as {@code cuda:0}, the GPU of worker {@code w0}
+     * @param busy its utilization as a fraction, or 0 if it is unknown
      * @param memoryTotal bytes
      * @param memoryUsed bytes
      */
-    public record Device(String name, double busy, long memoryTotal, long memoryUsed) {}
+    public record Device(String name, double busy, long memoryTotal, long memoryUsed, GpuHealth health) {}
 }

@@ -1,9 +1,6 @@
 package org.steelworks.ops.platform.machine;
 
-import java.util.ArrayList;
-import java.util.List;
-
-/** Parses {@code /proc} files and the output of {@code nvidia-smi}. */
+/** Parses {@code /proc} files. */
 public final class SystemStatsParser {
     private SystemStatsParser() {}
 
@@ -28,29 +25,5 @@ public final class SystemStatsParser {
             total += Long.parseLong(fields[i]);
         }
         return new Ticks(total, fields.length < 6 ? 0 : Long.parseLong(fields[4]) + Long.parseLong(fields[5]));
-    }
-
-    /**
-     * Parses {@code nvidia-smi} CSV without units, with the columns index, utilization.gpu, memory.total and
-     * memory.used.
-     */
-    public static List<NodeFigures.Device> devices(String csv) {
-        List<NodeFigures.Device> devices = new ArrayList<>();
-        for (String line : csv.lines().toList()) {
-            String[] fields = line.split("\\s*,\\s*");
-            if (fields.length == 4 && fields[0].matches("\\d+")) {
-                devices.add(new NodeFigures.Device(
-                        "cuda:" + fields[0],
-                        number(fields[1]) / 100.0,
-                        number(fields[2]) << 20,
-                        number(fields[3]) << 20));
-            }
-        }
-        return devices;
-    }
-
-    /** Returns 0 for {@code [N/A]}, which some devices report for some values. */
-    private static long number(String field) {
-        return field.matches("\\d+") ? Long.parseLong(field) : 0;
     }
 }

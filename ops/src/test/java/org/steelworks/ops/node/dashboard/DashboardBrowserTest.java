@@ -48,6 +48,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
@@ -363,7 +364,7 @@ class DashboardBrowserTest {
                 64L << 30,
                 20L << 30,
                 List.of(new NodeFigures.Disk("/data", false, 1_000_000_000_000L, 20_000_000L)),
-                List.of(new NodeFigures.Device("cuda:0", 0.97, 80L << 30, 71L << 30)),
+                List.of(new NodeFigures.Device("cuda:0", 0.97, 80L << 30, 71L << 30, SampleGpu.HEALTHY)),
                 new Processors(false, 0, 0, 0),
                 "0.1.0",
                 "3f2a91bc",

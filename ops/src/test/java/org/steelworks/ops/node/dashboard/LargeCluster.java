@@ -21,6 +21,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
@@ -166,7 +167,8 @@ final class LargeCluster {
     private void reportNodeStats(int node) {
         List<NodeFigures.Device> devices = new ArrayList<>();
         for (int slot = 0; slot < WORKERS_PER_NODE; slot++) {
-            devices.add(new NodeFigures.Device("cuda:" + slot, 0.9 + slot / 100.0, 80L << 30, 70L << 30));
+            devices.add(new NodeFigures.Device(
+                    "cuda:" + slot, 0.9 + slot / 100.0, 80L << 30, 70L << 30, SampleGpu.HEALTHY));
         }
         board.accept(new StatusBoard.NodeRead(new NodeFigures(
                 node(node),

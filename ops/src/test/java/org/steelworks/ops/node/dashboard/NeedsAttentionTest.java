@@ -1,15 +1,35 @@
 package org.steelworks.ops.node.dashboard;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.ops.platform.health.ActorView;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.steelworks.ops.platform.machine.GpuHealth;
+import org.steelworks.ops.platform.machine.SampleGpu;
 
 class NeedsAttentionTest {
     @Test
     void shouldNotFlagACoordinatorThatStoppedNormallyEvenAfterARestart() {
         assertThat(NeedsAttention.actor(coordinator(ActorView.State.STOPPED))).isFalse();
         assertThat(NeedsAttention.actor(coordinator(ActorView.State.FAILED))).isTrue();
-        assertThat(NeedsAttention.actor(coordinator(ActorView.State.RESTARTING))).isTrue();
+        assertThat(NeedsAttention.actor(coordinator(ActorView.State.RESTARTING)))
+                .isTrue();
+    }
+
+    @Test
+    void shouldFlagOnlyAbnormalGpus() {
+        assertThat(List.of(SampleGpu.HEALTHY, gpu(null, null, null))).noneMatch(NeedsAttention::gpu);
+        assertThat(List.of(
+                        gpu(List.of(GpuHealth.Throttle.THERMAL), 0L, null),
+                        gpu(null, 1L, null),
+                        gpu(null, 0L, List.of(new GpuHealth.Xid(79, 1, 1))),
+                        GpuHealth.unreadable("GPU-5a", null, "lost")))
+                .allMatch(NeedsAttention::gpu);
+    }
+
+    private static GpuHealth gpu(List<GpuHealth.Throttle> throttling, Long uncorrected, List<GpuHealth.Xid> xids) {
+        return new GpuHealth("GPU-5a", 0, 60, throttling, null, uncorrected, xids, null);
     }
 
     private static ActorView coordinator(ActorView.State state) {

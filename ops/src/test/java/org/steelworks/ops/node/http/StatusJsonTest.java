@@ -25,6 +25,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SampleGpu;
 
 /** Pins the API's field names, their order, nulls and number formats. */
 class StatusJsonTest {
@@ -101,7 +102,7 @@ class StatusJsonTest {
                 1L << 40,
                 4,
                 List.of(new NodeFigures.Disk("/data", true, 6, 5)),
-                List.of(new NodeFigures.Device("gpu", 0.25, 8, 7)),
+                List.of(new NodeFigures.Device("gpu", 0.25, 8, 7, SampleGpu.HEALTHY)),
                 new Processors(true, 1, 80, 9),
                 "1.0",
                 "build-" + name,

@@ -28,6 +28,8 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.ReferencePage;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.platform.machine.GpuHealth;
+import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
 import org.steelworks.ops.serve.ServeMetricsSample;
 
@@ -132,6 +134,9 @@ class MetricsReferenceTest {
         Class<?> rawType = (Class<?>) type;
         if (rawType == Reason.class) {
             return Reason.NONE;
+        }
+        if (rawType == GpuHealth.class) {
+            return SampleGpu.HEALTHY;
         }
         if (rawType.isRecord()) {
             return sampleRecord(rawType);

@@ -30,6 +30,7 @@ import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SampleGpu;
 import org.steelworks.ops.run.curves.SampleSteps;
 
 /**
@@ -80,7 +81,7 @@ class MonitoringKitTest {
                 2,
                 1,
                 List.of(new NodeFigures.Disk("/data", false, 2, 1)),
-                List.of(new NodeFigures.Device("cuda:0", 0.5, 2, 1)),
+                List.of(new NodeFigures.Device("cuda:0", 0.5, 2, 1, SampleGpu.HEALTHY)),
                 new Processors(false, 0, 0, 0),
                 "1",
                 "b",

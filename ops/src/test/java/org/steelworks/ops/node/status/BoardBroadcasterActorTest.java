@@ -18,6 +18,7 @@ import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
+import org.steelworks.ops.platform.machine.SampleGpu;
 
 class BoardBroadcasterActorTest {
     @TempDir
@@ -75,7 +76,7 @@ class BoardBroadcasterActorTest {
                                 10,
                                 5,
                                 List.of(new NodeFigures.Disk("/d", false, 9, 3)),
-                                List.of(new NodeFigures.Device("cuda:0", 0.5, 9, 3)),
+                                List.of(new NodeFigures.Device("cuda:0", 0.5, 9, 3, SampleGpu.HEALTHY)),
                                 new Processors(false, 0, 0, 0),
                                 "1",
                                 "a",

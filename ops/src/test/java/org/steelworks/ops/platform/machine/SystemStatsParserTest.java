@@ -20,14 +20,6 @@ class SystemStatsParserTest {
     }
 
     @Test
-    void shouldReadDevices() {
-        assertThat(SystemStatsParser.devices("0, 97, 143771, 70000\n1, [N/A], 143771, 4\nNo devices were found\n"))
-                .containsExactly(
-                        new NodeFigures.Device("cuda:0", 0.97, 143771L << 20, 70000L << 20),
-                        new NodeFigures.Device("cuda:1", 0, 143771L << 20, 4L << 20));
-    }
-
-    @Test
     void shouldListTheWorkingDiskAndSkipMissingFolders() {
         Path workingDir = Path.of("").toAbsolutePath();
 

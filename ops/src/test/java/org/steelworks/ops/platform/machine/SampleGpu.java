@@ -1,0 +1,19 @@
+package org.steelworks.ops.platform.machine;
+
+import java.util.List;
+
+/** Readings for tests that need a GPU in a node's figures. */
+public final class SampleGpu {
+    /** A healthy GPU under full load, on which two programs were killed. */
+    public static final GpuHealth HEALTHY = new GpuHealth(
+            "GPU-5a",
+            3,
+            61,
+            List.of(GpuHealth.Throttle.POWER_CAP),
+            4L,
+            0L,
+            List.of(new GpuHealth.Xid(45, 2, 1000)),
+            null);
+
+    private SampleGpu() {}
+}
