@@ -301,7 +301,8 @@ maven_tests() {
     { (cd "$home" && "$runner" mvn -B -ntp -Dmaven.test.failure.ignore=true "$@" 2>&1); echo $? >"$state/test.status"; } | tee -a "$log"
     ended=$(cat "$state/test.status")
     [ "$ended" -eq 0 ] || result=$ended
-    grep -qE 'There are test failures|in the fork' "$log" && [ "$result" -eq 0 ] && result=1
+    # Surefire announces failed assertions, but only counts the tests that ended with an exception or a timeout.
+    grep -qE 'Tests run: .*(Failures|Errors): [1-9]|in the fork' "$log" && [ "$result" -eq 0 ] && result=1
     return 0
 }
 

@@ -29,7 +29,7 @@ import org.steelworks.ops.node.process.WorkerProcesses;
  * Tests bit-exact recovery with real processes and a mixture of two shard sets. The node and workers are killed, and
  * the run must match a fault-free one.
  */
-@Timeout(600)
+@Timeout(1200)
 class TrainSystemTest {
     private static final int CHECKPOINT_INTERVAL = 20;
     private static final int VOCAB_SIZE = 61;

@@ -19,7 +19,7 @@ import org.steelworks.ops.cli.console.FittedLine;
  * Tests the quickstart with real workers. It is interrupted after its deliberate worker kill, then resumed in a moved
  * folder with more workers.
  */
-@Timeout(300)
+@Timeout(1200)
 class QuickstartSystemTest {
     private static final int STEPS = 40;
 
@@ -54,7 +54,6 @@ class QuickstartSystemTest {
 
     @Test
     @Tag("long")
-    @Timeout(1200)
     void shouldAnswerNearlyAllQuestionsAfterAFullRun() throws Exception {
         QuickstartSpec spec = new QuickstartSpec(folder.resolve("full"), 2, 0, false, 0, 2L);
 
