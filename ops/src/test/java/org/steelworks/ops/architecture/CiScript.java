@@ -14,7 +14,7 @@ final class CiScript {
     /** Reads the script, runs the commands in the folder, and returns their stripped output lines. */
     static List<String> run(String script, Path folder, String commands) throws IOException, InterruptedException {
         String path = Path.of("../.ci", script).toAbsolutePath().toString();
-        Process shell = new ProcessBuilder("sh", "-uc", ". \"$0\"; " + commands, path)
+        Process shell = new ProcessBuilder("sh", "-uc", "home=${0%/.ci/*}; . \"$0\"; " + commands, path)
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .start();
