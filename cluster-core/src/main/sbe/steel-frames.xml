@@ -81,6 +81,9 @@
     <group name="figures" id="17" dimensionType="groupSizeEncoding">
       <field name="value" id="18" type="double" description="sum over a leaf; all of a leaf before those of the next"/>
     </group>
+    <group name="audit" id="19" dimensionType="groupSizeEncoding">
+      <field name="word" id="20" type="int64" description="see PreparedFrame"/>
+    </group>
   </sbe:message>
 
   <sbe:message name="Place" id="5" description="Chunk of a frame of form PLACE">

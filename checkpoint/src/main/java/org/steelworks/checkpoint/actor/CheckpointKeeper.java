@@ -1,5 +1,7 @@
 package org.steelworks.checkpoint.actor;
 
+import java.util.concurrent.CompletableFuture;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -67,7 +69,10 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     /** Cancels a save, for example because a new generation has started. */
     public record Abandon(long step, String reason) implements Command {}
 
-    private record LedgerDurable(Save save, long durableStep) implements Command {}
+    /** Cancels the current save, if any. Once {@code done} completes, nothing is being published. */
+public record Settle(CompletableFuture<Void> done) implements Command {}
+
+private record LedgerDurable(Save save, long durableStep) implements Command {}
 
     private record LedgerFailed(Save save, String reason) implements Command {}
 
@@ -158,7 +163,7 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
                 .onMessage(Begin.class, this::onBegin)
                 .onMessage(PartWritten.class, this::onPartWritten)
                 .onMessage(PartFailed.class, this::onPartFailed)
-                .onMessage(Abandon.class, this::onAbandon)
+                .onMessage(Abandon.class, this::onAbandon).onMessage(Settle.class, this::onSettle)
                 .onMessage(LedgerDurable.class, this::onLedgerDurable)
                 .onMessage(LedgerFailed.class, this::onLedgerFailed)
                 .build();
@@ -301,7 +306,15 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
         return this;
     }
 
-    private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
+    private Behavior<Command> onSettle(Settle settle) {
+if (save != null) {
+onAbandon(new Abandon(save.step(), "the run rolls back"));
+}
+settle.done().complete(null);
+return this;
+}
+
+private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
         if (failed.save() == save) {
             fail(ReasonCode.LEDGER_FAILED.of(failed.reason()));
         }

@@ -1,5 +1,7 @@
 package org.steelworks.checkpoint.catalog;
 
+import java.util.function.Supplier;
+
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,6 +37,7 @@ public final class CheckpointPublisher {
     private final int keepCount;
     private final LongPredicate isPermanentStep;
     private volatile Chapter chapter = Chapter.first(null);
+private volatile Supplier<List<Long>> rollbackSteps = List::of;
 
     /**
      * @param store the store whose root holds the step folders
@@ -60,7 +63,12 @@ public final class CheckpointPublisher {
         chapter = current;
     }
 
-    private boolean isSuperseded(CheckpointMetadata facts) {
+    /** Makes retention keep the newest valid checkpoint at or before each of the supplied steps. */
+public void keepForRollback(Supplier<List<Long>> steps) {
+rollbackSteps = steps;
+}
+
+private boolean isSuperseded(CheckpointMetadata facts) {
         return isSuperseded(facts, chapter);
     }
 
@@ -240,7 +248,8 @@ public final class CheckpointPublisher {
                     store.exists(AtomicPublish.join(CheckpointMetadata.folder(listing.step()), TIMED_MARKER_FILE));
             checkpoints.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
-        RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep);
+        Set<Long> needed = RetentionRule.newestAtOrBefore(checkpoints, rollbackSteps.get());
+RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep.or(needed::contains));
         if (decision.stepsToDelete().isEmpty()) {
             return List.of();
         }

@@ -25,6 +25,8 @@ import org.steelworks.core.frame.sbe.PreparedEncoder;
  * @param firstValidationBatch the sender's first validation batch
  * @param validationLosses the loss of each validation batch; empty if the weights before this step were not validated
  * @param metrics the objective's extra metrics, concatenated leaf by leaf; may be empty
+ * @param audit empty unless the step is audited. It has the proposed steps until the next audit, the number of ranges,
+ *     and the digests of the weights, the ranges and the optimizer's probes
  */
 public record PreparedFrame(
         int[] buckets,
@@ -37,9 +39,9 @@ public record PreparedFrame(
         long[] weightsDigests,
         int firstValidationBatch,
         double[] validationLosses,
-        double[] metrics) {
+        double[] metrics, long[] audit) {
     /** The maximum encoded size in bytes. */
-    static final int MAX_LENGTH = length(
+    static final int MAX_LENGTH = length(PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
@@ -63,23 +65,24 @@ public record PreparedFrame(
         PayloadBytes.checkGroupSize("leaves", losses.length);
         PayloadBytes.checkGroupSize("batches of validation", validationLosses.length);
         PayloadBytes.checkGroupSize("figures", metrics.length);
+PayloadBytes.checkGroupSize("audit words", audit.length);
     }
 
-    private static int length(int buckets, int leaves, int weights, int validationLosses, int metrics) {
+    private static int length(int buckets, int leaves, int weights, int validationLosses, int metrics, int audit) {
         return MessageHeaderEncoder.ENCODED_LENGTH
                 + PreparedEncoder.BLOCK_LENGTH
-                + 5 * GroupSizeEncodingDecoder.ENCODED_LENGTH
+                + 6 * GroupSizeEncodingDecoder.ENCODED_LENGTH
                 + buckets * PreparedDecoder.BucketsDecoder.sbeBlockLength()
                 + leaves * PreparedDecoder.LeavesDecoder.sbeBlockLength()
                 + weights * PreparedDecoder.WeightsDecoder.sbeBlockLength()
                 + validationLosses * PreparedDecoder.ValidationDecoder.sbeBlockLength()
-                + metrics * PreparedDecoder.FiguresDecoder.sbeBlockLength();
+                + metrics * PreparedDecoder.FiguresDecoder.sbeBlockLength() + audit * PreparedDecoder.AuditDecoder.sbeBlockLength();
     }
 
     /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(length(
-                buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length));
+                buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length, audit.length));
         PreparedEncoder prepared = new PreparedEncoder()
                 .wrapAndApplyHeader(new UnsafeBuffer(bytes), 0, new MessageHeaderEncoder())
                 .firstLeaf(firstLeaf)
@@ -108,7 +111,11 @@ public record PreparedFrame(
         for (double value : metrics) {
             metric.next().value(value);
         }
-        return bytes;
+        PreparedEncoder.AuditEncoder word = prepared.auditCount(audit.length);
+for (long value : audit) {
+word.next().word(value);
+}
+return bytes;
     }
 
     /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
@@ -123,7 +130,7 @@ public record PreparedFrame(
         int weightsEnd = payload.groupEnd(leavesEnd, PreparedDecoder.WeightsDecoder.sbeBlockLength());
         int validationEnd = payload.groupEnd(weightsEnd, PreparedDecoder.ValidationDecoder.sbeBlockLength());
         int figuresEnd = payload.groupEnd(validationEnd, PreparedDecoder.FiguresDecoder.sbeBlockLength());
-        if (!payload.endsAt(figuresEnd)) {
+        if (!payload.endsAt(payload.groupEnd(figuresEnd, PreparedDecoder.AuditDecoder.sbeBlockLength()))) {
             return Optional.empty();
         }
         return read(new PreparedDecoder().wrapAndApplyHeader(payload.buffer(), 0, new MessageHeaderDecoder()));
@@ -170,6 +177,14 @@ public record PreparedFrame(
         for (int i = 0; i < metrics.length; i++) {
             metrics[i] = metric.next().value();
         }
+PreparedDecoder.AuditDecoder word = prepared.audit();
+long[] audit = new long[word.count()];
+for (int i = 0; i < audit.length; i++) {
+audit[i] = word.next().word();
+}
+if (audit.length > 0 && (audit.length % 2 != 0 || audit[1] < 1 || audit[1] > audit.length / 2 - 2)) {
+return Optional.empty();
+}
         if (weightsDigests.length != 0 && weightsDigests.length != digests.length) {
             return Optional.empty();
         }
@@ -184,7 +199,7 @@ public record PreparedFrame(
                 weightsDigests,
                 firstValidationBatch,
                 validationLosses,
-                metrics));
+                metrics, audit));
     }
 
     @Override
@@ -200,7 +215,7 @@ public record PreparedFrame(
                 && Arrays.equals(weightsDigests, that.weightsDigests)
                 && firstValidationBatch == that.firstValidationBatch
                 && Arrays.equals(validationLosses, that.validationLosses)
-                && Arrays.equals(metrics, that.metrics);
+                && Arrays.equals(metrics, that.metrics) && Arrays.equals(audit, that.audit);
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.List;
  * @param reason why the generation was formed
  * @param inspectStep the step in which members check their own gradients, or 0 for none. A member that finds a
  *     non-finite value reports a NaN loss
+ * @param audit which steps are audited; null in older journals, which means none
  */
 public record GenerationPlan(
         Generation generation,
@@ -42,7 +43,7 @@ public record GenerationPlan(
         long savesSince,
         BaseValidation validation,
         String reason,
-        long inspectStep) {
+        long inspectStep, AuditPlan audit) {
     /** Whether members run validation on the generation's starting weights. */
     public enum BaseValidation {
         /** Validate if the recipe schedules it and the step is not recorded yet. */
@@ -57,6 +58,7 @@ public record GenerationPlan(
         savesSince = savesSince == 0 ? generation.number() : savesSince;
         validation = validation == null ? BaseValidation.AS_DUE : validation;
         data = data == null ? DataPlace.NONE : data;
+audit = audit == null ? AuditPlan.NONE : audit;
     }
 
     /**

@@ -1,5 +1,8 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.AuditPlan;
+import org.steelworks.core.generation.AuditResult;
+
 import java.util.List;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
@@ -135,6 +138,6 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 ParameterGroup.class,
                 MuonSpec.class,
                 MuonSpec.RateAdjustment.class,
-                SlotProtocol.Exclude.class);
+                SlotProtocol.Exclude.class, AuditPlan.class, AuditPlan.Mode.class, AuditResult.class, StepNotice.Audited.class);
     }
 }

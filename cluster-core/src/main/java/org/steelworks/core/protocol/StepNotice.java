@@ -1,5 +1,7 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.AuditResult;
+
 import java.util.List;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.StableStep;
@@ -122,4 +124,11 @@ public sealed interface StepNotice extends WireMessage {
             members = List.copyOf(members);
         }
     }
+
+/**
+ * The result of an audit. Resent while the member waits for a new generation.
+ *
+ * @param nextStep the step of the next periodic audit
+ */
+record Audited(long generation, long step, AuditResult result, long nextStep) implements StepNotice {}
 }

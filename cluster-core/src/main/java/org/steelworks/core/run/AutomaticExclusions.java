@@ -1,5 +1,9 @@
 package org.steelworks.core.run;
 
+import java.util.List;
+import java.util.Objects;
+import org.steelworks.core.id.WorkerId;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -17,7 +21,11 @@ import org.steelworks.core.spec.ObjectiveSpec;
 final class AutomaticExclusions {
     private static final int WORKERS_PER_EXCLUSION = 10;
 
-    private final boolean allowed;
+    private final boolean enabled;
+private final boolean runsProgram;
+
+/** The workers that this run found faulty, until the cluster has excluded them. */
+private final Map<ActorRef<ToSlot>, WorkerId> found = new HashMap<>();
     /** The requests whose slots are still listed as available. */
     private final Map<ActorRef<ToSlot>, Reason> pending = new HashMap<>();
 
@@ -27,11 +35,10 @@ final class AutomaticExclusions {
 
     /** @param objective null for pretraining */
     AutomaticExclusions(ObjectiveSpec objective, boolean enabled) {
-        // A reward program can make the gradients of any one worker overflow.
-        boolean runsProgram = objective != null
+        this.runsProgram = objective != null
                 && objective.method() instanceof ObjectiveSpec.Grpo grpo
                 && !grpo.command().isEmpty();
-        this.allowed = enabled && !runsProgram;
+        this.enabled = enabled;
     }
 
     void onAvailable(Set<ActorRef<ToSlot>> slots) {
@@ -39,14 +46,17 @@ final class AutomaticExclusions {
         pending.keySet().retainAll(slots);
     }
 
-    /** Receives the slots that any run has excluded. */
-    void onExcluded(Set<ActorRef<ToSlot>> slots) {
+    /** Receives the slots that any run has excluded. Returns the new ones that this run found faulty. */
+List<WorkerId> onExcluded(Set<ActorRef<ToSlot>> slots) {
         excluded = slots;
+return slots.stream().map(found::remove).filter(Objects::nonNull).toList();
     }
 
-    void request(ActorRef<ToSlot> slot, Reason reason, long nowNs) {
+    /** @param audited whether an audit found the fault. Outside audits, a reward program can make any worker overflow */
+void request(ActorRef<ToSlot> slot, WorkerId worker, Reason reason, boolean audited, long nowNs) {
+found.put(slot, worker);
         long limit = Math.max(1, countWithExcluded(available) / WORKERS_PER_EXCLUSION);
-        if (allowed && countWithExcluded(pending.keySet()) < limit) {
+        if (enabled && (audited || !runsProgram) && countWithExcluded(pending.keySet()) < limit) {
             pending.put(slot, reason);
             slot.tell(new SlotProtocol.Exclude(reason));
             sentNs = nowNs;

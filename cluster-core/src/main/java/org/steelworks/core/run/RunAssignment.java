@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.AuditSettings;
+
 import java.util.List;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
@@ -41,10 +43,9 @@ public record RunAssignment(
         return new RunAssignment(setup, plan, workers, fence, otherMachines, requested, excludesFaulty);
     }
 
-    /** Returns a copy that never switches to workers with another fingerprint. */
-    public RunAssignment withFixedFingerprint() {
-        return new RunAssignment(
-                setup, plan, workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty);
+    /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */
+public RunAssignment forReplay() {
+return new RunAssignment(setup, plan.withoutAudits(), workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
@@ -97,7 +98,7 @@ public record RunAssignment(
                 spec.train().nonFinite() == TrainSpec.NonFinite.SKIP,
                 snapshotDue,
                 spec.checkpoint().everyNs(),
-                parts -> Digest128.combine(List.of(parts)));
+                parts -> Digest128.combine(List.of(parts)), AuditSettings.of(spec));
         return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false, false);
     }
 }

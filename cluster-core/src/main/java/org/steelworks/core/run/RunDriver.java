@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.AuditRecord;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -101,7 +103,8 @@ final class RunDriver implements CoordinatorPort {
             stateMachine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
         }
         stateMachine.takeover().data(history.data(), history.hasPendingDataChanges());
-        if (history.validationMissing()) {
+        stateMachine.takeover().audits(history.audits());
+if (history.validationMissing()) {
             stateMachine.takeover().markValidationMissing(history.lastRecordedStep());
         }
         this.stopPending = state.stopRequested();
@@ -151,6 +154,10 @@ final class RunDriver implements CoordinatorPort {
 
     /** Publishes state changes to the data loader, storage and the parent actor. Called after each input. */
     void publishChanges() {
+if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
+pendingPlan = null;
+chapters.rollBack(stateMachine.pendingRollback());
+}
         GenerationPlan plan = stateMachine.plan();
         boolean active = stateMachine.phase() == CoordinatorMachine.Phase.FORMING
                 || stateMachine.phase() == CoordinatorMachine.Phase.RUNNING;
@@ -229,7 +236,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onFaultySlots(Set<ActorRef<ToSlot>> faulty) {
-        exclusions.onExcluded(faulty);
+        exclusions.onExcluded(faulty).forEach(stateMachine::onExcluded);
     }
 
     void onScale(int workers) {
@@ -270,9 +277,7 @@ final class RunDriver implements CoordinatorPort {
                 dataStalls.recordWait(waited.generation(), waited.step(), waited.waitNs());
             }
             stateMachine.onNotice(notice.member(), notice.notice(), nowNs());
-            if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
-                chapters.rollBack(stateMachine.pendingRollback());
-            }
+            
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
                 && servedGeneration > 0) {
@@ -310,7 +315,7 @@ final class RunDriver implements CoordinatorPort {
         boolean inGracePeriod = stateMachine.phase() == CoordinatorMachine.Phase.WAITING
                 && stateMachine.plan() != null
                 && nowNs() - startNs < (stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
-        if (!stopPending || inGracePeriod) {
+        if (!stopPending || inGracePeriod || chapters.isSwitching()) {
             return;
         }
         stopPending = false;
@@ -361,7 +366,9 @@ final class RunDriver implements CoordinatorPort {
 
     void onRecorded(RunStorage.Outcome outcome) {
         if (outcome instanceof RunStorage.ReplayMismatch differs) {
-            failWithoutSaving(Reason.plain(differs.reason()));
+            if (!stateMachine.onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
+failWithoutSaving(Reason.plain(differs.reason()));
+}
             return;
         }
         RunProgress progress = ((RunStorage.Durable) outcome).progress();
@@ -592,6 +599,11 @@ final class RunDriver implements CoordinatorPort {
     }
 
     @Override
+public void storeAudits(AuditRecord record) {
+ports.storeAudits(record);
+}
+
+@Override
     public void findBase() {
         context.pipeToSelf(
                 ports.findBase(chapters.current()),

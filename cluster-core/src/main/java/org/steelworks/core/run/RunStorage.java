@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.AuditRecord;
+
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -42,7 +44,7 @@ public interface RunStorage {
             boolean hasPendingDataChanges,
             Chapter chapter,
             boolean validationMissing,
-            PendingRollback requiredRollback) {}
+            PendingRollback requiredRollback, AuditRecord audits) {}
 
     /**
      * Describes applied data changes for the event log. A field is empty if there was no change of its kind.
@@ -146,6 +148,9 @@ public interface RunStorage {
     CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason);
 
     void event(RunNotice notice);
+
+/** Stores the record before later steps and rollbacks, and keeps the checkpoints that it needs. */
+void storeAudits(AuditRecord record);
 
     /**
      * Reports that a member has written its part of a checkpoint, or has failed to. Parts of another step follow only

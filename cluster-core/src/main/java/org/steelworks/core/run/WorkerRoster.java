@@ -186,7 +186,7 @@ final class WorkerRoster {
         if (slot != null) {
             slots.markRefused(slot, reason, nowNs());
             // The exclusion goes first, so that no other run can claim the released slot.
-            exclusions.request(slot, ReasonCode.NAMED.of(run, reason), nowNs());
+            exclusions.request(slot, member.worker(), ReasonCode.NAMED.of(run, reason), reason.is(ReasonCode.AUDIT_FAULTY), nowNs());
             slot.tell(new SlotProtocol.Release(run, reason.english()));
         }
     }

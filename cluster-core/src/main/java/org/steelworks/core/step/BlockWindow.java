@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.leaf.LeafRange;
+
 import java.util.BitSet;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -11,25 +13,30 @@ final class BlockWindow {
 
     private final MemberContext context;
     private final StepPort port;
+private final MemberAudit audit;
     /** Leaves whose tokens are in memory, by step. */
     private final NavigableMap<Long, BitSet> receivedLeavesByStep = new TreeMap<>();
 
-    BlockWindow(MemberContext context, StepPort port) {
+    BlockWindow(MemberContext context, MemberAudit audit, StepPort port) {
+this.audit = audit;
         this.context = context;
         this.port = port;
     }
 
     void request() {
         long last = Math.min(context.plan().lastStep(), context.current().step + PREFETCH_STEPS);
-        port.requestBlocks(context.generation(), context.current().step, last, context.leafRange());
+        port.requestBlocks(context.generation(), context.current().step, last, context.leafRange(), audit.task());
     }
 
     boolean hasCurrentStep() {
         BitSet present = receivedLeavesByStep.get(context.current().step);
-        return present != null
-                && present.nextClearBit(context.leafRange().from())
-                        >= context.leafRange().to();
-    }
+        return present != null && hasAll(present, context.leafRange())
+&& (audit.task().step() != context.current().step || audit.task().ranges().stream().allMatch(range -> hasAll(present, range)));
+}
+
+private static boolean hasAll(BitSet present, LeafRange range) {
+return present.nextClearBit(range.from()) >= range.to();
+}
 
     /** Returns false for a block outside the window, which is ignored. */
     boolean add(long step, int leaf) {

@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.AuditDigests;
+
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.ValidationLosses;
 
@@ -15,6 +17,7 @@ import org.steelworks.core.generation.ValidationLosses;
  * @param weightsDigests the digest of each primary bucket's weights before this step, or empty if the previous step has
  *     no weights digest
  * @param validation the sender's validation losses for the weights before this step
+ * @param audit null unless the step is audited
  */
 public record Prepared(
         long step,
@@ -24,4 +27,7 @@ public record Prepared(
         int firstLeaf,
         LeafSums leaves,
         Digest128[] weightsDigests,
-        ValidationLosses validation) {}
+        ValidationLosses validation, Audit audit) {
+/** @param autoSteps the automatic interval that the sender's timing requires */
+public record Audit(AuditDigests digests, long autoSteps) {}
+}

@@ -135,7 +135,7 @@ final class Reductions {
     }
 
     /** Builds this member's Prepared message for the current step. */
-    Prepared buildPrepared(Digest128[] weightDigests, ValidationLosses validationLosses) {
+    Prepared buildPrepared(Digest128[] weightDigests, ValidationLosses validationLosses, Prepared.Audit audit) {
         StepState state = context.current();
         int[] primaryBuckets = context.primaryBuckets();
         double[] gradSquaredNorms = new double[primaryBuckets.length];
@@ -152,7 +152,7 @@ final class Reductions {
                 context.leafRange().from(),
                 state.leafResults,
                 weightDigests,
-                validationLosses);
+                validationLosses, audit);
     }
 
     /** Adds the roots and the reduced gradient of a bucket that have not arrived yet. */

@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.AuditDigests;
+
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -65,7 +67,8 @@ public final class StepMachine {
     private final BucketVersions buckets;
     private final StepProgress progress;
     private final CatchUp catchUp;
-    private final BlockWindow blocks;
+    private final MemberAudit audit;
+private final BlockWindow blocks;
     private final Reductions reductions;
     private final ItemAdmission admission;
     private final ItemSender sender;
@@ -89,11 +92,12 @@ public final class StepMachine {
         this.buckets = new BucketVersions(spec.units());
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
         this.catchUp = new CatchUp(context, progress, buckets, resendTimer, port);
-        this.blocks = new BlockWindow(context, port);
+        this.audit = new MemberAudit(context, port);
+this.blocks = new BlockWindow(context, audit, port);
         this.reductions = new Reductions(context, buckets.count(), port);
         this.admission = new ItemAdmission(context, progress, buckets, reductions);
         this.sender = new ItemSender(context, progress, buckets, port);
-        this.reports = new StepReporter(spec, context, progress, unrecorded, digests, validation, port);
+        this.reports = new StepReporter(spec, context, progress, unrecorded, digests, validation, audit, port);
     }
 
     public Phase phase() {
@@ -144,6 +148,7 @@ public final class StepMachine {
         lastStoppedGeneration = Math.max(lastStoppedGeneration, generationNumber);
         if (phase != Phase.IDLE && generation() <= lastStoppedGeneration && phase != Phase.STOPPED) {
             setPhase(Phase.STOPPED);
+audit.report();
         }
         return progress.stopReport();
     }
@@ -184,6 +189,7 @@ public final class StepMachine {
         context.stateFetcher().enterGeneration(newPlan, context.index(), heldBuckets()::get);
         context.startAfter(progress.decidedStep());
         reports.onGenerationStarted();
+audit.enterGeneration();
         blocks.clear();
         setPhase(Phase.CATCHING_UP);
         resendTimer.reset(nowNs);
@@ -399,7 +405,7 @@ public final class StepMachine {
             current.computing = true;
             current.computeStartNs = nowNs;
             current.dataWaitNs = current.waitingForDataSinceNs < 0 ? 0 : nowNs - current.waitingForDataSinceNs;
-            port.compute(generation(), current.step, context.leafRange(), awaitedWeights());
+            port.compute(generation(), current.step, context.leafRange(), awaitedWeights(), audit.task());
         } else if (canCompute && current.waitingForDataSinceNs < 0) {
             current.waitingForDataSinceNs = nowNs;
         }
@@ -412,7 +418,13 @@ public final class StepMachine {
         }
     }
 
-    /** Called when the forward and backward passes of all this member's leaves have finished. */
+    public void onAuditComputed(long generation, long step, AuditDigests auditDigests) {
+if (isComputing(generation, step)) {
+audit.onComputed(auditDigests);
+}
+}
+
+/** Called when the forward and backward passes of all this member's leaves have finished. */
     public void onLeavesDone(long generation, long step, LeafSums leaves, long nowNs) {
         if (!isComputing(generation, step)) {
             return;
@@ -466,7 +478,7 @@ public final class StepMachine {
                 || !reductions.isComplete()) {
             return;
         }
-        Prepared prepared = reductions.buildPrepared(digests.primaryDigests(), validation.losses());
+        Prepared prepared = reductions.buildPrepared(digests.primaryDigests(), validation.losses(), audit.contribution(nowNs - stepStartNs));
         context.current().prepared[context.index()] = prepared;
         // Only held buckets will be updated, so drop other optimizer state left over from older generations.
         buckets.retainState(context::holds);
@@ -486,13 +498,14 @@ public final class StepMachine {
         }
         StepState current = context.current();
         List<Prepared> preparedMessages = Arrays.asList(current.prepared);
-        if (reports.reportReplicaMismatch(preparedMessages)) {
-            return;
-        }
+        
         boolean skipped = context.plan().skipStep() == current.step;
         OutcomeRule.Outcome outcome =
                 outcomeRule.decide(current.step, progress.appliedSteps(), skipped, preparedMessages);
-        if (!outcome.finite() && !skipped) {
+        if (audit.blocksDecision(preparedMessages, outcome.finite()) || reports.reportReplicaMismatch(preparedMessages)) {
+return;
+}
+if (!outcome.finite() && !skipped) {
             reports.reportNonFinite(outcome);
             return;
         }
@@ -506,6 +519,7 @@ public final class StepMachine {
                 ? outcome.decision().withValidationLossBefore(validationLoss)
                 : outcome.decision();
         long durationNs = nowNs - stepStartNs;
+audit.onDecided(durationNs);
         progress.markDecided(current.step, generation(), outcomeDecision);
         reports.reportStable();
         context.stateFetcher().onDecided();
@@ -725,6 +739,7 @@ public final class StepMachine {
             }
         }
         reports.resendStable(nowNs);
+audit.onTick(nowNs);
         tryCompute(nowNs);
         if (!context.isPrepared()) {
             long decided = progress.decidedStep();

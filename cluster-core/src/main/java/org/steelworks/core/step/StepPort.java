@@ -19,8 +19,9 @@ public interface StepPort {
      * and {@link StepMachine#onLeavesDone}.
      *
      * @param awaited the buckets whose weights are still in transit and must not be read before {@link #weightsArrived}
+     * @param audit if it is for this step, {@link StepMachine#onAuditComputed} is called before the leaves are done
      */
-    void compute(long generation, long step, LeafRange leaves, BitSet awaited);
+    void compute(long generation, long step, LeafRange leaves, BitSet awaited, AuditTask audit);
 
     /** Signals that an awaited bucket's weights have arrived. */
     void weightsArrived(int bucket);
@@ -72,8 +73,8 @@ public interface StepPort {
     /** Asks a peer to resend items. */
     void requestItems(int peer, List<Item> missing);
 
-    /** Requests the token blocks of these leaves for steps {@code first} to {@code last}, inclusive. */
-    void requestBlocks(long generation, long first, long last, LeafRange leaves);
+    /** Requests the token blocks of these leaves for steps {@code first} to {@code last}, and of an audit among them. */
+    void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit);
 
     /**
      * Saves this member's primary buckets at {@code step} without blocking training. Calls back

@@ -17,7 +17,8 @@ final class StepReporter {
     private final UnrecordedSteps unrecorded;
     private final WeightDigests digests;
     private final ValidationTracker validation;
-    private final StepPort port;
+    private final MemberAudit audit;
+private final StepPort port;
     /** The minimum compute time per step since the last speed report. */
     private long minComputeNs = Long.MAX_VALUE;
 
@@ -29,15 +30,15 @@ final class StepReporter {
             StepProgress progress,
             UnrecordedSteps unrecorded,
             WeightDigests digests,
-            ValidationTracker validation,
-            StepPort port) {
+            ValidationTracker validation, MemberAudit audit, StepPort port) {
         this.spec = spec;
         this.context = context;
         this.progress = progress;
         this.unrecorded = unrecorded;
         this.digests = digests;
         this.validation = validation;
-        this.port = port;
+        this.audit = audit;
+this.port = port;
     }
 
     void onGenerationStarted() {
@@ -110,7 +111,8 @@ final class StepReporter {
         if (digests.isPending() || validation.hasPendingBatches()) {
             return;
         }
-        reportStable();
+        audit.report();
+reportStable();
         port.report(new StepNotice.Finished(
                 context.generation(),
                 progress.decidedStep(),

@@ -1,5 +1,7 @@
 package org.steelworks.core.kryo;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -125,7 +127,7 @@ class LargeMessageTest {
                 0,
                 null,
                 "",
-                0);
+                0, AuditPlan.NONE);
 
         WorkerProtocol.Enter arrived =
                 (WorkerProtocol.Enter) sendAndReceive(new WorkerProtocol.Enter(RUN, plan, endpoints, null));

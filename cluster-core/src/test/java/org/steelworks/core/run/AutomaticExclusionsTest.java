@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.id.WorkerId;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -67,7 +69,7 @@ class AutomaticExclusionsTest {
 
     private static long requestAll(AutomaticExclusions exclusions, List<TestInbox<ToSlot>> slots) {
         exclusions.onAvailable(refs(slots));
-        slots.forEach(slot -> exclusions.request(slot.getRef(), Reason.plain("NaN"), 0));
+        slots.forEach(slot -> exclusions.request(slot.getRef(), new WorkerId("n", 0), Reason.plain("NaN"), false, 0));
         return slots.stream().filter(TestInbox::hasMessages).count();
     }
 

@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.AuditRecord;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +40,7 @@ final class InMemoryRunStorage implements RunStorage {
         DataPlace dataChangePoint = DataPlace.NONE;
         Chapter chapter = Chapter.first(null);
         PendingRollback pendingRollback;
+volatile AuditRecord audits = AuditRecord.EMPTY;
         boolean dataChangesPending;
         DataChangeSummary dataChangeSummary = new DataChangeSummary("blocks more", "");
         boolean deferWrites;
@@ -79,7 +82,7 @@ final class InMemoryRunStorage implements RunStorage {
                     disk.dataChangesPending,
                     disk.chapter,
                     false,
-                    disk.pendingRollback));
+                    disk.pendingRollback, disk.audits));
         }
     }
 
@@ -180,6 +183,11 @@ final class InMemoryRunStorage implements RunStorage {
     }
 
     @Override
+public void storeAudits(AuditRecord record) {
+disk.audits = record;
+}
+
+@Override
     public void event(RunNotice notice) {
         synchronized (disk) {
             disk.events.add(notice);

@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -58,7 +60,7 @@ class RunEventTest {
                 number - 1,
                 GenerationPlan.BaseValidation.SKIP,
                 "because",
-                0);
+                0, AuditPlan.NONE);
     }
 
     static Stream<RunEvent> events() {

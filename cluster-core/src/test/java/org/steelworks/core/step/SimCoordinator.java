@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.run.machine.AuditRecord;
+
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
@@ -65,7 +67,9 @@ final class SimCoordinator implements CoordinatorPort {
     /** Whether a chapter is being made durable. */
     private boolean startingChapter;
 
-    private String lastEvent = "";
+    private boolean replayDiffers;
+
+private String lastEvent = "";
 
     SimCoordinator(SimWorld world) {
         this.world = world;
@@ -86,7 +90,7 @@ final class SimCoordinator implements CoordinatorPort {
                 world.skipNonFinite,
                 world.reference.spec.snapshotDue(),
                 world.saveEveryNs,
-                SimValues::combineDigests);
+                SimValues::combineDigests, world.devices.settings);
         long published =
                 world.checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         machine = new CoordinatorMachine(settings, this, world.ledger.size(), published);
@@ -103,7 +107,13 @@ final class SimCoordinator implements CoordinatorPort {
         if (!world.ledger.isEmpty() && SimWorld.lacksValidation(world.ledger.get(world.ledger.size() - 1))) {
             machine.takeover().markValidationMissing(world.ledger.size());
         }
-        tick(++incarnation);
+        replayDiffers = false;
+machine.takeover().audits(world.devices.record);
+tick(++incarnation);
+if (world.devices.record.rollback() != null) {
+world.rollBackTo(world.devices.record.rollback().lastGoodStep());
+machine.onChapter(world.chapterStartStep);
+}
     }
 
     private void tick(long expectedIncarnation) {
@@ -112,6 +122,7 @@ final class SimCoordinator implements CoordinatorPort {
                 // After a pause, the tick is delivered before the queued messages.
                 if (world.now() >= pausedUntilNs) {
                     machine.onTick(world.now());
+rollBackIfCorruptionSuspected();
                     while (machine != null && !queuedInputs.isEmpty()) {
                         queuedInputs.poll().run();
                     }
@@ -162,7 +173,11 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
-    /** Signals that a change to the run's data has been stored durably. */
+    void drain(int slot) {
+machine.onLeaving(world.workers.get(slot).member(), Reason.plain("drained"), world.now());
+}
+
+/** Signals that a change to the run's data has been stored durably. */
     void onDataChanged() {
         runWhenUnpaused(() -> machine.onDataChanged(world.now()));
     }
@@ -281,10 +296,13 @@ final class SimCoordinator implements CoordinatorPort {
         long expectedIncarnation = incarnation;
         world.schedule(world.random.nextInt(30) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
-                world.rollBackTo(machine.pendingRollback().lastGoodStep());
+                queuedRecords.clear();
+save = null;
+replayDiffers = false;
+world.rollBackTo(machine.pendingRollback().lastGoodStep());
                 startingChapter = false;
                 machine.onChapter(world.chapterStartStep);
-                world.schedule(2 * MS, () -> world.corrupted = false);
+                world.schedule(2 * MS, () -> world.corrupted = world.devices.fault != SimDeviceFaults.Fault.NONE);
             }
         });
     }
@@ -345,7 +363,7 @@ final class SimCoordinator implements CoordinatorPort {
         PendingSave pendingSave = save;
         if (world.diskFull) {
             failSave("no space left");
-        } else if (world.ledger.size() < pendingSave.step) {
+        } else if (world.ledger.size() < pendingSave.step || replayDiffers) {
             scheduleForSave(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
             failSave("no space left");
@@ -403,7 +421,7 @@ final class SimCoordinator implements CoordinatorPort {
                 Double.valueOf(loss).equals(world.reference.decision(step).validationLoss()),
                 "step " + step + " has another validation");
         world.check(step == world.ledger.size(), "the validation of step " + step + " is added after later steps");
-        world.ledger.set((int) step - 1, world.reference.decision(step));
+        world.ledger.set((int) step - 1, world.ledger.get((int) step - 1).withValidationLoss(loss));
         world.resumedValidations++;
     }
 
@@ -438,7 +456,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     @Override
     public void excludeFaulty(Member member, Reason reason) {
-        world.check(member.worker().slot() == world.nanSlot, "the healthy " + member + " is excluded");
+        world.check(member.worker().slot() == Math.max(world.nanSlot, world.devices.slot), "the healthy " + member + " is excluded");
         world.nanSlotExcluded = true;
         expel(member, reason);
     }
@@ -502,6 +520,11 @@ final class SimCoordinator implements CoordinatorPort {
     }
 
     @Override
+public void storeAudits(AuditRecord record) {
+world.devices.store(record);
+}
+
+@Override
     public void findBase() {
         checkFallbackIsNecessary();
         long expectedIncarnation = incarnation;
@@ -554,7 +577,7 @@ final class SimCoordinator implements CoordinatorPort {
                 .filter(worker -> worker.alive() && !worker.isPaused() && !expelled.contains(worker.member()))
                 .filter(worker ->
                         world.now() - worker.responsiveSinceNs() > durationNs && world.reachableFor(worker, durationNs))
-                .map(SimWorker::machine)
+                .map(SimWorker::machine).filter(member -> member.generation() > world.devices.record.supersededGeneration())
                 .filter(member -> member.decided() <= world.dataChangePoint.step()
                         || member.generation() >= world.dataChangePoint.generation())
                 .toList();
@@ -590,9 +613,28 @@ final class SimCoordinator implements CoordinatorPort {
         return machine == null ? -1 : machine.lastAcceptedStep();
     }
 
-    private void write(List<StableStep> steps) {
+    private boolean differsFromLedger(Decision decision) {
+return world.devices.fault != SimDeviceFaults.Fault.NONE && decision.step() <= world.ledger.size()
+&& !decision.gradientDigest().equals(world.ledger.get((int) decision.step() - 1).gradientDigest());
+}
+
+private void onReplayMismatch() {
+replayDiffers = true;
+world.schedule(1, () -> {
+if (machine != null && replayDiffers && !machine.onReplayMismatch(Reason.plain("differs"), world.now())) {
+world.devices.replayFailed = true;
+world.ended = true;
+}
+});
+}
+
+private void write(List<StableStep> steps) {
         for (StableStep step : steps) {
             Decision decision = step.decision();
+if (replayDiffers || differsFromLedger(decision)) {
+onReplayMismatch();
+return;
+}
             world.check(
                     step.durationNs() == StableStep.UNKNOWN
                             || (step.durationNs() >= 0 && step.durationNs() <= world.now()),

@@ -155,7 +155,7 @@ final class SimValues {
                     0,
                     new LeafSums(losses, new long[leaves]),
                     new Digest128[0],
-                    ValidationLosses.NONE);
+                    ValidationLosses.NONE, null);
             Decision decision = rule.decide(step, applied, step == nonFiniteStep, List.of(prepared))
                     .decision();
             applied = decision.appliedSteps();
@@ -176,7 +176,7 @@ final class SimValues {
         }
     }
 
-    private static Digest128 weightsDigest(long[] weights) {
+    static Digest128 weightsDigest(long[] weights) {
         Digest128[] parts = new Digest128[weights.length];
         for (int b = 0; b < weights.length; b++) {
             parts[b] = digest(weights[b]);

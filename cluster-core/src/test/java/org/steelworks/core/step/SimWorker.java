@@ -380,10 +380,10 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void compute(long generation, long step, LeafRange leaves, BitSet awaiting) {
+    public void compute(long generation, long step, LeafRange leaves, BitSet awaiting, AuditTask audit) {
         long computeId = ++currentComputeId;
         awaitedBuckets = (BitSet) awaiting.clone();
-        blockedCompute = () -> computeNow(generation, step, leaves, computeId);
+        blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId);
         startComputeIfReady();
     }
 
@@ -405,13 +405,13 @@ final class SimWorker implements StepPort {
         startComputeIfReady();
     }
 
-    private void computeNow(long generation, long step, LeafRange leaves, long computeId) {
+    private void computeNow(long generation, long step, LeafRange leaves, AuditTask audit, long computeId) {
         SimValues values = world.referenceFor(generation);
         checkWeights(values, step - 1);
         long[] weights = state.weights();
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
-        long[] corruptionMask = {0};
+        long[] corruptionMask = {world.devices.error(SimDeviceFaults.Fault.GRADIENTS, slot, step)};
         if (world.containsLongLeaf(step, leaves)) {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
@@ -458,7 +458,10 @@ final class SimWorker implements StepPort {
         }
         submitCancellable(Activity.COMPUTING, computeId, 0, () -> {
             inBackwardPass = false;
-            machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), world.now());
+            if (audit.step() == step) {
+machine.onAuditComputed(generation, step, world.devices.audit(values, slot, audit, leaves, weights));
+}
+machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), world.now());
             finishOverlappedSums();
         });
     }
@@ -632,7 +635,8 @@ final class SimWorker implements StepPort {
                 for (int b : unit) {
                     RemoteBucket remote = remoteReduced.get(b);
                     state.update(b, remote == null ? localReducedGradient(b) : remote.memory[b], decision);
-                    intact &= remote == null || remote.intact(b);
+                    state.setWeight(b, state.weight(b) ^ world.devices.error(SimDeviceFaults.Fault.UPDATES, slot, decision.step()));
+intact &= remote == null || remote.intact(b);
                 }
                 if (intact) {
                     IntStream.of(unit).forEach(b -> machine.onUpdated(decision.step(), b));
@@ -959,10 +963,10 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void requestBlocks(long generation, long first, long last, LeafRange leaves) {
-        for (long step = first; step <= last; step++) {
-            for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-                if (!world.chance(0.02)) {
+    public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
+for (long step = first; step <= last; step++) {
+for (int leaf = 0; leaf < world.reference.leaves; leaf++) {
+if ((leaves.contains(leaf) || audit.needs(step, leaf)) && !world.chance(0.02)) {
                     long wantedStep = step;
                     int wantedLeaf = leaf;
                     Member expectedMember = member;

@@ -127,6 +127,7 @@ final class SimWorld {
     final boolean longLeaves;
 
     final SimDurations durations;
+final SimDeviceFaults devices;
     /** Time between timed checkpoints, or 0. */
     final long saveEveryNs;
 
@@ -213,6 +214,7 @@ final class SimWorld {
         this.seed = seed;
         durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
+devices = new SimDeviceFaults(this, seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
         // Force rebalancing with few replicas, more buckets than workers, and workers that join late.
@@ -325,8 +327,9 @@ final class SimWorld {
 
     /** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
-        if (!ended) {
-            countFault("machines replaced");
+        // A faulty device stays alive, so its machine is not replaced.
+if (!ended && !corrupted) {
+countFault("machines replaced");
             hardwareVersion++;
             workers.forEach(SimWorker::kill);
         }
@@ -413,13 +416,14 @@ final class SimWorld {
                 throw new AssertionError(failure + " at " + nowNs / MS + " ms: " + describe());
             }
         }
-        if (endedOnNonFiniteStep) {
+        if (endedOnNonFiniteStep || devices.admitsDoubt()) {
             return;
         }
         check(
                 ledger.size() == reference.steps,
                 "the ledger has " + ledger.size() + " of " + reference.steps + " steps");
         for (Decision recorded : ledger) {
+check(recorded.gradientDigest().equals(reference.decision(recorded.step()).gradientDigest()), "step " + recorded.step() + " stays wrong");
             boolean maySkipValidation = maxStepAtFileLoss > 0 || chapterEnds.contains(recorded.step());
             check(!lacksValidation(recorded) || maySkipValidation, "step " + recorded.step() + " was never validated");
         }
@@ -467,11 +471,13 @@ final class SimWorld {
     /** Rolls back to the newest checkpoint at or before the last trusted step. */
     void rollBackTo(long lastTrustedStep) {
         check(corrupted, "the state is doubted though nothing is wrong with it");
-        check(ledger.size() - lastTrustedStep <= 2L * reference.spec.weightsDigestEvery() + 1, "the doubt comes late");
+        check(devices.fault != SimDeviceFaults.Fault.NONE || ledger.size() - lastTrustedStep <= 2L * reference.spec.weightsDigestEvery() + 1, "the doubt comes late");
         checkpoints.keySet().removeIf(step -> step > lastTrustedStep);
         chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         ledger.subList((int) chapterStartStep, ledger.size()).clear();
         rollbacks++;
+chapterEnds.add(chapterStartStep);
+trace(() -> "rolled back to " + chapterStartStep + " with " + devices.record);
     }
 
     void schedule(long delayNs, Runnable action) {
@@ -582,7 +588,7 @@ final class SimWorld {
             }
             case 8, 9 -> {
                 // A wrong gradient would go unnoticed in a step that is skipped anyway.
-                if (nonFiniteInjections < 2 && nanSlot < 0 && reference.nonFiniteStep == 0) {
+                if (nonFiniteInjections < 2 && !corrupted && nanSlot < 0 && reference.nonFiniteStep == 0) {
                     countFault("not finite once");
                     nonFiniteInjections++;
                     workers.get(targetSlot).injectNanLoss();

@@ -134,13 +134,13 @@ class StepProtocolSimulationTest {
         assertCoverage("schedules with a full disk", schedules, 15);
     }
 
-    private static long[] seeds(int count) {
+    static long[] seeds(int count) {
         return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count))
                 .toArray();
     }
 
     /** Checks that a series reached a situation often enough. A single replayed schedule need not reach it. */
-    private static void assertCoverage(String situation, long count, long moreThan) {
+    static void assertCoverage(String situation, long count, long moreThan) {
         if (!SimWorld.REPLAY) {
             assertThat(count)
                     .as("%s with -Dsteel.seed=%s -Dsteel.schedules=%s", situation, FIRST_SEED, SCHEDULES)

@@ -1,5 +1,8 @@
 package org.steelworks.gpu.optim;
 
+import org.steelworks.core.digest.Digest128;
+import java.util.List;
+
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import org.steelworks.core.spec.TrainSpec;
@@ -46,4 +49,9 @@ public interface Optimizer {
      * @param states returns a bucket's buffers. The gradient is valid only until the next call.
      */
     void update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan);
+
+/** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */
+default List<Digest128> probe(UpdatePlan plan, int count) {
+return List.of();
+}
 }

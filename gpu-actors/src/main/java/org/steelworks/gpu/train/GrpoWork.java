@@ -1,5 +1,7 @@
 package org.steelworks.gpu.train;
 
+import java.util.Optional;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -77,7 +79,12 @@ record GrpoWork(
         return total;
     }
 
-    /** Wraps a cancel flag so that each poll also counts as device progress. */
+    @Override
+public Optional<LeafWork> auditSubstitute() {
+return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge.stopTokens()), referenceWeights, AnswerListener.NONE));
+}
+
+/** Wraps a cancel flag so that each poll also counts as device progress. */
     private BooleanSupplier withProgress(BooleanSupplier cancelled) {
         return () -> {
             DeviceProgress.advance();

@@ -1,5 +1,9 @@
 package org.steelworks.gpu.train;
 
+import org.steelworks.core.step.AuditTask;
+import org.steelworks.core.digest.Digest128;
+import java.util.Optional;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -82,13 +86,46 @@ public final class LeafComputation implements AutoCloseable {
         roots.dropLocal();
         pool.beginStep(range.size());
         weights.markStale();
-        Pass pass = new Pass(step, range, tokens, cancelled, listener);
+        Pass pass = new Pass(work, step, range, tokens, cancelled, listener);
         for (int leaf = range.from(); leaf < range.to(); leaf++) {
             pass.leaf(leaf);
         }
         pool.endStep();
-        return new LeafSums(pass.losses, pass.targets, pass.metricsByLeaf);
-    }
+        return pass.sums();
+}
+
+/**
+ * Like {@link #run}, but first computes the audit's ranges. Their leaves share one buffer and are not summed, so an
+ * audit needs no additional gradient memory.
+ *
+ * @param digests receives the digest of {@code range}, followed by those of the audit's ranges
+ */
+LeafSums runAudited(AuditTask audit, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener, List<Digest128> digests) {
+roots.dropLocal();
+pool.beginStep(range.size());
+weights.markStale();
+DeviceVectors gradient = pool.takeLeaf();
+Optional<LeafWork> substitute = work.auditSubstitute();
+List<LeafRange> ranges = new ArrayList<>(audit.ranges());
+if (substitute.isPresent()) {
+ranges.add(0, range);
+}
+try (GradientDigester digester = new GradientDigester(listener)) {
+for (LeafRange checked : ranges) {
+Pass pass = new Pass(substitute.orElse(work), audit.step(), checked, tokens, cancelled, listener);
+for (int leaf = checked.from(); leaf < checked.to(); leaf++) {
+pass.compute(leaf, gradient, section -> digester.onLeafGradient(gradient, section));
+}
+digests.add(digester.finish(pass.sums()));
+}
+if (substitute.isPresent()) {
+return run(audit.step(), range, tokens, cancelled, listener);
+}
+LeafSums sums = run(audit.step(), range, tokens, cancelled, digester);
+digests.add(0, digester.finish(sums));
+return sums;
+}
+}
 
     /**
      * Computes the loss and gradient norm of one sample. Overwrites the previous step's local roots and reduced
@@ -131,7 +168,7 @@ public final class LeafComputation implements AutoCloseable {
      *
      * @param firstSampleIndex the index of its first sample
      */
-    private MicroBatchLoss microBatch(
+    private MicroBatchLoss microBatch(LeafWork leafWork, 
             long firstSampleIndex,
             int[] samples,
             GradientTarget target,
@@ -141,7 +178,7 @@ public final class LeafComputation implements AutoCloseable {
                 .filter(sampleIndex -> !train.skips(sampleIndex))
                 .toArray();
         if (sampleIndices.length == train.microBatch()) {
-            return work.run(sampleIndices, samples, weights, target, listener, cancelled);
+            return leafWork.run(sampleIndices, samples, weights, target, listener, cancelled);
         }
         if (sampleIndices.length == 0) {
             return skipMicroBatch(target, listener);
@@ -152,7 +189,7 @@ public final class LeafComputation implements AutoCloseable {
             System.arraycopy(
                     samples, (int) (sampleIndices[i] - firstSampleIndex) * length, keptSamples, i * length, length);
         }
-        MicroBatchLoss result = work.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
+        MicroBatchLoss result = leafWork.run(sampleIndices, keptSamples, weights, target, listener, cancelled);
         return result.targetCount() == 0 ? new MicroBatchLoss(0, 0, 0, result.metricSums()) : result;
     }
 
@@ -183,7 +220,8 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     private final class Pass {
-        private final long step;
+        private final LeafWork leafWork;
+private final long step;
         private final LeafRange range;
         private final IntFunction<int[]> tokens;
         private final BooleanSupplier cancelled;
@@ -195,7 +233,8 @@ public final class LeafComputation implements AutoCloseable {
         /** The partial sums waiting for their right sibling, deepest first. */
         private final Deque<DeviceVectors> pendingSums = new ArrayDeque<>();
 
-        Pass(long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
+        Pass(LeafWork leafWork, long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
+this.leafWork = leafWork;
             this.step = step;
             this.range = range;
             this.tokens = tokens;
@@ -206,7 +245,11 @@ public final class LeafComputation implements AutoCloseable {
             this.targets = new long[range.size()];
         }
 
-        void leaf(int leaf) {
+        LeafSums sums() {
+return new LeafSums(losses, targets, metricsByLeaf);
+}
+
+void leaf(int leaf) {
             DeviceVectors gradient = pool.takeLeaf();
             List<DeviceVectors> sums = new ArrayList<>();
             LeafTree.Node root = collectCompletedSums(leaf, sums);
@@ -222,7 +265,8 @@ public final class LeafComputation implements AutoCloseable {
                 pendingSums.push(topSum);
             }
             compute(leaf, gradient, section -> {
-                pool.move(gradient, sums.get(0), section, accumulate);
+                listener.onLeafGradient(gradient, section);
+pool.move(gradient, sums.get(0), section, accumulate);
                 for (int i = 1; i < sums.size(); i++) {
                     sums.get(i).add(sums.get(i - 1), section);
                 }
@@ -283,7 +327,7 @@ public final class LeafComputation implements AutoCloseable {
             for (int i = 0; i < train.accumulate(); i++) {
                 int[] microBatchSamples =
                         Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
-                MicroBatchLoss result = microBatch(
+                MicroBatchLoss result = microBatch(leafWork, 
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()
                                 + (long) i * train.microBatch(),

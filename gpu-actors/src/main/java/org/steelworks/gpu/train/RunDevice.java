@@ -1,5 +1,12 @@
 package org.steelworks.gpu.train;
 
+import java.util.ArrayList;
+import org.steelworks.core.generation.AuditDigests;
+import org.steelworks.core.step.AuditTask;
+import java.util.function.Consumer;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.core.digest.DigestStream;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -318,6 +325,21 @@ public final class RunDevice implements AutoCloseable {
         loadReference();
         return leaves.run(step, range, tokens, cancelled, listener);
     }
+
+/** Like {@link #compute}, for an audited step. */
+public LeafSums computeAudited(AuditTask audit, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener, Consumer<AuditDigests> onDigests) {
+reduced.releaseAll();
+loadReference();
+List<Digest128> ranges = new ArrayList<>();
+LeafSums sums = leaves.runAudited(audit, range, tokens, cancelled, listener, ranges);
+DigestStream usedWeights = new DigestStream();
+for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
+DeviceProgress.advance();
+usedWeights.put(memory.computeWeight(bucket));
+}
+onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, optimizer.probe(updatePlan, audit.probes())));
+return sums;
+}
 
     /**
      * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean

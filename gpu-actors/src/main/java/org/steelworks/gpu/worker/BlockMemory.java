@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.step.AuditTask;
+
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
@@ -18,6 +20,7 @@ final class BlockMemory {
     private long first;
     private long last = -1;
     private LeafRange leaves = new LeafRange(0, 0);
+private AuditTask audit = AuditTask.NONE;
 
     BlockMemory(int leafTokens) {
         this.leafTokens = leafTokens;
@@ -25,6 +28,11 @@ final class BlockMemory {
 
     /** Sets the window of steps and leaves, and drops everything outside it. Agent thread only. */
     void setWindow(long firstStep, long lastStep, LeafRange range) {
+setWindow(firstStep, lastStep, range, AuditTask.NONE);
+}
+
+void setWindow(long firstStep, long lastStep, LeafRange range, AuditTask nextAudit) {
+audit = nextAudit;
         first = firstStep;
         last = lastStep;
         leaves = range;
@@ -33,7 +41,7 @@ final class BlockMemory {
     }
 
     private boolean inWindow(Key key) {
-        return key.step >= first && key.step <= last && leaves.contains(key.leaf);
+        return key.step >= first && key.step <= last && (leaves.contains(key.leaf) || audit.needs(key.step, key.leaf));
     }
 
     boolean has(long step, int leaf) {

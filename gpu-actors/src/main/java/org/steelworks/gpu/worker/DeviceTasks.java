@@ -1,5 +1,9 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.step.AuditTask;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
@@ -129,7 +133,7 @@ final class DeviceTasks {
         });
     }
 
-    void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets) {
+    void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets, AuditTask audit) {
         long computeId = currentComputeId.incrementAndGet();
         WeightGate gate = new WeightGate(bucketsBySection, pendingWeightBuckets);
         weightGate = gate;
@@ -161,12 +165,11 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
-                        LeafSums computed = runDevice.compute(
-                                step,
-                                leaves,
-                                leaf -> tokens(computeId, step, leaf),
-                                () -> currentComputeId.get() != computeId,
-                                listener);
+                        IntFunction<int[]> tokens = leaf -> tokens(computeId, step, leaf);
+BooleanSupplier cancelled = () -> currentComputeId.get() != computeId;
+LeafSums computed = audit.step() == step
+? runDevice.computeAudited(audit, leaves, tokens, cancelled, listener, digests -> agentExecutor.accept(() -> machine.onAuditComputed(generation, step, digests)))
+: runDevice.compute(step, leaves, tokens, cancelled, listener);
                         LeafSums leafSums = nonFinite.get() ? computed.markedNonFinite() : computed;
                         // Report before the remaining gradient sums run, so that they are not included in this member's
                         // compute time.

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.step.AuditTask;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -192,8 +194,8 @@ final class StepEngine implements StepPort {
     }
 
     @Override
-    public void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets) {
-        tasks.compute(generation, step, leaves, pendingWeightBuckets);
+    public void compute(long generation, long step, LeafRange leaves, BitSet pendingWeightBuckets, AuditTask audit) {
+        tasks.compute(generation, step, leaves, pendingWeightBuckets, audit);
     }
 
     @Override
@@ -290,22 +292,29 @@ final class StepEngine implements StepPort {
     }
 
     @Override
-    public void requestBlocks(long generation, long first, long last, LeafRange leaves) {
-        blocks.setWindow(first, last, leaves);
-        for (long step = first; step <= last; step++) {
-            boolean allPresent = true;
-            for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-                if (blocks.has(step, leaf)) {
-                    machine.onBlock(step, leaf, System.nanoTime());
-                } else {
-                    allPresent = false;
-                }
-            }
-            if (!allPresent) {
-                peers.requestBlocks(generation, leaves, step);
-            }
-        }
-    }
+    public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
+blocks.setWindow(first, last, leaves, audit);
+for (long step = first; step <= last; step++) {
+requestMissingBlocks(generation, step, leaves);
+if (step == audit.step()) {
+audit.ranges().forEach(range -> requestMissingBlocks(generation, audit.step(), range));
+}
+}
+}
+
+private void requestMissingBlocks(long generation, long step, LeafRange leaves) {
+boolean allPresent = true;
+for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
+if (blocks.has(step, leaf)) {
+machine.onBlock(step, leaf, System.nanoTime());
+} else {
+allPresent = false;
+}
+}
+if (!allPresent) {
+peers.requestBlocks(generation, leaves, step);
+}
+}
 
     @Override
     public void report(StepNotice notice) {

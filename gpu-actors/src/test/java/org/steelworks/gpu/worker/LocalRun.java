@@ -1,5 +1,8 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.AuditSettings;
+
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
@@ -145,7 +148,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         false,
                         step -> step == last,
                         0,
-                        parts -> Digest128.combine(Arrays.asList(parts))),
+                        parts -> Digest128.combine(Arrays.asList(parts)), new AuditSettings(3, false, true)),
                 this,
                 0,
                 0);
@@ -384,6 +387,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
+public void storeAudits(AuditRecord record) {}
+
+@Override
     public void findBase() {
         coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), coordinatorNs()));
     }

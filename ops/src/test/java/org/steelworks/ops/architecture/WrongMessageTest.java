@@ -1,5 +1,7 @@
 package org.steelworks.ops.architecture;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
@@ -107,7 +109,7 @@ class WrongMessageTest implements Fuzzed {
                 0,
                 null,
                 "",
-                0);
+                0, AuditPlan.NONE);
         SavedBucket bucket = new SavedBucket(
                 1, List.of(88L, 4088L, 8088L), List.of(new Digest128(1, 2), new Digest128(3, 4), new Digest128(5, 6)));
         return List.of(

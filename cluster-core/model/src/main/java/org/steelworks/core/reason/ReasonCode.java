@@ -134,7 +134,21 @@ public enum ReasonCode {
     WEIGHTS_DIFFER("{0} and {1} have different weights of bucket {2} after step {3}: the memory of one of"
             + " them was corrupted after step {4}"),
 
-    // What workers are doing
+    // Audits
+AUDIT_DUE("the workers audit a step"),
+AUDIT_CLEAN("all {0} workers agree on step {1}"),
+AUDIT_REPEATED("the results of step {0} differ between workers, so three workers compute each leaf"),
+AUDIT_FAULTY("{0} repeatedly computed wrong results in the audit of step {1}, where other workers agreed:" 
++ " the steps after {2} may be wrong"),
+AUDIT_DISPUTED("an audit found different results on {0}: the steps after {1} may be wrong, and the last"
++ " checkpoint before them is kept"),
+AUDIT_MISSED("steps {0} to {1} are unverified, because no clean audit covers the work of {2}"),
+AUDIT_WEIGHTS_DIFFER("an audit found that the weights of {0} differ from the others after step {1}"),
+AUDIT_REPLAY_DIFFERS("{0}; no audit covers the steps after {1}, so they are superseded"),
+FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, stop the run and remove the"
++ " worker from the faulty list in audits.json"),
+
+// What workers are doing
     ACTIVITY_IDLE("waiting for other workers"),
     ACTIVITY_WAITING_FOR_DATA("waiting for data"),
     ACTIVITY_SAVING("writing a checkpoint"),

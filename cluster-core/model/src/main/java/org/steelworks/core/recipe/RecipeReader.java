@@ -41,7 +41,7 @@ public final class RecipeReader {
 
     /** A placeholder, since a pipeline has no workers of its own. */
     private static final ClusterSpec PLACEHOLDER_CLUSTER =
-            new ClusterSpec(1, 1, 1, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
+            new ClusterSpec(1, 1, 1, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO);
 
     private final Function<Path, ModelSpec> modelConfigLoader;
     private final Function<ModelSource, String> templateDetector;

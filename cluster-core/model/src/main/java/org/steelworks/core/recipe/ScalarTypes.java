@@ -1,5 +1,7 @@
 package org.steelworks.core.recipe;
 
+import org.steelworks.core.recipe.ValueType.InvalidValueException;
+
 import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
@@ -191,4 +193,35 @@ final class ScalarTypes {
             return anyOf(JSON.objectNode().put("const", "all"), COUNT.schema());
         }
     }
+
+/** A number of steps, {@code auto} or {@code off}. */
+record AuditInterval() implements ValueType {
+private static final IntegerType STEPS = new IntegerType(1, Integer.MAX_VALUE);
+
+@Override
+public Object read(YamlValue value, Path folder) throws InvalidValueException {
+return switch (scalar(value)) {
+case "auto" -> ClusterSpec.AUDIT_AUTO;
+// YAML 1.1 tools rewrite off as false.
+case "off", "false" -> ClusterSpec.AUDIT_OFF;
+default -> STEPS.read(value, folder);
+};
+}
+
+@Override
+public String describeAllowed() {
+return "auto, off or a whole number of at least 1";
+}
+
+@Override
+public String write(Object value) {
+long steps = (long) value;
+return steps == ClusterSpec.AUDIT_AUTO ? "auto" : steps == ClusterSpec.AUDIT_OFF ? "off" : String.valueOf(steps);
+}
+
+@Override
+public ObjectNode schema() {
+return anyOf(JSON.objectNode().set("enum", JSON.arrayNode().add("auto").add("off").add(false)), STEPS.schema());
+}
+}
 }

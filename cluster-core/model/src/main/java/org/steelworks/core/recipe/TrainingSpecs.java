@@ -57,7 +57,7 @@ final class TrainingSpecs {
         ClusterSpec cluster = JobSpecs.cluster(
                 values,
                 values.getLong("cluster.replicas"),
-                values.choice("cluster.other_machines", ClusterSpec.FingerprintMismatchPolicy.class));
+                values.choice("cluster.other_machines", ClusterSpec.FingerprintMismatchPolicy.class)).withAuditEvery(values.getLong("cluster.audit_every"));
         if (cluster.minWorkers() > globalBatch / leafSize) {
             values.addContradiction(
                     "cluster.workers.min",

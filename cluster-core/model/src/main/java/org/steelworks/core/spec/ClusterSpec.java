@@ -8,9 +8,10 @@ package org.steelworks.core.spec;
  * @param replicas holders per bucket, or {@link #ALL} for every member
  * @param threadsPerWorker the fixed thread count of a worker's kernels, which is part of the fingerprint
  * @param otherMachines the policy when no available worker has the run's fingerprint
+ * @param auditEvery the steps between audits, {@link #AUDIT_AUTO} or {@link #AUDIT_OFF}
  */
 public record ClusterSpec(
-        int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, FingerprintMismatchPolicy otherMachines) {
+        int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, FingerprintMismatchPolicy otherMachines, long auditEvery) {
     /** The policy when no available worker has the run's fingerprint. */
     public enum FingerprintMismatchPolicy implements Keyed {
         /** Wait for matching workers. */
@@ -21,6 +22,11 @@ public record ClusterSpec(
 
     /** Every member holds every bucket. */
     public static final int ALL = Integer.MAX_VALUE;
+
+/** The measured cost of an audit determines the steps between audits. */
+public static final long AUDIT_AUTO = 0;
+
+public static final long AUDIT_OFF = -1;
 
     /**
      * The default replica count on GPUs. Each replica costs an optimizer update on the host, and two is the minimum
@@ -43,4 +49,8 @@ public record ClusterSpec(
             throw new IllegalArgumentException("cluster.replicas and cluster.threads_per_worker must be at least 1");
         }
     }
+
+public ClusterSpec withAuditEvery(long steps) {
+return new ClusterSpec(minWorkers, maxWorkers, replicas, threadsPerWorker, otherMachines, steps);
+}
 }

@@ -105,7 +105,7 @@ class RecipeReaderTest {
         assertThat(spec.train().precision()).isEqualTo(TrainSpec.Precision.BF16_MIXED);
         assertThat(spec.train().leaves()).isEqualTo(8);
         assertThat(spec.cluster())
-                .isEqualTo(new ClusterSpec(1, 8, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT));
+                .isEqualTo(new ClusterSpec(1, 8, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO));
     }
 
     @ParameterizedTest

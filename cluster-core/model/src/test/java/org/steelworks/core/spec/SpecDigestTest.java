@@ -57,7 +57,7 @@ public class SpecDigestTest {
     }
 
     private static final ClusterSpec ONE_WORKER =
-            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT);
+            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO);
 
     @Test
     void shouldMatchTheDigestOfTheDocumentedCanonicalJson() {
@@ -120,7 +120,7 @@ public class SpecDigestTest {
                                 "/b",
                                 99,
                                 3407,
-                                new ClusterSpec(2, 8, 1, 4, ClusterSpec.FingerprintMismatchPolicy.CHAPTER),
+                                new ClusterSpec(2, 8, 1, 4, ClusterSpec.FingerprintMismatchPolicy.CHAPTER, ClusterSpec.AUDIT_AUTO),
                                 9),
                         Map.of("/b/shards", "ab12")))
                 .isEqualTo(digest);

@@ -46,7 +46,14 @@ final class CheckpointPartQueue {
         }
     }
 
-    /** Returns whether the in-flight saves can complete in a generation that resumes from step {@code baseStep}. */
+    /** Drops all parts, and accepts none until the next generation. */
+void close() {
+oldestValidGeneration = Long.MAX_VALUE;
+reportsByStep.clear();
+openStep = -1;
+}
+
+/** Returns whether the in-flight saves can complete in a generation that resumes from step {@code baseStep}. */
     boolean canContinueAt(long baseStep) {
         return abandonedSteps.isEmpty() && reportsByStep.higherKey(baseStep) == null;
     }

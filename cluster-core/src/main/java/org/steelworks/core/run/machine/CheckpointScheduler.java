@@ -90,7 +90,12 @@ public final class CheckpointScheduler {
         }
     }
 
-    void onStepsDecided(long count) {
+    /** Stops collecting checkpoints, because the state is suspect. */
+void onRollback() {
+parts.close();
+}
+
+void onStepsDecided(long count) {
         timer.onStepsDecided(count);
     }
 

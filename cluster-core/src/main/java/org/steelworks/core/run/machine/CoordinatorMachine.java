@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import java.util.Optional;
 import java.util.Set;
 import org.steelworks.core.generation.Base;
@@ -65,7 +67,8 @@ public final class CoordinatorMachine {
     private final CheckpointScheduler saves;
     private final Notices notices;
     private final StopIntent stopIntent;
-    private final Membership workers;
+    private final Audits audits;
+private final Membership workers;
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
     private final ProgressWatch progressWatch;
@@ -94,10 +97,11 @@ public final class CoordinatorMachine {
         this.saves = new CheckpointScheduler(settings, port, history);
         this.notices = new Notices(port, generations, history);
         this.stopIntent = new StopIntent(saves);
-        this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices);
+        this.audits = new Audits(settings, port, generations, notices);
+this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits);
         this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         this.planner = new GenerationPlanner(
-                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent);
+                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent, audits);
         this.progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);
         this.takeover = new CoordinatorRecovery(
                 settings,
@@ -108,8 +112,7 @@ public final class CoordinatorMachine {
                 stopIntent,
                 workers,
                 recorder,
-                planner,
-                progressWatch);
+                planner, progressWatch, audits);
     }
 
     public Phase phase() {
@@ -294,11 +297,20 @@ public final class CoordinatorMachine {
         }
     }
 
-    /**
-     * Handles a registered worker that is being drained or is surplus. It is released at once if other workers hold all
-     * state, otherwise after a checkpoint.
-     */
-    public void onLeaving(Member member, Reason reason, long nowNs) {
+    /** Handles a registered worker that is being drained or is surplus. A member is audited before it leaves. */
+public void onLeaving(Member member, Reason reason, long nowNs) {
+if (generations.includes(member) && !workers.isDraining(member) && canAudit()) {
+audits.holdUntilAudited(member, reason);
+} else {
+letLeave(member, reason, nowNs);
+}
+}
+
+/** Releases a worker at once if other workers hold all state, otherwise after a checkpoint. */
+private void letLeave(Member member, Reason reason, long nowNs) {
+if (!workers.contains(member) || phase == Phase.ENDED) {
+return;
+}
         workers.drain(member, reason);
         if (stopIntent.isEnding()) {
             return;
@@ -476,9 +488,14 @@ public final class CoordinatorMachine {
             return;
         }
         Reason reason = generations.commit();
+if (audits.deferredRollback() != null && plan().audit().mode() != AuditPlan.Mode.VOTE) {
+rollBack(audits.deferredRollback(), nowNs);
+return;
+}
         lastStepReports.reset();
         enter(Phase.FORMING, nowNs);
         saves.onGeneration(plan());
+audits.onGeneration();
         notices.emit(Type.GENERATION, plan().base().step(), reason);
         progressWatch.onGeneration(reason, nowNs);
         generations.sendPlan(port);
@@ -492,7 +509,10 @@ public final class CoordinatorMachine {
                 && generations.includes(member)
                 && (phase == Phase.FORMING || phase == Phase.RUNNING || phase == Phase.ENDING);
         progressWatch.onNotice(member, notice, current, nowNs);
-        if (!current) {
+        if (notice instanceof StepNotice.Audited audited) {
+onAudited(audited, current, nowNs);
+}
+if (!current) {
             return;
         }
         if (notice instanceof StepNotice.Ready) {
@@ -601,7 +621,9 @@ public final class CoordinatorMachine {
     }
 
     private void end(long step, boolean completed) {
-        if (!completed && stopIntent.isFailing()) {
+if (audits.deferredRollback() != null) {
+rollBack(audits.deferredRollback(), phaseStartNs);
+} else if (!completed && stopIntent.isFailing()) {
             fail(stopIntent.failure());
         } else if (!completed && stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
             // This checkpoint was only for draining workers. Release them and resume training.
@@ -609,7 +631,10 @@ public final class CoordinatorMachine {
             workers.releaseAllDrained();
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
         } else {
-            close(Type.ENDED, step, completed ? completionReason(step) : stopIntent.reason());
+            if (completed) {
+audits.onCompleted(step);
+}
+close(Type.ENDED, step, completed ? completionReason(step) : stopIntent.reason());
             port.ended(step, completed);
         }
     }
@@ -666,10 +691,64 @@ public final class CoordinatorMachine {
         if (generations.size() <= notice.primary()) {
             return;
         }
-        planner.setReason(workers.onReplicaMismatch(member, notice));
-        generations.dropPending();
-        enter(Phase.WAITING, nowNs);
-    }
+        PendingRollback rollback = workers.onReplicaMismatch(member, notice);
+if (audits.deferRollback(rollback) && canAudit()) {
+changeGeneration(rollback.reason(), nowNs);
+} else {
+rollBack(rollback, nowNs);
+}
+}
+
+private void rollBack(PendingRollback rollback, long nowNs) {
+workers.setPendingRollback(rollback);
+planner.setReason(rollback.reason());
+saves.onRollback();
+generations.dropPending();
+enter(Phase.WAITING, nowNs);
+}
+
+/** Handles a replayed step that differs from the ledger. Returns false if no rollback can repair that. */
+public boolean onReplayMismatch(Reason mismatch, long nowNs) {
+if (pendingRollback() == null && phase != Phase.ENDED) {
+Optional.ofNullable(audits.onReplayMismatch(mismatch)).ifPresent(rollback -> rollBack(rollback, nowNs));
+}
+return pendingRollback() != null;
+}
+
+/** Called when the cluster has excluded a faulty worker. The run accepts it again once an operator lifts that. */
+public void onExcluded(WorkerId worker) {
+audits.admit(worker);
+}
+
+private void onAudited(StepNotice.Audited audited, boolean current, long nowNs) {
+if (!generations.isNewest(audited.generation()) || generations.isForeign(audited.generation()) || pendingRollback() != null || phase == Phase.ENDED) {
+return;
+}
+if (audited.result().isClean() && !plan().audit().mode().pausesTraining()) {
+audits.onPeriodicClean(audited);
+} else if (current) {
+Audits.Action action = audits.onPaused(audited);
+if (action instanceof Audits.Regroup regroup) {
+changeGeneration(regroup.reason(), nowNs);
+regroup.leaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
+} else {
+rollBack(((Audits.RollBack) action).rollback(), nowNs);
+}
+}
+}
+
+private boolean canAudit() {
+return phase != Phase.WAITING && phase != Phase.ENDED && !stopIntent.isEnding() && !history.isWaitingForDisk() && audits.isPossible(progressWatch.lastDecidedStep());
+}
+
+/** Starts an audit that is due at once, or releases what waits for one that has become impossible. */
+private void tickAudits(long nowNs) {
+if (!canAudit()) {
+audits.takeLeaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
+} else if (phase == Phase.RUNNING && audits.needsGeneration(progressWatch.lastDecidedStep())) {
+changeGeneration(ReasonCode.AUDIT_DUE.of(), nowNs);
+}
+}
 
     /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
     public PendingRollback pendingRollback() {
@@ -700,7 +779,8 @@ public final class CoordinatorMachine {
                 && stopIntent.shouldAbandonFinalSave(workers.isAnyWorking(), nowNs)) {
             fail(stopIntent.failure().and(saves.failureReason()));
         }
-        switch (phase) {
+        tickAudits(nowNs);
+switch (phase) {
             case WAITING -> tryLeaveWaiting(nowNs);
             case STOPPING -> tickStopping(nowNs);
             case FORMING -> tickForming(nowNs);

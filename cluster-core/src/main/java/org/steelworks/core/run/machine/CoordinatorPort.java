@@ -43,7 +43,10 @@ public interface CoordinatorPort {
     /** Releases a worker whose device computes wrong results, and keeps it out of the run. */
     void excludeFaulty(Member member, Reason reason);
 
-    /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
+    /** Stores the record before any step that is recorded later, and before a later rollback. There is no reply. */
+void storeAudits(AuditRecord record);
+
+/** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
     void journal(GenerationPlan sendPlan);
 
     /**

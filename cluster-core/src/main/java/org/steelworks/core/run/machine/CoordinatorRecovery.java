@@ -24,6 +24,7 @@ public final class CoordinatorRecovery {
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
     private final ProgressWatch watch;
+private final Audits audits;
     private boolean recovering;
 
     CoordinatorRecovery(
@@ -36,7 +37,7 @@ public final class CoordinatorRecovery {
             Membership workers,
             StepRecorder recorder,
             GenerationPlanner planner,
-            ProgressWatch watch) {
+            ProgressWatch watch, Audits audits) {
         this.settings = settings;
         this.generations = generations;
         this.history = history;
@@ -47,6 +48,7 @@ public final class CoordinatorRecovery {
         this.recorder = recorder;
         this.planner = planner;
         this.watch = watch;
+this.audits = audits;
     }
 
     /**
@@ -88,11 +90,17 @@ public final class CoordinatorRecovery {
         recorder.markValidationMissing(step);
     }
 
-    /** Forgets everything after {@code step}, where a new chapter begins. */
+    /** Restores what audits have established. Must be called after {@link #recover}, and before any worker registers. */
+public void audits(AuditRecord record) {
+audits.recover(record, history.highestAccepted());
+}
+
+/** Forgets everything after {@code step}, where a new chapter begins. */
     void beginChapter(long step) {
         history.truncateAfter(step);
         workers.missing().clear();
-        generations.closeChapter();
+        generations.closeChapterAt(generations.number());
+audits.onChapter(step);
         recorder.markValidationMissing(-1);
         planner.beginChapter();
         watch.resetCrashCount();

@@ -47,6 +47,7 @@ final class GenerationPlanner {
     private final Membership workers;
     private final PendingData pendingData;
     private final StopIntent stopIntent;
+private final Audits audits;
     private final NonFiniteAttempts nonFinite = new NonFiniteAttempts();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
@@ -69,7 +70,7 @@ final class GenerationPlanner {
             StepRecorder recorder,
             Membership workers,
             PendingData pendingData,
-            StopIntent stopIntent) {
+            StopIntent stopIntent, Audits audits) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -79,6 +80,7 @@ final class GenerationPlanner {
         this.workers = workers;
         this.pendingData = pendingData;
         this.stopIntent = stopIntent;
+this.audits = audits;
     }
 
     Reason reason() {
@@ -221,7 +223,7 @@ final class GenerationPlanner {
                 savePlan.oldestValidGeneration(),
                 validation,
                 planReason.english(),
-                inspectStep);
+                inspectStep, audits.plan(selectedMembers, base.step(), lastStep));
         generations.propose(pending, planReason);
         if (appliesDataChange) {
             port.persistDataChangePoint(pendingData.position());

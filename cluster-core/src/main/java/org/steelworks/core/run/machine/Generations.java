@@ -68,8 +68,8 @@ final class Generations {
         journalled = number;
     }
 
-    void closeChapter() {
-        previousChapterLastGeneration = number;
+    void closeChapterAt(long generation) {
+previousChapterLastGeneration = generation;
     }
 
     long nextNumber() {

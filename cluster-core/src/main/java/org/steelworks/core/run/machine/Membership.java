@@ -28,6 +28,7 @@ final class Membership {
     private final StopRound stopRound;
     private final Liveness liveness;
     private final Notices notices;
+private final Audits audits;
     private final Set<Member> registered = new TreeSet<>();
     /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
     private final Set<Member> reattachedMembers = new HashSet<>();
@@ -49,7 +50,7 @@ final class Membership {
             RunHistory history,
             StopRound stopRound,
             Liveness liveness,
-            Notices notices) {
+            Notices notices, Audits audits) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -57,6 +58,7 @@ final class Membership {
         this.stopRound = stopRound;
         this.liveness = liveness;
         this.notices = notices;
+this.audits = audits;
     }
 
     boolean contains(Member member) {
@@ -88,7 +90,7 @@ final class Membership {
     /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
     boolean hasEnoughWorkers() {
         return registered.size()
-                >= (generations.plan() == null ? Math.min(settings.minWorkers(), settings.leaves()) : 1);
+                >= (generations.plan() == null ? Math.max(1, Math.min(settings.minWorkers(), settings.leaves()) - audits.faultyCount()) : 1);
     }
 
     boolean isAnyWorking() {
@@ -104,8 +106,13 @@ final class Membership {
                 .toList();
     }
 
-    /** Registers a worker. Returns false if it was already registered. */
+    /** Registers a worker. Returns false if it was already registered, or is refused as faulty. */
     boolean register(Member member) {
+if (audits.isFaulty(member.worker()) && !registered.contains(member)) {
+missing.resolve(member);
+excludeFaulty(member, ReasonCode.FOUND_FAULTY.of(member.worker()));
+return false;
+}
         if (missing.resolve(member)) {
             awaitsHolders = false;
         }
@@ -149,14 +156,15 @@ final class Membership {
 
     /** Removes a worker whose device computes wrong results. The run does not wait for the state that it holds. */
     void removeFaulty(WorkerId worker, Reason reason) {
-        for (Member member : all()) {
-            if (member.worker().equals(worker)) {
-                remove(member);
-                notices.emitForMember(Type.FAULTY, member, reason);
-                port.excludeFaulty(member, reason);
-            }
-        }
-    }
+audits.refuse(worker);
+all().stream().filter(member -> member.worker().equals(worker)).forEach(member -> excludeFaulty(member, reason));
+}
+
+private void excludeFaulty(Member member, Reason reason) {
+remove(member);
+notices.emitForMember(Type.FAULTY, member, reason);
+port.excludeFaulty(member, reason);
+}
 
     private void remove(Member member) {
         registered.remove(member);
@@ -224,7 +232,11 @@ final class Membership {
         draining.put(member, reason);
     }
 
-    void releaseDrained(Member member) {
+    boolean isDraining(Member member) {
+return draining.containsKey(member);
+}
+
+void releaseDrained(Member member) {
         port.release(member, draining.remove(member).english());
     }
 
@@ -308,21 +320,24 @@ final class Membership {
 
     // ---- suspect state
 
-    /** Returns the pending rollback, or null if no replicas have diverged in this chapter. */
+    /** Returns the pending rollback, or null if no state is suspect. */
     PendingRollback pendingRollback() {
         return pendingRollback;
     }
 
-    /** Schedules a rollback because a member's replica differs from the primary's, and returns the reason. */
-    Reason onReplicaMismatch(Member member, StepNotice.Differs notice) {
+    void setPendingRollback(PendingRollback rollback) {
+pendingRollback = rollback;
+}
+
+/** Reports that a member's replica differs from the primary's, and returns the rollback that repairs it. */
+PendingRollback onReplicaMismatch(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
         long lastMatchingStep = Math.max(0, notice.step() - settings.weightsDigestEvery());
         Reason reason = ReasonCode.WEIGHTS_DIFFER.of(
                 member.worker(), primary.worker(), notice.bucket(), notice.step(), lastMatchingStep);
         notices.emitForMember(Type.DIFFERS, member, reason);
         // The state may have been corrupted between that comparison and the save of the same step.
-        pendingRollback = new PendingRollback(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
-        return reason;
+        return new PendingRollback(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
     }
 
     /**
@@ -331,13 +346,16 @@ final class Membership {
      */
     void discardState() {
         for (Member member : List.copyOf(registered)) {
-            if (pendingRollback.suspects().contains(member)) {
+            if (audits.isFaulty(member.worker())) {
+excludeFaulty(member, pendingRollback.reason());
+} else if (pendingRollback.suspects().contains(member)) {
                 expel(member, pendingRollback.reason());
             } else {
                 remove(member);
                 port.release(member, pendingRollback.reason().english());
             }
-        }
-        pendingRollback = null;
+}
+draining.clear();
+pendingRollback = null;
     }
 }

@@ -83,6 +83,9 @@ class CoordinatorMachineTest {
         }
 
         @Override
+public void storeAudits(AuditRecord record) {}
+
+@Override
         public void findBase() {
             calls.add("find base");
         }
@@ -147,7 +150,7 @@ class CoordinatorMachineTest {
                 false,
                 step -> false,
                 3600 * SECOND,
-                parts -> new Digest128(1, 1));
+                parts -> new Digest128(1, 1), AuditSettings.OFF);
     }
 
     private Member member(int slot, long incarnation) {

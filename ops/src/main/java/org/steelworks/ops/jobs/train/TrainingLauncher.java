@@ -634,7 +634,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         runFiles.enableReplayOnly(stage.chapter());
         return coordinator(
                 assignment(spec.withTraining(stage.train(), stage.objective()), folder, 0)
-                        .withFixedFingerprint(),
+                        .forReplay(),
                 runFiles,
                 parent);
     }

@@ -1,5 +1,8 @@
 package org.steelworks.ops.run.files;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +62,15 @@ final class CheckpointSaves {
         step = step == abandonedStep ? -1 : step;
     }
 
-    void part(WorkerProtocol.PartReport part, boolean timeTriggered) {
+    /** Ends all saves, so that no suspect checkpoint appears after a rollback has set the others aside. */
+CompletionStage<Void> settle() {
+CompletableFuture<Void> done = new CompletableFuture<>();
+keeper.tell(new CheckpointKeeper.Settle(done));
+step = -1;
+return done;
+}
+
+void part(WorkerProtocol.PartReport part, boolean timeTriggered) {
         if (part instanceof WorkerProtocol.Saved saved) {
             saved(saved, timeTriggered);
         } else {

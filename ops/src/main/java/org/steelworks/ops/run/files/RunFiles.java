@@ -1,5 +1,9 @@
 package org.steelworks.ops.run.files;
 
+import org.steelworks.core.run.machine.AuditRecord;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Clock;
@@ -99,6 +103,7 @@ public final class RunFiles implements RunStorage {
     private final VerificationCache checkpointCheckCache = new VerificationCache();
     private final ReplicationBarrier gate;
     private final ShardIntegrityTracker shardIntegrity;
+private final AuditFile audits;
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
@@ -156,7 +161,9 @@ public final class RunFiles implements RunStorage {
                 step -> folder.retention().isPermanent(step)
                         || chapterStarts.contains(step)
                         || shardIntegrity.protects(step));
-        this.catalog = publisher.catalog();
+        this.audits = new AuditFile(folder.dir(), shardSetup.steps());
+publisher.keepForRollback(audits::rollbackSteps);
+this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.executor = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
     }
@@ -192,6 +199,7 @@ public final class RunFiles implements RunStorage {
             chapterStarts = files.chapterStarts();
             publisher.chapter(files.chapter());
             folder.data().begin();
+AuditRecord audited = audits.open(lock);
             shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.ensureCopied(folder);
@@ -202,7 +210,7 @@ public final class RunFiles implements RunStorage {
             if (replayedChapter != null) {
                 long saved = newest == null ? 0 : newest.step();
                 files.rewindTo(saved);
-                return new History(saved, saved, DataPlace.NONE, false, replayedChapter, false, null);
+                return new History(saved, saved, DataPlace.NONE, false, replayedChapter, false, null, AuditRecord.EMPTY);
             }
             return new History(
                     files.lastRecordedStep(),
@@ -211,9 +219,15 @@ public final class RunFiles implements RunStorage {
                     folder.data().record().hasPending(),
                     chapter(newest),
                     files.validationMissing(),
-                    shardIntegrity.pendingRollback());
-        });
-    }
+                    requiredRollback(audited), audited);
+});
+}
+
+/** Returns the unfinished rollback that goes furthest back, or null. */
+private PendingRollback requiredRollback(AuditRecord audited) {
+return Stream.concat(Stream.ofNullable(shardIntegrity.pendingRollback()), Stream.ofNullable(audited.rollback()).map(AuditRecord.Rollback::toPending))
+.min(Comparator.comparingLong(PendingRollback::lastGoodStep)).orElse(null);
+}
 
     /** Returns the current chapter, with the newest checkpoint's fingerprint if the ledger records none. */
     private Chapter chapter(CheckpointMetadata newest) {
@@ -291,7 +305,7 @@ public final class RunFiles implements RunStorage {
                         String.join("; ", published.notes()));
                 run(() -> shardIntegrity.onCheckpointStored(published.step()));
                 host.onCheckpointStored(published.step());
-                run(() -> gate.whenReplicated(true, () -> host.published(published.step())));
+                run(() -> gate.whenReplicated(true, () -> announce(published)));
             } else if (answer instanceof CheckpointKeeper.Failed failed) {
                 host.publishFailed(failed.step(), failed.reason());
             }
@@ -299,7 +313,14 @@ public final class RunFiles implements RunStorage {
         });
     }
 
-    // ---- steps and events
+    /** A rollback may have set the checkpoint aside while it was being replicated. */
+private void announce(CheckpointKeeper.Published published) {
+if (published.step() <= files.lastLedgerStep()) {
+host.published(published.step());
+}
+}
+
+// ---- steps and events
 
     @Override
     public void onNewGeneration(GenerationPlan plan, Fingerprint fingerprint, double peak) {
@@ -411,7 +432,14 @@ public final class RunFiles implements RunStorage {
         }
     }
 
-    private void add(RunNotice notice) {
+    @Override
+public void storeAudits(AuditRecord record) {
+if (replayedChapter == null) {
+run(() -> audits.store(record));
+}
+}
+
+private void add(RunNotice notice) {
         runFailed |= notice.type() == RunNotice.Type.FAILED;
         eventListener.accept(new RunObservation.EventLogged(folder.run(), clock.instant(), notice));
         if (files == null) {
@@ -443,6 +471,7 @@ public final class RunFiles implements RunStorage {
     private void flushNow() throws IOException {
         files.flush();
         shardIntegrity.reached(files.lastDurableStep());
+audits.onDurable(files.lastDurableStep());
         reportWriteError();
         Outcome last = null;
         for (Iterator<Waiter> iterator = waiters.iterator(); iterator.hasNext(); ) {
@@ -504,8 +533,13 @@ public final class RunFiles implements RunStorage {
 
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason) {
-        return submitReplicated(() -> {
-            endChapter();
+return saves.settle().thenCompose(settled -> supersedeAfter(current, trustedStep, reason));
+}
+
+private CompletionStage<Chapter> supersedeAfter(Chapter current, long trustedStep, String reason) {
+return submitReplicated(() -> {
+endChapter();
+audits.write();
             if (replayedChapter != null) {
                 catalog.quarantineAfter(Math.max(trustedStep, replayedChapter.step()));
                 throw new IOException("the replay starts again from a checkpoint: " + reason);

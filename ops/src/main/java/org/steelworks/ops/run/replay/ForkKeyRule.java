@@ -36,7 +36,7 @@ public final class ForkKeyRule {
             "grpo.mean");
 
     private static final List<String> OPERATIONAL_SECTIONS =
-            List.of("checkpoint", "track", "cluster.workers", "cluster.replicas", "cluster.other_machines");
+            List.of("checkpoint", "track", "cluster.workers", "cluster.replicas", "cluster.other_machines", "cluster.audit_every");
 
     private ForkKeyRule() {}
 

@@ -1,5 +1,7 @@
 package org.steelworks.ops.transfer.mirror;
 
+import org.steelworks.ops.run.files.AuditFile;
+
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,14 +31,14 @@ final class MirrorNames {
 
     /** The files that advance with the run's steps, with the ledger last. */
     static final List<String> RECORDS = Stream.concat(
-                    Stream.of(RunDataFile.FILE, ShardIntegrityTracker.FILE), LOGS.stream())
+                    Stream.of(RunDataFile.FILE, ShardIntegrityTracker.FILE, AuditFile.FILE), LOGS.stream())
             .toList();
 
     /** Files that may be replaced at any time. Forks of earlier releases have {@code model.json}. */
     static final List<String> MUTABLE_FILES = List.of(
             RunFolder.RECIPE,
             RunDataFile.FILE,
-            ShardIntegrityTracker.FILE,
+            ShardIntegrityTracker.FILE, AuditFile.FILE,
             RunInputCopies.CONFIG,
             InitialModelOrigin.FILE,
             "model.json",

@@ -1,5 +1,7 @@
 package org.steelworks.ops.transfer.mirror;
 
+import org.steelworks.ops.run.files.AuditFile;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -207,6 +209,7 @@ public final class MirrorRestore implements AutoCloseable {
         long newest = 0;
         Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(staged), "");
         NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardIntegrityTracker.rollbackSteps(staged));
+rollbackTargets.addAll(AuditFile.read(staged).rollbackSteps(false));
         rollbackTargets.add(Long.MAX_VALUE);
         for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
             StoredCheckpoint checkpoint = index.checkpoints().get(i);

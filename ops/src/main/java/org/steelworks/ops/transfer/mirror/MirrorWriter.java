@@ -1,5 +1,7 @@
 package org.steelworks.ops.transfer.mirror;
 
+import org.steelworks.ops.run.files.AuditFile;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -242,7 +244,7 @@ public final class MirrorWriter implements AutoCloseable {
             verified = Math.max(verified, step);
         }
 
-        List<Long> pinned = Stream.concat(chapters.stream(), ShardIntegrityTracker.rollbackSteps(mirror.dir()).stream())
+        List<Long> pinned = Stream.of(chapters, ShardIntegrityTracker.rollbackSteps(mirror.dir()), AuditFile.read(mirror.dir()).rollbackSteps(false)).flatMap(List::stream)
                 .toList();
         MirrorIndex next = index.next(
                 self,

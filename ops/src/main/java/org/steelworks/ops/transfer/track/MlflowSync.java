@@ -1,5 +1,10 @@
 package org.steelworks.ops.transfer.track;
 
+import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.core.run.machine.AuditRecord;
+import java.util.stream.Collectors;
+import java.util.List;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -77,7 +82,11 @@ public final class MlflowSync {
         Map<String, String> tags = new TreeMap<>();
         tags.put("steelworks.dir", run.dir().toString());
         tags.put("steelworks.reason", shortened(run.state().reason()));
-        run.settings().forEach((key, text) -> {
+        AuditRecord audits = AuditFile.read(run.dir());
+tags.put("steelworks.superseded_steps", describeSteps(audits.superseded()));
+tags.put("steelworks.disputed_steps", describeSteps(audits.disputed()));
+tags.put("steelworks.unverified_steps", describeSteps(audits.unverified()));
+run.settings().forEach((key, text) -> {
             String value = shortened(text);
             String tag = "current." + key;
             if (!remote.params().containsKey(key)) {
@@ -91,7 +100,11 @@ public final class MlflowSync {
         client.setTags(runId, tags);
     }
 
-    private void linkParent(TrackedRun run, MlflowRun remote) throws IOException {
+    private static String describeSteps(List<AuditRecord.Span> spans) {
+return shortened(spans.stream().map(span -> span.from() + "-" + span.to() + " (" + span.worker() + ")").collect(Collectors.joining(", ")));
+}
+
+private void linkParent(TrackedRun run, MlflowRun remote) throws IOException {
         String folder = run.settings().get("fork.run");
         if (folder == null || remote.tags().containsKey(PARENT_TAG)) {
             return;

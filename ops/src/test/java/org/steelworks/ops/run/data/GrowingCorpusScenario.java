@@ -1,5 +1,7 @@
 package org.steelworks.ops.run.data;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -283,7 +285,7 @@ final class GrowingCorpusScenario implements AutoCloseable {
                         0,
                         null,
                         "test",
-                        0),
+                        0, AuditPlan.NONE),
                 FINGERPRINT,
                 1e9);
     }

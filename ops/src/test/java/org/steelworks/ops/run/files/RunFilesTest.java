@@ -1,5 +1,8 @@
 package org.steelworks.ops.run.files;
 
+import org.steelworks.core.generation.AuditPlan;
+import org.steelworks.core.run.machine.AuditRecord;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -219,7 +222,7 @@ class RunFilesTest {
                 0,
                 null,
                 "test",
-                0);
+                0, AuditPlan.NONE);
     }
 
     private static Decision decision(long step) {
@@ -312,7 +315,7 @@ class RunFilesTest {
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunStorage.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
+                .isEqualTo(new RunStorage.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
         startGeneration(reopened, plan(2, Base.initial()));
         assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunStorage.Durable.class);
         get(reopened.close());
@@ -489,7 +492,7 @@ class RunFilesTest {
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
                 .isEqualTo(
-                        new RunStorage.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null));
+                        new RunStorage.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null, AuditRecord.EMPTY));
     }
 
     @Test
@@ -513,7 +516,7 @@ class RunFilesTest {
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, secondChapter, false, null));
+                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
         startGeneration(reopened, plan(3, Base.checkpoint(2, 2, baseCheckpoint)));
         assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4)))))
                 .isInstanceOf(RunStorage.Durable.class);
@@ -658,7 +661,7 @@ class RunFilesTest {
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, secondChapter, false, null));
+                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
     }
 
     @Test
@@ -783,7 +786,7 @@ class RunFilesTest {
         Files.write(bucket, bytes);
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunStorage.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null));
+                .isEqualTo(new RunStorage.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
     }
 
     @Test

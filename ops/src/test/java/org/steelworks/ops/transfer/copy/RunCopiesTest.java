@@ -1,5 +1,7 @@
 package org.steelworks.ops.transfer.copy;
 
+import org.steelworks.core.generation.AuditPlan;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -161,7 +163,7 @@ class RunCopiesTest {
                 0,
                 null,
                 "",
-                0);
+                0, AuditPlan.NONE);
     }
 
     private void publish(int seed) throws IOException {
