@@ -1,5 +1,8 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.LeafEffort;
+import org.steelworks.core.generation.WorkerMemory;
+
 import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.AuditResult;
 
@@ -138,6 +141,6 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 ParameterGroup.class,
                 MuonSpec.class,
                 MuonSpec.RateAdjustment.class,
-                SlotProtocol.Exclude.class, AuditPlan.class, AuditPlan.Mode.class, AuditResult.class, StepNotice.Audited.class);
+                SlotProtocol.Exclude.class, AuditPlan.class, AuditPlan.Mode.class, AuditResult.class, StepNotice.Audited.class, LeafEffort.class, WorkerMemory.class);
     }
 }

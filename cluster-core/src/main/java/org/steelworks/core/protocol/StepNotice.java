@@ -1,5 +1,7 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import org.steelworks.core.generation.AuditResult;
 
 import java.util.List;
@@ -85,9 +87,11 @@ public sealed interface StepNotice extends WireMessage {
      * Reports the member's speed every few steps, for straggler detection.
      *
      * @param step the last step measured
-     * @param leavesNs the minimum time spent computing one step's leaves since the previous report
-     */
-    record Computed(long generation, long step, long leavesNs) implements StepNotice {}
+     * @param steps the number of steps that the other values are summed over
+ * @param stepNs their whole duration
+ * @param waitNs the part of it that was spent waiting for data or for a reward program
+ */
+record Computed(long generation, long step, int steps, long stepNs, long waitNs, LeafEffort effort) implements StepNotice {}
 
     /**
      * Reports how long a step was delayed by waiting for data. It is sent only once, because only metrics depend on it.

@@ -1,5 +1,7 @@
 package org.steelworks.core.protocol;
 
+import org.steelworks.core.generation.WorkerMemory;
+
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
@@ -81,7 +83,7 @@ public final class WorkerProtocol {
      * @param peakFlops the device's peak FLOP/s, or NaN if unknown
      */
     public record Offered(
-            RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops)
+            RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops, WorkerMemory memory)
             implements FromMember {}
 
     /**

@@ -41,7 +41,9 @@ final class RunDriver implements CoordinatorPort {
     /** The delay before a lack of workers is reported, since forming a generation briefly passes through that state. */
     private static final long WAITING_REPORT_DELAY_NS = 2_000_000_000L;
 
-    /** An event to journal, and the action to run once it is durable. */
+    private static final long TIMES_INTERVAL_NS = 2_000_000_000L;
+
+/** An event to journal, and the action to run once it is durable. */
     record JournalWrite(RunEvent event, Runnable onDurable) {}
 
     private final RunAssignment assignment;
@@ -64,6 +66,7 @@ final class RunDriver implements CoordinatorPort {
     private int pendingDataChanges;
     private long durableStep;
     private long servedGeneration;
+private long timesShownNs = nowNs();
     private boolean stopRequested;
     private boolean stopPending;
     private boolean suspending;
@@ -335,6 +338,10 @@ chapters.rollBack(stateMachine.pendingRollback());
         }
         roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         stateMachine.onTick(nowNs());
+if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS && !stateMachine.balance().times().isEmpty()) {
+timesShownNs = nowNs();
+ports.showTimes(stateMachine.balance().times());
+}
     }
 
     private boolean maySwitchChapter() {

@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.WorkerTime;
+
 import org.steelworks.core.run.machine.AuditRecord;
 
 import java.util.List;
@@ -148,6 +150,9 @@ public interface RunStorage {
     CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason);
 
     void event(RunNotice notice);
+
+/** Passes the members' times to the run's observers. They are not stored. */
+void showTimes(List<WorkerTime> times);
 
 /** Stores the record before later steps and rollbacks, and keeps the checkpoints that it needs. */
 void storeAudits(AuditRecord record);

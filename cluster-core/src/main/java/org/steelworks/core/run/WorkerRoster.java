@@ -85,12 +85,19 @@ final class WorkerRoster {
         }
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
-        // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
+        Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
+int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
+machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
+if (straggler.isPresent() && slots.memberCount() > maxWorkers) {
+machine.onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
+return;
+}
+// A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
         boolean searchingForHolders = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
-        for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : maxWorkers, now)) {
+        for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
         }
-        for (ActorRef<ToSlot> slot : slots.surplus(maxWorkers, holders, now)) {
+        for (ActorRef<ToSlot> slot : slots.surplus(slotLimit, holders, now)) {
             Member member = slots.memberOf(slot);
             if (member != null && machine.isRegistered(member)) {
                 // Drain the member first, because it may hold the last copy of a bucket.
@@ -105,7 +112,8 @@ final class WorkerRoster {
     }
 
     void release(ActorRef<ToSlot> slot, String reason) {
-        slots.backOff(slot, nowNs());
+Member member = slots.memberOf(slot);
+slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker()), nowNs());
         slot.tell(new SlotProtocol.Release(run, reason));
     }
 
@@ -161,7 +169,8 @@ final class WorkerRoster {
             return;
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
-        machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
+        machine.balance().onOffered(offered.member().worker(), offered.memory());
+machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
     }
 
     void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {

@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import org.steelworks.core.generation.AuditDigests;
 
 import java.util.Arrays;
@@ -403,7 +405,7 @@ audit.enterGeneration();
                 && current.step <= context.plan().lastStep();
         if (canCompute && blocks.hasCurrentStep()) {
             current.computing = true;
-            current.computeStartNs = nowNs;
+            
             current.dataWaitNs = current.waitingForDataSinceNs < 0 ? 0 : nowNs - current.waitingForDataSinceNs;
             port.compute(generation(), current.step, context.leafRange(), awaitedWeights(), audit.task());
         } else if (canCompute && current.waitingForDataSinceNs < 0) {
@@ -425,12 +427,14 @@ audit.onComputed(auditDigests);
 }
 
 /** Called when the forward and backward passes of all this member's leaves have finished. */
-    public void onLeavesDone(long generation, long step, LeafSums leaves, long nowNs) {
+    public void onLeavesDone(long generation, long step, LeafSums leaves, LeafEffort effort, long rewardWaitNs, long nowNs) {
         if (!isComputing(generation, step)) {
             return;
         }
         context.current().leafResults = leaves;
-        reports.reportComputed(nowNs - context.current().computeStartNs);
+        context.current().effort = effort;
+context.current().rewardWaitNs = rewardWaitNs;
+reports.reportDataWait();
         resendTimer.reset(nowNs);
         tryPrepare(nowNs);
     }
@@ -520,6 +524,7 @@ if (!outcome.finite() && !skipped) {
                 : outcome.decision();
         long durationNs = nowNs - stepStartNs;
 audit.onDecided(durationNs);
+reports.reportSpeed(durationNs);
         progress.markDecided(current.step, generation(), outcomeDecision);
         reports.reportStable();
         context.stateFetcher().onDecided();

@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -11,6 +13,9 @@ final class StepReporter {
     /** Steps between two speed reports. */
     private static final int SPEED_REPORT_INTERVAL = 4;
 
+/** A worker compiles kernels and allocates memory in its first steps, so they do not show its speed. */
+private static final int WARM_UP_STEPS = 4;
+
     private final StepSpec spec;
     private final MemberContext context;
     private final StepProgress progress;
@@ -19,8 +24,10 @@ final class StepReporter {
     private final ValidationTracker validation;
     private final MemberAudit audit;
 private final StepPort port;
-    /** The minimum compute time per step since the last speed report. */
-    private long minComputeNs = Long.MAX_VALUE;
+    private long computedSteps;
+
+/** The sums since the last speed report, or null. */
+private StepNotice.Computed speed;
 
     private long stableSentNs;
 
@@ -42,21 +49,29 @@ this.port = port;
     }
 
     void onGenerationStarted() {
-        minComputeNs = Long.MAX_VALUE;
-    }
+speed = null;
+}
 
-    /** Reports the speed of this member every few steps, and any wait for data. */
-    void reportComputed(long durationNs) {
+void reportDataWait() {
         // Member 0 reports its data wait as part of its stable steps.
         if (context.index() != 0 && context.current().dataWaitNs > 0) {
             port.report(
                     new StepNotice.Waited(context.generation(), context.current().step, context.current().dataWaitNs));
         }
-        minComputeNs = Math.min(minComputeNs, durationNs);
-        if (context.memberCount() > 1 && context.current().step % SPEED_REPORT_INTERVAL == 0) {
-            port.report(new StepNotice.Computed(context.generation(), context.current().step, minComputeNs));
-            minComputeNs = Long.MAX_VALUE;
         }
+
+/** Adds the step that was just decided to the speed report, and sends that every few steps. */
+void reportSpeed(long durationNs) {
+StepState state = context.current();
+if (++computedSteps <= WARM_UP_STEPS || state.step == context.plan().base().step() + 1) {
+return;
+}
+StepNotice.Computed before = speed == null ? new StepNotice.Computed(0, 0, 0, 0, 0, LeafEffort.NONE) : speed;
+speed = new StepNotice.Computed(context.generation(), state.step, before.steps() + 1, before.stepNs() + durationNs, before.waitNs() + state.dataWaitNs + state.rewardWaitNs, before.effort().plus(state.effort));
+if (state.step % SPEED_REPORT_INTERVAL == 0) {
+port.report(speed);
+speed = null;
+}
     }
 
     /**

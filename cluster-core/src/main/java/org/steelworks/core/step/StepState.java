@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +26,8 @@ final class StepState {
     final Map<Integer, Digest128> gradientDigestByBucket = new HashMap<>();
     final Prepared[] prepared;
     boolean computing;
-    long computeStartNs;
+    LeafEffort effort = LeafEffort.NONE;
+long rewardWaitNs;
     /** The time at which the step became blocked only on token blocks, or negative if it has not. */
     long waitingForDataSinceNs = -1;
     /** How long the step waited for token blocks. */

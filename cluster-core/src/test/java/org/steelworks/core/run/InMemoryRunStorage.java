@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.run.machine.WorkerTime;
+
 import org.steelworks.core.run.machine.AuditRecord;
 
 import java.util.ArrayList;
@@ -186,6 +188,9 @@ volatile AuditRecord audits = AuditRecord.EMPTY;
 public void storeAudits(AuditRecord record) {
 disk.audits = record;
 }
+
+@Override
+public void showTimes(List<WorkerTime> times) {}
 
 @Override
     public void event(RunNotice notice) {

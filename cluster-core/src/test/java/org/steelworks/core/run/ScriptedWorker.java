@@ -1,5 +1,7 @@
 package org.steelworks.core.run;
 
+import org.steelworks.core.generation.WorkerMemory;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -202,7 +204,7 @@ final class ScriptedWorker {
     private void register() {
         long currentGeneration = plan == null ? 0 : plan.generation().number();
         sendToCoordinator(new WorkerProtocol.Offered(
-                setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), currentGeneration, 1e9));
+                setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), currentGeneration, 1e9, WorkerMemory.UNKNOWN));
     }
 
     private void sendToCoordinator(WorkerProtocol.FromWorker message) {

@@ -665,7 +665,7 @@ return;
         });
     }
 
-    private long generationStep;
+    
     /** The time of the first expulsion, or -1. */
     long firstExpelledNs = -1;
 
@@ -673,7 +673,7 @@ return;
     public void publishEvent(RunNotice notice) {
         lastEvent = notice.type() + " " + notice.reason();
         if (notice.type() == RunNotice.Type.GENERATION) {
-            generationStep = notice.step();
+            
             world.generations++;
             if (save != null && save.since != machine.plan().savesSince()) {
                 save = null;
@@ -683,7 +683,7 @@ return;
         } else if (notice.type() == RunNotice.Type.EXPELLED && firstExpelledNs < 0) {
             firstExpelledNs = world.now();
         } else if (notice.type() == RunNotice.Type.SLOW) {
-            world.reportedSlow.put(notice.worker(), notice.step() - generationStep);
+            world.reportedSlow.putIfAbsent(notice.worker(), notice.step());
         }
         world.trace(() ->
                 "event g" + notice.generation() + " step " + notice.step() + " " + notice.worker() + " " + lastEvent);

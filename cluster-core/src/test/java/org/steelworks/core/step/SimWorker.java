@@ -1,5 +1,7 @@
 package org.steelworks.core.step;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -371,8 +373,8 @@ final class SimWorker implements StepPort {
         Member expectedMember = member;
         // Occasionally an operation is so slow that it outlives its generation.
         long extraDelayNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
-        long scaledDurationNs = slot == world.slowSlot ? 10 * durationNs : durationNs;
-        device.submit(activity, scaledDurationNs + extraDelayNs, () -> {
+        
+        device.submit(activity, durationNs + extraDelayNs, () -> {
             if (alive && expectedMember.equals(member)) {
                 runWhenUnpaused(work);
             }
@@ -415,7 +417,10 @@ final class SimWorker implements StepPort {
         if (world.containsLongLeaf(step, leaves)) {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
-        long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS;
+        long startNs = world.now();
+// Without timed leaves, a range takes about the same time whatever its size is, as if it were one leaf.
+int timedLeaves = world.leafNs == 0 ? 1 : leaves.size() + (audit.step() == step ? audit.ranges().stream().mapToInt(LeafRange::size).sum() : 0);
+long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS + Math.round(timedLeaves * world.leafNs * (slot == 0 ? world.slowdown : 1));
         submitCancellable(Activity.COMPUTING, computeId, leavesNs, () -> {
             // This step's gradients overwrite those of the previous step.
             version[0]++;
@@ -461,7 +466,7 @@ final class SimWorker implements StepPort {
             if (audit.step() == step) {
 machine.onAuditComputed(generation, step, world.devices.audit(values, slot, audit, leaves, weights));
 }
-machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), world.now());
+machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), new LeafEffort(world.now() - startNs, timedLeaves, 0, 0, 0, 0), 0, world.now());
             finishOverlappedSums();
         });
     }

@@ -114,14 +114,19 @@ final class SimWorld {
 
     /** The number of reports of an overdue step. */
     int overdueReports;
-    /** The worker whose device is ten times as slow as the others', or -1. */
-    int slowSlot = -1;
+    
+
+/** If positive, the time of each leaf, which then dominates a step. */
+long leafNs;
+
+/** The factor on the first worker's {@link #leafNs}. */
+double slowdown = 1;
 
     /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
     int nanSlot = -1;
 
     boolean nanSlotExcluded;
-    /** The workers reported as slow, each with the number of steps into its generation at which that happened. */
+    /** The workers reported as slow, each with the step at which that first happened. */
     final Map<String, Long> reportedSlow = new TreeMap<>();
     /** Whether some leaves take fifty times as long as others. */
     final boolean longLeaves;
@@ -196,14 +201,16 @@ final SimDeviceFaults devices;
         return random.nextInt(withinMs) * MS * durations.faultIntervalScale();
     }
 
-    /** Creates a fault-free schedule in which one worker is ten times slower. */
-    static SimWorld withASlowWorker(long seed) {
-        SimWorld world = faultFree(seed);
-        world.slowSlot = 0;
-        return world;
-    }
+    
 
-    /** Creates a schedule whose only fault is a bit flip in one worker's memory. */
+    /** Makes every leaf take a second. Call it before {@link #run}. */
+void useTimedLeaves(int leaves, int steps) {
+leafNs = 1000 * MS;
+reference = new SimValues(leaves, 4, steps, 10, steps, 0, false);
+coordinator.start();
+}
+
+/** Creates a schedule whose only fault is a bit flip in one worker's memory. */
     static SimWorld withBitFlip(long seed) {
         SimWorld world = faultFree(seed);
         world.schedule(world.random.nextInt(5000) * MS, world::injectBitFlip);
@@ -256,7 +263,7 @@ devices = new SimDeviceFaults(this, seed);
     /** Returns whether the range contains the step's long leaf. */
     boolean containsLongLeaf(long step, LeafRange leaves) {
         int leaf = (int) (step * 31 % reference.leaves);
-        return longLeaves && step % LONG_LEAF_INTERVAL == 0 && leaf >= leaves.from() && leaf < leaves.to();
+        return leafNs == 0 && longLeaves && step % LONG_LEAF_INTERVAL == 0 && leaf >= leaves.from() && leaf < leaves.to();
     }
 
     private void scheduleFaults() {
@@ -403,7 +410,7 @@ countFault("machines replaced");
     }
 
     private void simulate() {
-        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.faultIntervalScale());
+        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.faultIntervalScale()) + leafNs * reference.leaves * reference.steps;
         while (!ended) {
             Event event = queue.poll();
             if (event == null || event.atNs > limitNs) {

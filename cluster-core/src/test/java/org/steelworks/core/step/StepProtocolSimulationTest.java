@@ -148,26 +148,7 @@ class StepProtocolSimulationTest {
         }
     }
 
-    @Test
-    @Faults(21)
-    void shouldReportOnlyTheStraggler() {
-        int reported = 0;
-        for (long seed : seeds(200)) {
-            SimWorld world = SimWorld.withASlowWorker(seed);
-            world.run();
-            if (world.slots > 1) {
-                String slow = world.workers.get(0).id.toString();
-                assertThat(world.reportedSlow.keySet())
-                        .as("-Dsteel.seed=%s", seed)
-                        .isSubsetOf(slow);
-                assertThat(world.reportedSlow.values())
-                        .as("-Dsteel.seed=%s", seed)
-                        .allMatch(steps -> steps <= 16);
-                reported += world.reportedSlow.size();
-            }
-        }
-        assertCoverage("runs in which the straggler was reported", reported, 80);
-    }
+    
 
     @Test
     @Faults(57)

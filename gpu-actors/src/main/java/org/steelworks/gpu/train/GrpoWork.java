@@ -1,5 +1,7 @@
 package org.steelworks.gpu.train;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 import java.util.Optional;
 
 import java.util.ArrayList;
@@ -38,6 +40,7 @@ import org.steelworks.gpu.objective.GrpoLoss.Metric;
  *
  * @param referenceWeights the run's initial weights, or null if the KL weight is 0
  * @param listener receives the scored answers
+ * @param rewardNs adds up the time spent on scoring
  */
 record GrpoWork(
         SteelDecoder decoder,
@@ -45,7 +48,7 @@ record GrpoWork(
         Rollouts rollouts,
         RewardFunction judge,
         Supplier<DeviceVectors> referenceWeights,
-        AnswerListener listener)
+        AnswerListener listener, AtomicLong rewardNs)
         implements LeafWork {
 
     @Override
@@ -81,7 +84,7 @@ record GrpoWork(
 
     @Override
 public Optional<LeafWork> auditSubstitute() {
-return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge.stopTokens()), referenceWeights, AnswerListener.NONE));
+return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge.stopTokens()), referenceWeights, AnswerListener.NONE, new AtomicLong()));
 }
 
 /** Wraps a cancel flag so that each poll also counts as device progress. */
@@ -131,11 +134,14 @@ return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge
     }
 
     private List<ScoredAnswer> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
-        return judge.score(prompt, row, completions, () -> {
+        long startNs = System.nanoTime();
+List<ScoredAnswer> scores = judge.score(prompt, row, completions, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
             }
         });
+rewardNs.addAndGet(System.nanoTime() - startNs);
+return scores;
     }
 
     private MicroBatchLoss prompt(

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.train;
 
+import java.util.concurrent.atomic.AtomicLong;
+
 import java.util.ArrayList;
 import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.step.AuditTask;
@@ -279,7 +281,7 @@ public final class RunDevice implements AutoCloseable {
     private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
         Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
         this.grpo = new GrpoWork(
-                decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt));
+                decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt), new AtomicLong());
         return grpo;
     }
 
@@ -288,7 +290,12 @@ public final class RunDevice implements AutoCloseable {
         this.listener = answerListener;
     }
 
-    public RunMemory memory() {
+    /** The total time that this worker has spent on scoring answers. */
+public long rewardNs() {
+return grpo == null ? 0 : grpo.rewardNs().get();
+}
+
+public RunMemory memory() {
         return memory;
     }
 

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.generation.LeafEffort;
+
 import org.steelworks.core.step.AuditTask;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
@@ -165,15 +167,17 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
-                        IntFunction<int[]> tokens = leaf -> tokens(computeId, step, leaf);
+                        EffortMeter meter = new EffortMeter(device.progress(), setup);
+long rewardsBeforeNs = runDevice.rewardNs();
+IntFunction<int[]> tokens = leaf -> meter.count(tokens(computeId, step, leaf));
 BooleanSupplier cancelled = () -> currentComputeId.get() != computeId;
 LeafSums computed = audit.step() == step
 ? runDevice.computeAudited(audit, leaves, tokens, cancelled, listener, digests -> agentExecutor.accept(() -> machine.onAuditComputed(generation, step, digests)))
 : runDevice.compute(step, leaves, tokens, cancelled, listener);
                         LeafSums leafSums = nonFinite.get() ? computed.markedNonFinite() : computed;
-                        // Report before the remaining gradient sums run, so that they are not included in this member's
-                        // compute time.
-                        agentExecutor.accept(() -> machine.onLeavesDone(generation, step, leafSums, System.nanoTime()));
+                        long rewardNs = runDevice.rewardNs() - rewardsBeforeNs;
+LeafEffort effort = meter.finish(gate.waitedNs() + rewardNs);
+                        agentExecutor.accept(() -> machine.onLeavesDone(generation, step, leafSums, effort, rewardNs, System.nanoTime()));
                         return leafSums;
                     } finally {
                         sumWindow.close();

@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.generation.WorkerMemory;
+
 import org.steelworks.core.step.AuditTask;
 
 import java.nio.ByteBuffer;
@@ -52,6 +54,7 @@ final class StepEngine implements StepPort {
     private final SnapshotWriter snapshots;
     private final CoordinatorLink coordinator;
     private final double peakFlops;
+private final WorkerMemory memory;
     private final StepMachine machine;
     private final BlockMemory blocks;
     private final LeafTree tree;
@@ -77,7 +80,7 @@ final class StepEngine implements StepPort {
             Consumer<Runnable> agentExecutor,
             CoordinatorLink coordinator,
             Consumer<Throwable> onFatalError,
-            double peakFlops) {
+            double peakFlops, WorkerMemory memory) {
         this.setup = setup;
         this.self = self;
         this.dataPlane = dataPlane;
@@ -86,6 +89,7 @@ final class StepEngine implements StepPort {
         this.snapshots = snapshots;
         this.coordinator = coordinator;
         this.peakFlops = peakFlops;
+this.memory = memory;
         this.tree = new LeafTree(setup.train().leaves());
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine =
@@ -110,7 +114,7 @@ final class StepEngine implements StepPort {
                 runDevice.fingerprint(),
                 dataPlane.endpoint(),
                 idle ? 0 : machine.generation(),
-                peakFlops);
+                peakFlops, memory);
     }
 
     // ---- from the coordinator

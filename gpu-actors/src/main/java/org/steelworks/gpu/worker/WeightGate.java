@@ -14,6 +14,7 @@ final class WeightGate {
     private final BitSet pendingBuckets;
     private boolean cancelled;
     private boolean waiting;
+private long waitedNs;
 
     /**
      * @param bucketsBySection buckets of each section
@@ -44,7 +45,8 @@ final class WeightGate {
      */
     synchronized void await(int section) {
         while (!cancelled && !isComplete(section)) {
-            try {
+            long startNs = System.nanoTime();
+try {
                 waiting = true;
                 wait();
             } catch (InterruptedException e) {
@@ -52,6 +54,7 @@ final class WeightGate {
                 throw new ComputeCancelled("section " + section + ": the device thread was interrupted");
             } finally {
                 waiting = false;
+waitedNs += System.nanoTime() - startNs;
             }
         }
         if (cancelled) {
@@ -64,7 +67,11 @@ final class WeightGate {
         return waiting;
     }
 
-    private boolean isComplete(int section) {
+    synchronized long waitedNs() {
+return waitedNs;
+}
+
+private boolean isComplete(int section) {
         if (!pendingBuckets.isEmpty()) {
             for (Bucket bucket : bucketsBySection.get(section)) {
                 if (pendingBuckets.get(bucket.ordinal())) {

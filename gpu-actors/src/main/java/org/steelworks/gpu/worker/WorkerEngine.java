@@ -1,5 +1,7 @@
 package org.steelworks.gpu.worker;
 
+import org.steelworks.core.generation.WorkerMemory;
+
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -168,8 +170,8 @@ public final class WorkerEngine implements AutoCloseable {
                 .whenComplete((opened, error) -> loop.execute(() -> opened(setup, member, opened, error)));
     }
 
-    /** A run's device and its peak FLOP/s. */
-    private record Opened(RunDevice runDevice, double peakFlops) {}
+    /** A run's device, its peak FLOP/s and its need for host memory. */
+    private record Opened(RunDevice runDevice, double peakFlops, WorkerMemory memory) {}
 
     /** This worker cannot take part in a run. */
     private static final class Refusal extends IllegalStateException {
@@ -221,7 +223,7 @@ public final class WorkerEngine implements AutoCloseable {
         try {
             double peakFlops = runDevice.peakFlops();
             runDevice.reserve();
-            return new Opened(runDevice, peakFlops);
+            return new Opened(runDevice, peakFlops, MemoryRule.workerMemory(runDevice.memory().table(), setup.train(), setup.sequenceLength(), setup.objective(), SteelDecoder.headChunkRows(setup.model().vocabSize(), setup.train().device()), SystemMemory.limit(), runDevice.initialFreeBytes()));
         } catch (RuntimeException e) {
             runDevice.close();
             throw e;
@@ -268,7 +270,7 @@ public final class WorkerEngine implements AutoCloseable {
                 loop::execute,
                 coordinator,
                 onFatalError,
-                opened.peakFlops);
+                opened.peakFlops, opened.memory);
         lastOfferNs = System.nanoTime();
         coordinator.send(engine.offer());
     }

@@ -1,5 +1,8 @@
 package org.steelworks.gpu.train;
 
+import java.util.concurrent.atomic.AtomicLong;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
@@ -92,7 +95,7 @@ class GrpoWorkTest {
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
                 DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient);
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
-            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE)
+            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE, new AtomicLong())
                     .run(
                             new long[] {0, 1, 2},
                             samples,

@@ -96,6 +96,13 @@ public enum ReasonCode {
     SLOW("the worker needs {0} s for its share of a step and the others {1} s: steps take up to {2} times"
             + " as long as without it"),
     STEADY("the worker is as fast as the others again"),
+SLOW_LEAVES("the worker takes {0} times as long per leaf as the others"),
+WORK_MOVED("the leaves are divided by the speed of the workers"),
+WORK_RETURNED("no worker is slow any more, so the leaves are divided evenly again"),
+STRAGGLER_REMOVED("the run is faster without the slow worker, and will try it again later"),
+STRAGGLER_REPLACED("a spare replaces the slow worker"),
+RANGES_TOO_LARGE("by estimate, {0} needs {1} MiB of memory for these ranges, but has {2} MiB"),
+
 
     // Worker processes
     PROCESS_NOT_STARTED("the worker process cannot be started: {0}"),

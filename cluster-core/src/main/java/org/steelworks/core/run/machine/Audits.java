@@ -296,7 +296,7 @@ notices.emit(Type.DISPUTED, step, ReasonCode.AUDIT_DISPUTED.of(names(stored.disp
 
 private void reportUnverified(List<AuditRecord.Span> spans) {
 for (AuditRecord.Span span : spans) {
-port.publishEvent(RunNotice.of(Type.UNVERIFIED, generations.number(), span.worker(), span.to(), ReasonCode.AUDIT_MISSED.of(span.from(), span.to(), span.worker())));
+notices.emitForWorker(Type.UNVERIFIED, span.worker(), span.to(), ReasonCode.AUDIT_MISSED.of(span.from(), span.to(), span.worker()));
 }
 }
 

@@ -68,6 +68,7 @@ public final class CoordinatorMachine {
     private final Notices notices;
     private final StopIntent stopIntent;
     private final Audits audits;
+private final WorkBalance balance;
 private final Membership workers;
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
@@ -98,10 +99,11 @@ private final Membership workers;
         this.notices = new Notices(port, generations, history);
         this.stopIntent = new StopIntent(saves);
         this.audits = new Audits(settings, port, generations, notices);
+this.balance = new WorkBalance(settings, generations, notices);
 this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits);
         this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         this.planner = new GenerationPlanner(
-                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent, audits);
+                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent, audits, balance);
         this.progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);
         this.takeover = new CoordinatorRecovery(
                 settings,
@@ -149,7 +151,17 @@ this.workers = new Membership(settings, port, generations, history, stopRound, l
         return saves;
     }
 
-    /** The only place where the phase changes. */
+    /** Returns the component that knows the workers' speed and memory. */
+public WorkBalance balance() {
+return balance;
+}
+
+/** Keeps generations from growing beyond {@code limit} members, so that a spare joins only in another's place. */
+public void limitMembers(int limit) {
+workers.limitMembers(limit);
+}
+
+/** The only place where the phase changes. */
     private void enter(Phase next, long nowNs) {
         if (next != Phase.WAITING) {
             takeover.complete();
@@ -231,7 +243,8 @@ this.workers = new Membership(settings, port, generations, history, stopRound, l
         }
         if (workers.areAllReattached()) {
             workers.clearReattached();
-            progressWatch.start(nowNs);
+            balance.recover();
+progressWatch.start(nowNs);
             progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
             takeover.outdatedReason().ifPresent(reason -> changeGeneration(reason, nowNs));
@@ -498,6 +511,7 @@ return;
 audits.onGeneration();
         notices.emit(Type.GENERATION, plan().base().step(), reason);
         progressWatch.onGeneration(reason, nowNs);
+balance.onGeneration();
         generations.sendPlan(port);
     }
 
@@ -529,14 +543,23 @@ if (!current) {
             onNonFinite(nonFinite, nowNs);
         } else if (notice instanceof StepNotice.Differs differs) {
             onReplicaMismatch(member, differs, nowNs);
-        } else if (notice instanceof StepNotice.Settled) {
+        } else if (notice instanceof StepNotice.Computed computed) {
+balance.onComputed(member, computed).filter(change -> phase == Phase.RUNNING && computed.step() < plan().lastStep()).ifPresent(change -> rebalance(change, nowNs));
+} else if (notice instanceof StepNotice.Settled) {
             onStateReceived(member, nowNs);
         } else if (notice instanceof StepNotice.Failed failed) {
             onFailure(Reason.plain(failed.reason()), nowNs);
         }
     }
 
-    private void onReady(Member member, long nowNs) {
+    private void rebalance(WorkBalance.Rebalance change, long nowNs) {
+if (change.removed().isEmpty()) {
+changeGeneration(change.reason(), nowNs);
+}
+change.removed().forEach(member -> onLeaving(member, change.reason(), nowNs));
+}
+
+private void onReady(Member member, long nowNs) {
         generations.onReady(member);
         // A member that missed the last acknowledgement may have no room for another step.
         port.acknowledge(member, history.acknowledgedStep());

@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+
+
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -48,6 +50,7 @@ final class GenerationPlanner {
     private final PendingData pendingData;
     private final StopIntent stopIntent;
 private final Audits audits;
+private final WorkBalance balance;
     private final NonFiniteAttempts nonFinite = new NonFiniteAttempts();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
@@ -70,7 +73,7 @@ private final Audits audits;
             StepRecorder recorder,
             Membership workers,
             PendingData pendingData,
-            StopIntent stopIntent, Audits audits) {
+            StopIntent stopIntent, Audits audits, WorkBalance balance) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -81,6 +84,7 @@ private final Audits audits;
         this.pendingData = pendingData;
         this.stopIntent = stopIntent;
 this.audits = audits;
+this.balance = balance;
     }
 
     Reason reason() {
@@ -185,7 +189,7 @@ this.audits = audits;
         }
         generations.nextNumber();
         Machines machines = Machines.of(selectedMembers);
-        RankPlan ranks = RankPlan.of(settings.leaves(), machines);
+        RankPlan ranks = balance.plan(selectedMembers);
         long inspectStep = nonFinite.stepToInspect(base.step());
         int rotation = inspectStep > 0 ? nonFinite.rotation(machines) : 0;
         if (rotation > 0) {
@@ -208,7 +212,7 @@ this.audits = audits;
             nonFinite.reset();
             skipStep = skipStep > pendingData.position().step() ? -1 : skipStep;
         }
-        Reason planReason = reason.withDetail(ranks.reason());
+        Reason planReason = reason.withDetail(ranks.reason()).withDetail(memoryShortage(ranks, machines));
         GenerationPlan pending = new GenerationPlan(
                 generation,
                 base,
@@ -231,7 +235,13 @@ this.audits = audits;
         port.journal(pending);
     }
 
-    private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
+    private Reason memoryShortage(RankPlan ranks, Machines machines) {
+RankPlan.MachineMemory fullest = ranks.fullestMachine();
+String node = selectedMembers.get(machines.members(fullest.machine())[0]).worker().node();
+return ranks.fits() ? Reason.NONE : ReasonCode.RANGES_TOO_LARGE.of(node, fullest.neededBytes() >> 20, fullest.limitBytes() >> 20);
+}
+
+private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
         if (stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
             return HolderPlan.forCheckpointOnly(settings.units(), settings.bucketElements(), heldBuckets);
         }

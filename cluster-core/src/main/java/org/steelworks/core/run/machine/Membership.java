@@ -41,6 +41,8 @@ private final Audits audits;
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
 
+private int memberLimit = Integer.MAX_VALUE;
+
     private PendingRollback pendingRollback;
 
     Membership(
@@ -79,8 +81,13 @@ this.audits = audits;
 
     /** Returns the maximum number of members in a generation. */
     int maxMembers() {
-        return Math.min(settings.maxWorkers(), settings.leaves());
-    }
+        int limit = generations.plan() == null ? memberLimit : Math.max(memberLimit, generations.size());
+return Math.min(limit, Math.min(settings.maxWorkers(), settings.leaves()));
+}
+
+void limitMembers(int limit) {
+memberLimit = limit;
+}
 
     /** Whether the generation is below its maximum size and a spare worker is registered. */
     boolean canGrow() {

@@ -13,12 +13,12 @@ record Notices(CoordinatorPort port, Generations generations, RunHistory history
     }
 
     void emitForMember(Type type, Member member, Reason reason) {
-        emitForMember(type, member, history.lastAcceptedStep(), reason);
+        emitForWorker(type, member.worker().toString(), history.lastAcceptedStep(), reason);
     }
 
-    void emitForMember(Type type, Member member, long step, Reason reason) {
+    void emitForWorker(Type type, String worker, long step, Reason reason) {
         port.publishEvent(
-                RunNotice.of(type, generations.number(), member.worker().toString(), step, reason));
+                RunNotice.of(type, generations.number(), worker, step, reason));
     }
 
     void emitRecovered(long step, double seconds) {

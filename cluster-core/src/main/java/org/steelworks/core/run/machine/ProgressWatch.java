@@ -44,7 +44,7 @@ final class ProgressWatch {
     /** The nodes already reported as unreachable over TCP, so that each is reported only once. */
     private final Set<String> nodesWithoutTcp = new HashSet<>();
 
-    private StragglerRule stragglers = new StragglerRule();
+    
     /** Last step that the newest generation is known to have decided. */
     private long lastDecidedStep;
     /** When the newest generation began or last decided a step. */
@@ -85,7 +85,7 @@ final class ProgressWatch {
 
     /** Resets the detector for a new generation. */
     void onGeneration(Reason reason, long nowNs) {
-        stragglers = new StragglerRule();
+        
         lastDecidedStep = generations.plan().base().step();
         start(nowNs);
         Reason repeating = repeats.onGenerationFormed(reason);
@@ -127,7 +127,7 @@ final class ProgressWatch {
     }
 
     /**
-     * Marks the sender as alive, and handles heartbeats, timing reports and TCP outage reports.
+     * Marks the sender as alive, and handles heartbeats and TCP outage reports.
      *
      * @param current whether the notice belongs to the active generation
      */
@@ -135,8 +135,7 @@ final class ProgressWatch {
         markAlive(member);
         if (notice instanceof StepNotice.Heartbeat heartbeat) {
             onHeartbeat(member, heartbeat, current, nowNs);
-        } else if (current && notice instanceof StepNotice.Computed computed) {
-            onComputed(member, computed);
+        
         } else if (current && notice instanceof StepNotice.WithoutTcp blocked) {
             Member peer = generations.members().get(blocked.peer());
             if (nodesWithoutTcp.add(peer.worker().node())) {
@@ -160,12 +159,7 @@ final class ProgressWatch {
         }
     }
 
-    private void onComputed(Member member, StepNotice.Computed computed) {
-        StragglerRule.StatusChange finding = stragglers.onReport(member, computed.leavesNs(), generations.size());
-        if (finding != null) {
-            notices.emitForMember(finding.slow() ? Type.SLOW : Type.STEADY, member, computed.step(), finding.reason());
-        }
-    }
+    
 
     /** Handles a decided step, which resolves earlier faults and complaints. */
     void onStable(long step, long nowNs) {

@@ -1,82 +1,100 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.generation.LeafEffort;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Locale;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import org.steelworks.core.generation.Member;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.reason.ReasonCode;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.TreeMap;
+import org.steelworks.core.id.WorkerId;
 
 /**
- * Detects stragglers. A member is slow when its leaves take at least {@link #SLOW_FACTOR} times the median of the other
- * members, in two consecutive reports. It is steady again when they take less than {@link #STEADY_FACTOR} times the median,
- * also twice in a row. Members report every few steps and give the time of their fastest step, so a single pause does
- * not count.
+ * Detects stragglers. A worker is slow when its leaves take at least {@link #SLOW_FACTOR} times as long as the median of
+ * the other members, in three consecutive reports. It is steady again after three reports below {@link #STEADY_FACTOR}.
+ *
+ * <p>Leaves can differ in size, and their cost is an unknown mixture of the measures in {@link LeafEffort}. The rule
+ * therefore uses the measure that is most favourable to the worker.
  */
 final class StragglerRule {
-    static final int SLOW_FACTOR = 3;
-    static final int STEADY_FACTOR = 2;
-    private static final int REQUIRED_REPORTS = 2;
-    /** Smaller differences are noise, as seen with small models. */
-    private static final long MIN_DIFFERENCE_NS = 20_000_000;
+private static final double SLOW_FACTOR = 1.25;
+private static final double STEADY_FACTOR = 1.15;
+private static final int REQUIRED_REPORTS = 3;
 
-    private final Map<Member, Long> computeNsByMember = new HashMap<>();
-    private final Map<Member, Integer> consecutiveReports = new HashMap<>();
-    private final Set<Member> slow = new HashSet<>();
+/** A smaller delay per step is scheduling noise. */
+private static final long MIN_DELAY_NS = 15_000_000;
 
-    /**
-     * A change in a member's straggler status.
-     *
-     * @param slow true if the member became slow, false if it recovered
-     * @param reason a description of the change
-     */
-    record StatusChange(boolean slow, Reason reason) {}
+private static final List<ToLongFunction<LeafEffort>> MEASURES = List.of(LeafEffort::leaves, LeafEffort::tokens, LeafEffort::squaredLengths, LeafEffort::targets, LeafEffort::calls);
 
-    /**
-     * Records how long a member takes for its leaves of one step. Leaf counts differ by at most one between members.
-     *
-     * @param memberCount the number of members in the generation
-     * @return the change in status, or null if there is none
-     */
-    StatusChange onReport(Member member, long computeNs, int memberCount) {
-        computeNsByMember.put(member, computeNs);
-        if (computeNsByMember.size() < memberCount || memberCount < 2) {
-            return null;
-        }
-        long medianNs = medianOfOthers(member);
-        boolean isSlow = slow.contains(member);
-        boolean crossedThreshold = isSlow
-                ? computeNs < STEADY_FACTOR * medianNs
-                : computeNs >= SLOW_FACTOR * medianNs && computeNs - medianNs >= MIN_DIFFERENCE_NS;
-        if (!crossedThreshold) {
-            consecutiveReports.remove(member);
-            return null;
-        }
-        if (consecutiveReports.merge(member, 1, Integer::sum) < REQUIRED_REPORTS) {
-            return null;
-        }
-        consecutiveReports.remove(member);
-        if (isSlow) {
-            slow.remove(member);
-            return new StatusChange(false, ReasonCode.STEADY.of());
-        }
-        slow.add(member);
-        return new StatusChange(
-                true,
-                ReasonCode.SLOW.of(
-                        String.format(Locale.ROOT, "%.3g", computeNs / 1e9),
-                        String.format(Locale.ROOT, "%.3g", medianNs / 1e9),
-                        Math.round((double) computeNs / Math.max(1, medianNs))));
-    }
+private final Map<WorkerId, List<Double>> recent = new HashMap<>();
+private final Map<WorkerId, Double> slowdowns = new TreeMap<>();
 
-    private long medianOfOthers(Member member) {
-        long[] others = computeNsByMember.entrySet().stream()
-                .filter(entry -> !entry.getKey().equals(member))
-                .mapToLong(Map.Entry::getValue)
-                .sorted()
-                .toArray();
-        return others[(others.length - 1) / 2];
-    }
+/** Takes all members' efforts for the same steps, and returns the workers that became slow or steady. */
+List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
+List<WorkerId> changed = new ArrayList<>();
+double[] ratios = ratiosToOthers(efforts);
+for (int member = 0; member < ratios.length; member++) {
+double delayNs = efforts.get(member).busyNs() * (1 - 1 / ratios[member]) / steps;
+if (update(workers.get(member), delayNs >= MIN_DELAY_NS ? ratios[member] : 1)) {
+changed.add(workers.get(member));
+}
+}
+return changed;
+}
+
+private boolean update(WorkerId worker, double ratio) {
+List<Double> ratios = recent.computeIfAbsent(worker, key -> new ArrayList<>());
+if (isMeasured(worker)) {
+ratios.remove(0);
+}
+ratios.add(ratio);
+if (!isMeasured(worker)) {
+return false;
+}
+boolean wasSlow = slowdowns.containsKey(worker);
+if (Collections.max(ratios) < STEADY_FACTOR) {
+slowdowns.remove(worker);
+} else if (wasSlow || Collections.min(ratios) >= SLOW_FACTOR) {
+slowdowns.put(worker, ratios.stream().sorted().toList().get(REQUIRED_REPORTS / 2));
+}
+return wasSlow != slowdowns.containsKey(worker);
+}
+
+private static double[] ratiosToOthers(List<LeafEffort> efforts) {
+double[] ratios = new double[efforts.size()];
+Arrays.fill(ratios, Double.MAX_VALUE);
+for (ToLongFunction<LeafEffort> measure : MEASURES) {
+if (efforts.stream().mapToLong(measure).sum() == 0) {
+continue;
+}
+double[] unitNs = efforts.stream().mapToDouble(effort -> (double) effort.busyNs() / Math.max(1, measure.applyAsLong(effort))).toArray();
+// For a member above it, the lower median of all is the upper median of the others.
+double median = Arrays.stream(unitNs).sorted().toArray()[(unitNs.length - 1) / 2];
+Arrays.setAll(ratios, member -> Math.min(ratios[member], unitNs[member] / median));
+}
+return ratios;
+}
+
+/** Whether enough reports have arrived since {@link #measureAgain}. */
+boolean isMeasured(WorkerId worker) {
+return recent.getOrDefault(worker, List.of()).size() == REQUIRED_REPORTS;
+}
+
+void measureAgain(WorkerId worker) {
+recent.remove(worker);
+}
+
+void retain(Predicate<WorkerId> kept) {
+recent.keySet().removeIf(kept.negate());
+slowdowns.keySet().removeIf(kept.negate());
+}
+
+/** For each straggler, how many times as long as the others it takes. */
+Map<WorkerId, Double> slowdowns() {
+return Collections.unmodifiableMap(slowdowns);
+}
 }

@@ -1,49 +1,61 @@
 package org.steelworks.core.run.machine;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import org.steelworks.core.generation.LeafEffort;
 
-import org.junit.jupiter.api.Test;
-import org.steelworks.core.generation.Member;
-import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.reason.ReasonCode;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.testkit.Faults;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.WorkerId;
+import static org.assertj.core.api.Assertions.assertThat;
 
 @Faults(21)
 class StragglerRuleTest {
-    private static final long MS = 1_000_000;
+private static final long MS = 1_000_000;
+private static final List<WorkerId> WORKERS = List.of(new WorkerId("n", 0), new WorkerId("n", 1), new WorkerId("n", 2));
 
-    private final StragglerRule rule = new StragglerRule();
+private final StragglerRule rule = new StragglerRule();
 
-    /** Reports the times of all three members and returns the last member's status change, or null if there is none. */
-    private StragglerRule.StatusChange reportRound(long lastMemberMs) {
-        assertThat(rule.onReport(member(0), 100 * MS, 3)).isNull();
-        assertThat(rule.onReport(member(1), 120 * MS, 3)).isNull();
-        return rule.onReport(member(2), lastMemberMs * MS, 3);
-    }
+private List<WorkerId> report(long ms, int leaves) {
+LeafEffort usual = new LeafEffort(400 * MS, 4, 0, 0, 0, 0);
+return rule.onReports(WORKERS, List.of(usual, usual, new LeafEffort(ms * MS, leaves, 0, 0, 0, 0)), 1);
+}
 
-    private static Member member(int slot) {
-        return new Member(new WorkerId("node", slot), 1);
-    }
+@Test
+void shouldReportAStragglerAndItsRecoveryAfterThreeReportsEach() {
+assertThat(LongStream.of(500, 500, 500, 500, 400, 400, 400).mapToObj(ms -> report(ms, 4).size())).containsExactly(0, 0, 1, 0, 0, 0, 1);
+}
 
-    @Test
-    void shouldReportAStragglerAndItsRecoveryAfterTwoReportsEach() {
-        assertThat(reportRound(1000)).isNull();
-        assertThat(reportRound(1000))
-                .isEqualTo(new StragglerRule.StatusChange(true, ReasonCode.SLOW.of("1.00", "0.100", 10)));
-        assertThat(reportRound(1000)).as("a straggler is reported only once").isNull();
-        assertThat(reportRound(110)).isNull();
-        assertThat(reportRound(110)).isEqualTo(new StragglerRule.StatusChange(false, ReasonCode.STEADY.of()));
-    }
+@Test
+void shouldCompareTheTimePerLeaf() {
+IntStream.range(0, 3).forEach(round -> report(800, 8));
+assertThat(rule.slowdowns()).isEmpty();
+IntStream.range(0, 3).forEach(round -> report(300, 1));
+assertThat(rule.slowdowns()).isEqualTo(Map.of(WORKERS.get(2), 3.0));
+}
 
-    @Test
-    void shouldIgnoreSinglePausesSmallSlowdownsAndLoneMembers() {
-        for (int i = 0; i < 5; i++) {
-            assertThat(reportRound(1000)).isNull();
-            assertThat(reportRound(250)).isNull();
-        }
-        StragglerRule alone = new StragglerRule();
-        for (int i = 0; i < 5; i++) {
-            assertThat(alone.onReport(member(0), 1000 * MS, 1)).isNull();
-        }
-    }
+@Test
+void shouldIgnoreSinglePausesAndSmallSlowdowns() {
+assertThat(LongStream.of(9000, 9000, 490, 490, 490, 9000).mapToObj(ms -> report(ms, 4))).allMatch(List::isEmpty);
+}
+
+@Test
+void shouldNotBlameAWorkerForItsLongRows() {
+SplittableRandom random = new SplittableRandom(1);
+for (int round = 0; round < 2000; round++) {
+List<LeafEffort> efforts = random.longs(3, 10, 2000).mapToObj(length -> new LeafEffort((20 + length + length * length / 500) * MS, 1, length, length * length, 0, 0)).toList();
+assertThat(rule.onReports(WORKERS, efforts, 1)).isEmpty();
+}
+}
+
+@ParameterizedTest
+@CsvSource({"24, 10, 11, 8, NEW_RANGES, true", "5, 5, 2, 1, REMOVE, false", "1.5, 1.5, 2, 1, NONE, true", "130, 101, 102, 100, NEW_RANGES, false", "24, Infinity, Infinity, 8, NONE, true", "0.04, 0.02, 0.01, 0.01, NONE, false"})
+void shouldChooseTheFastestRemedy(double current, double uneven, double without, double spare, BalanceRule.Change change, boolean wantsSpare) {
+assertThat(BalanceRule.decide(current, uneven, without, spare)).isEqualTo(new BalanceRule(change, wantsSpare));
+}
 }

@@ -92,7 +92,7 @@ final class TrainingStage implements JobFollower.Listener {
                 }
             }
             case "lost" -> joinedSlots.remove(slot(worker));
-            case "expelled", "faulty", "overdue", "non_finite", "differs", "failed" -> {
+            case "expelled", "faulty", "disputed", "overdue", "non_finite", "differs", "failed" -> {
                 if (event.path("type").asText().equals("expelled")) {
                     joinedSlots.remove(slot(worker));
                 }

@@ -21,7 +21,7 @@ final class ConsoleProgress implements JobFollower.Listener {
             "examples",
             "lost",
             "expelled",
-            "faulty",
+            "faulty", "disputed", "unverified",
             "skipped",
             "recovered",
             "joined",

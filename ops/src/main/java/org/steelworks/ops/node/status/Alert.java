@@ -53,6 +53,7 @@ public record Alert(Kind kind, String subject, long sinceMs, List<String> argume
         NODE_LOST(Severity.URGENT),
         WORKER_GIVEN_UP(Severity.URGENT),
         WORKER_FAULTY(Severity.URGENT),
+AUDIT_DISPUTED(Severity.URGENT),
         STEPS_SKIPPED(Severity.URGENT),
         WORKER_EXCLUDED(Severity.SOON),
         NODE_REFUSED(Severity.SOON),

@@ -64,7 +64,8 @@ final class AlertRule {
         facts.nodes().forEach(rule::checkClockSkew);
         facts.workers().forEach(rule::worker);
         facts.workers().forEach(rule::checkDevice);
-        facts.skippingRuns().forEach(rule::checkSkips);
+        facts.skippingRuns().forEach(event -> rule.addIfRecent(Kind.STEPS_SKIPPED, event));
+facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, event));
         facts.refusedWorkers()
                 .forEach(refused -> rule.add(
                         Kind.WORKERS_REFUSED,
@@ -200,10 +201,10 @@ final class AlertRule {
 
     // ---- jobs
 
-    private void checkSkips(RunEvent skip) {
-        if (now - skip.timeMs() < FAILURE_ALERT_DURATION_MS) {
-            add(Kind.STEPS_SKIPPED, skip.job(), skip.timeMs(), skip.reason(), skip.job());
-        }
+    private void addIfRecent(Kind kind, RunEvent event) {
+if (now - event.timeMs() < FAILURE_ALERT_DURATION_MS) {
+add(kind, event.job(), event.timeMs(), event.reason(), event.job());
+}
     }
 
     private void job(JobView job) {

@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.status;
 
+import org.steelworks.core.run.machine.WorkerTime;
+
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -67,7 +69,11 @@ final class BoardHistory {
         runs.remove(id);
     }
 
-    void event(RunEvent event) {
+    void times(String job, List<WorkerTime> times) {
+runs.computeIfPresent(job, (id, facts) -> facts.withTimes(times));
+}
+
+void event(RunEvent event) {
         mirrors.onEvent(event);
         numericalFaults.onEvent(event);
         runs.computeIfPresent(event.job(), (job, facts) -> facts.withEvent(event));
@@ -153,7 +159,7 @@ final class BoardHistory {
                 slowWorkers.current(),
                 mirrors.current(),
                 numericalFaults.faultyWorkers(),
-                numericalFaults.skippingRuns(),
+                numericalFaults.skippingRuns(), numericalFaults.disputedRuns(),
                 jobs,
                 runs);
     }

@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.status;
 
+import org.steelworks.core.reason.ReasonCode;
+
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -7,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tracks the workers that runs found faulty, and the runs that skip many steps. Both outlast their job. Confined to the
- * board's thread.
+ * Tracks the workers that runs found faulty, the runs that skip many steps, and audits that blamed nobody. All outlast
+ * their job. Confined to the board's thread.
  */
 final class NumericalFaults {
     /** A run skips many steps if this many lie within {@link #WINDOW_STEPS}. */
@@ -19,10 +21,16 @@ final class NumericalFaults {
     private final Map<String, RunEvent> faultyByWorker = new TreeMap<>();
     private final Map<String, NavigableSet<Long>> lastSkipsByJob = new TreeMap<>();
     private final Map<String, RunEvent> skippingByJob = new TreeMap<>();
+private final Map<String, RunEvent> disputeByJob = new TreeMap<>();
 
     void onEvent(RunEvent event) {
         if (event.type().equals("faulty")) {
             faultyByWorker.put(event.worker(), event);
+if (event.reason().is(ReasonCode.AUDIT_FAULTY)) {
+disputeByJob.remove(event.job());
+}
+} else if (event.type().equals("disputed")) {
+disputeByJob.put(event.job(), event);
         } else if (event.type().equals("skipped")) {
             NavigableSet<Long> steps = lastSkipsByJob.computeIfAbsent(event.job(), job -> new TreeSet<>());
             steps.add(event.step());
@@ -43,6 +51,7 @@ final class NumericalFaults {
     void forgetJob(String job) {
         lastSkipsByJob.remove(job);
         skippingByJob.remove(job);
+disputeByJob.remove(job);
     }
 
     Map<String, RunEvent> faultyWorkers() {
@@ -52,4 +61,8 @@ final class NumericalFaults {
     List<RunEvent> skippingRuns() {
         return List.copyOf(skippingByJob.values());
     }
+
+List<RunEvent> disputedRuns() {
+return List.copyOf(disputeByJob.values());
+}
 }

@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.status;
 
+import org.steelworks.core.run.machine.WorkerTime;
+
 import java.util.List;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
@@ -22,6 +24,7 @@ import org.steelworks.core.reason.ReasonCode;
  * @param checkpointsFailingSinceMs when checkpoints began to fail
  * @param checkpointFailure why they fail
  * @param progressSignals the {@code working} and {@code repeating} events since the last step
+ * @param times how the run's workers spend a step
  */
 public record RunFacts(
         long stateSinceMs,
@@ -34,7 +37,7 @@ public record RunFacts(
         long checkpointEvery,
         long checkpointsFailingSinceMs,
         Reason checkpointFailure,
-        ProgressSignals progressSignals) {
+        ProgressSignals progressSignals, List<WorkerTime> times) {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> PROGRESS_REASONS =
@@ -43,7 +46,7 @@ public record RunFacts(
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     static RunFacts initial(long nowMs) {
-        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, ProgressSignals.NONE);
+        return new RunFacts(nowMs, 0, 0, Double.NaN, 0, 0, 0, 0, 0, Reason.NONE, ProgressSignals.NONE, List.of());
     }
 
     /**
@@ -71,7 +74,7 @@ public record RunFacts(
                     checkpointEvery,
                     job.state().active() ? checkpointsFailingSinceMs : 0,
                     checkpointFailure,
-                    job.state().active() ? progressSignals : ProgressSignals.NONE);
+                    job.state().active() ? progressSignals : ProgressSignals.NONE, times);
         }
         boolean isFirstStep = lastStepAtMs == 0;
         if (!isFirstStep && job.step() == step) {
@@ -86,7 +89,7 @@ public record RunFacts(
                     checkpointEvery,
                     checkpointsFailingSinceMs,
                     checkpointFailure,
-                    progressSignals);
+                    progressSignals, times);
         }
         double latestStepSeconds =
                 isFirstStep || job.step() < step ? Double.NaN : (nowMs - lastStepAtMs) / 1000.0 / (job.step() - step);
@@ -106,7 +109,7 @@ public record RunFacts(
                 checkpointEvery,
                 checkpointsFailingSinceMs,
                 checkpointFailure,
-                job.step() == step ? progressSignals : ProgressSignals.NONE);
+                job.step() == step ? progressSignals : ProgressSignals.NONE, times);
     }
 
     /** Returns the facts updated with an event of the run. */
@@ -129,7 +132,7 @@ public record RunFacts(
                     interval,
                     0,
                     Reason.NONE,
-                    progressSignals);
+                    progressSignals, times);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     stateSinceMs,
@@ -142,7 +145,7 @@ public record RunFacts(
                     checkpointEvery,
                     checkpointsFailingSinceMs == 0 ? event.timeMs() : checkpointsFailingSinceMs,
                     event.reason(),
-                    progressSignals);
+                    progressSignals, times);
         }
         return new RunFacts(
                 stateSinceMs,
@@ -155,10 +158,14 @@ public record RunFacts(
                 checkpointEvery,
                 checkpointsFailingSinceMs,
                 checkpointFailure,
-                progressSignals.withEvent(event));
+                progressSignals.withEvent(event), times);
     }
 
-    /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
+    RunFacts withTimes(List<WorkerTime> latest) {
+return new RunFacts(stateSinceMs, step, lastStepAtMs, stepSeconds, waitingSinceMs, lastCheckpointAtMs, checkpointStep, checkpointEvery, checkpointsFailingSinceMs, checkpointFailure, progressSignals, latest);
+}
+
+/** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
     private static String withoutNumbers(Reason reason) {
         return NUMBERS.matcher(reason.english()).replaceAll("0");
     }

@@ -17,7 +17,7 @@ final class SlowWorkers {
     record Straggler(String job, String worker, Reason reason, long sinceMs) {}
 
     /**
-     * A new generation clears a run's stragglers. Workers that are still slow are detected again within a few steps.
+     * A new generation clears a run's stragglers. The run then reports those that it still knows again.
      */
     void onEvent(RunEvent event) {
         switch (event.type()) {

@@ -1,5 +1,8 @@
 package org.steelworks.ops.node.status;
 
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.run.machine.WorkerTime;
+
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -81,7 +84,16 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     public record RunHappened(RunEvent event) implements Update {}
 
-    public record NodeRead(NodeFigures figures) implements Update {}
+    public record RunTimed(String job, List<WorkerTime> times) implements Update {
+/** Bounds the message and the page. */
+public static final int MAX_TIMES = 256;
+
+public static RunTimed ofBusiest(String job, List<WorkerTime> times) {
+return new RunTimed(job, times.stream().sorted(Comparator.comparing(WorkerTime::slow).thenComparing(WorkerTime::computing).reversed()).limit(MAX_TIMES).sorted(Comparator.comparing(time -> WorkerId.parse(time.worker()))).toList());
+}
+}
+
+public record NodeRead(NodeFigures figures) implements Update {}
 
     /** Part of the roster of another control node. */
     public record NodesKnown(List<KnownNode> nodes) implements Update {}
@@ -176,7 +188,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(ActorChanged.class, this::onActorChanged)
                 .onMessage(ActorRemoved.class, this::onActorRemoved)
                 .onMessage(JobChanged.class, this::onJobChanged)
-                .onMessage(RunHappened.class, this::onRunEvent)
+                .onMessage(RunHappened.class, this::onRunEvent).onMessage(RunTimed.class, this::onRunTimed)
                 .onMessage(NodeRead.class, this::onNodeSampled)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(NodesKnown.class, this::onRosterBatch)
@@ -383,7 +395,13 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return this;
     }
 
-    private Behavior<Command> onMembersChanged(MembersChanged changed) {
+    private Behavior<Command> onRunTimed(RunTimed timed) {
+history.times(timed.job(), timed.times());
+snapshot = null;
+return this;
+}
+
+private Behavior<Command> onMembersChanged(MembersChanged changed) {
         if (!changed.view().equals(members)) {
             Set<String> gone = history.members(members.members(), changed.view().members(), clock.millis());
             members = changed.view();

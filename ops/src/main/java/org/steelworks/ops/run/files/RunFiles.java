@@ -1,5 +1,7 @@
 package org.steelworks.ops.run.files;
 
+import org.steelworks.core.run.machine.WorkerTime;
+
 import org.steelworks.core.run.machine.AuditRecord;
 import java.util.Comparator;
 import java.util.stream.Stream;
@@ -433,6 +435,11 @@ host.published(published.step());
     }
 
     @Override
+public void showTimes(List<WorkerTime> times) {
+run(() -> eventListener.accept(new RunObservation.WorkersTimed(folder.run(), times)));
+}
+
+@Override
 public void storeAudits(AuditRecord record) {
 if (replayedChapter == null) {
 run(() -> audits.store(record));

@@ -1,5 +1,8 @@
 package org.steelworks.ops.run.files;
 
+import java.util.List;
+import org.steelworks.core.run.machine.WorkerTime;
+
 import java.time.Instant;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.reason.Reason;
@@ -27,4 +30,6 @@ public sealed interface RunObservation {
         /** The type of progress reports, which are logged but not stored as events. */
         public static final String PROGRESS = "progress";
     }
+
+record WorkersTimed(RunId run, List<WorkerTime> times) implements RunObservation {}
 }

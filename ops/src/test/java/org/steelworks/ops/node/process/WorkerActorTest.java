@@ -1,5 +1,7 @@
 package org.steelworks.ops.node.process;
 
+import org.steelworks.core.generation.WorkerMemory;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -170,7 +172,7 @@ class WorkerActorTest {
         Member member = new Member(WORKER, first.incarnation());
         assertThat(process.receiveMessage(DEADLINE)).isEqualTo(new WorkerProtocol.EnterRun(setup("run-1"), member));
         WorkerProtocol.Offered offered = new WorkerProtocol.Offered(
-                new RunId("run-1"), member, new Fingerprint(Map.of()), new Endpoint("m", 5, ""), 0, Double.NaN);
+                new RunId("run-1"), member, new Fingerprint(Map.of()), new Endpoint("m", 5, ""), 0, Double.NaN, WorkerMemory.UNKNOWN);
         inbox(first.incarnation()).tell(offered);
         assertThat(((SlotProtocol.Heard) coordinator.receiveMessage(DEADLINE)).message())
                 .isEqualTo(offered);
