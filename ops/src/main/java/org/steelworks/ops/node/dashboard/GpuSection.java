@@ -71,7 +71,7 @@ record GpuSection(Html html, Words words, Sections sections) {
         if (gpu.problem() != null) {
             return words.reason(Reason.plain(gpu.problem()));
         }
-        if (NeedsAttention.damaged(gpu)) {
+        if (gpu.showsDamage()) {
             return text("gpu.advice.errors");
         }
         return NeedsAttention.throttled(gpu) ? text("gpu.advice.throttled") : "–";

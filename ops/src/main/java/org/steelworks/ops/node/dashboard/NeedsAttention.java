@@ -1,6 +1,5 @@
 package org.steelworks.ops.node.dashboard;
 
-import java.util.Set;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
@@ -10,8 +9,6 @@ import org.steelworks.ops.platform.machine.GpuHealth;
 final class NeedsAttention {
     /** A mailbox this long is more than a burst, and means that the actor is not keeping up. */
     private static final int LONG_MAILBOX = 100;
-    /** A faulty or killed program causes these Xid errors on a healthy GPU. */
-    private static final Set<Integer> APPLICATION_XIDS = Set.of(13, 31, 43, 45, 68, 109);
 
     private NeedsAttention() {}
 
@@ -20,18 +17,13 @@ final class NeedsAttention {
     }
 
     static boolean gpu(GpuHealth gpu) {
-        return gpu.problem() != null || throttled(gpu) || damaged(gpu);
+        return gpu.problem() != null || throttled(gpu) || gpu.showsDamage();
     }
 
     /** Reaching the power cap is normal under full load. */
     static boolean throttled(GpuHealth gpu) {
         return gpu.throttling() != null
                 && gpu.throttling().stream().anyMatch(cause -> cause != GpuHealth.Throttle.POWER_CAP);
-    }
-
-    static boolean damaged(GpuHealth gpu) {
-        return (gpu.eccUncorrected() != null && gpu.eccUncorrected() > 0)
-                || (gpu.xids() != null && gpu.xids().stream().anyMatch(xid -> !APPLICATION_XIDS.contains(xid.code())));
     }
 
     static boolean worker(WorkerView worker) {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.RunEvent;
+import org.steelworks.ops.node.status.RunFacts;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
@@ -32,6 +34,7 @@ final class RunPage {
             "lost",
             "expelled",
             "faulty",
+            "disputed",
             "generation",
             "recovered",
             "rollback",
@@ -111,6 +114,9 @@ final class RunPage {
             new CompletionsSection(html, words)
                     .of(job.id(), CompletionsSection.Options.of(request.query()), completions);
             new ForksSection(html, words).render(job, forkTree, snapshot);
+            new AuditSection(html, words).render(Path.of(job.dir()));
+            RunFacts facts = snapshot.runs().get(job.id().value());
+            new StepTimeSection(html, words).render(facts == null ? List.of() : facts.times());
             page.renderTimeline();
             List<WorkerView> workers = snapshot.workers().stream()
                     .filter(worker -> job.id().value().equals(worker.job()))

@@ -186,6 +186,7 @@ record Words(Language language) {
                             "unit_failed",
                             "expelled",
                             "faulty",
+                            "disputed",
                             "skipped",
                             "failed",
                             "checkpoint_failed",
@@ -194,6 +195,7 @@ record Words(Language language) {
                             "repeating",
                             "differs" -> "bad";
                     case "overdue",
+                            "unverified",
                             "slow",
                             "data_slow",
                             "network",
@@ -207,6 +209,7 @@ record Words(Language language) {
                             "stopping",
                             "stopped" -> "busy";
                     case "recovered",
+                            "audited",
                             "mirrored",
                             "mirror_recovered",
                             "restored",

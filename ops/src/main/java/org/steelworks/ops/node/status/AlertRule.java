@@ -3,6 +3,7 @@ package org.steelworks.ops.node.status;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
@@ -61,11 +62,12 @@ final class AlertRule {
         facts.refused()
                 .forEach(node -> rule.add(Kind.NODE_REFUSED, node.node(), node.firstMs(), node.reason(), node.node()));
         facts.nodes().forEach(rule::checkDisks);
+        facts.nodes().forEach(rule::checkGpus);
         facts.nodes().forEach(rule::checkClockSkew);
         facts.workers().forEach(rule::worker);
         facts.workers().forEach(rule::checkDevice);
         facts.skippingRuns().forEach(event -> rule.addIfRecent(Kind.STEPS_SKIPPED, event));
-facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, event));
+        facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, event));
         facts.refusedWorkers()
                 .forEach(refused -> rule.add(
                         Kind.WORKERS_REFUSED,
@@ -164,6 +166,16 @@ facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, even
         }
     }
 
+    private void checkGpus(NodeFigures node) {
+        String damaged = node.devices().stream()
+                .filter(device -> device.health().showsDamage())
+                .map(NodeFigures.Device::name)
+                .collect(Collectors.joining(", "));
+        if (!damaged.isEmpty()) {
+            add(Kind.GPU_ERRORS, node.node(), node.atMs(), Reason.NONE, node.node(), damaged);
+        }
+    }
+
     private void checkClockSkew(NodeFigures node) {
         long skewMs = Math.abs(node.clockAheadMs());
         if (skewMs >= MAX_CLOCK_SKEW_MS) {
@@ -202,9 +214,9 @@ facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, even
     // ---- jobs
 
     private void addIfRecent(Kind kind, RunEvent event) {
-if (now - event.timeMs() < FAILURE_ALERT_DURATION_MS) {
-add(kind, event.job(), event.timeMs(), event.reason(), event.job());
-}
+        if (now - event.timeMs() < FAILURE_ALERT_DURATION_MS) {
+            add(kind, event.job(), event.timeMs(), event.reason(), event.job());
+        }
     }
 
     private void job(JobView job) {

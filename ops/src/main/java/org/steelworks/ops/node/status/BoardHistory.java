@@ -1,7 +1,5 @@
 package org.steelworks.ops.node.status;
 
-import org.steelworks.core.run.machine.WorkerTime;
-
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -14,6 +12,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
 /**
@@ -70,10 +69,10 @@ final class BoardHistory {
     }
 
     void times(String job, List<WorkerTime> times) {
-runs.computeIfPresent(job, (id, facts) -> facts.withTimes(times));
-}
+        runs.computeIfPresent(job, (id, facts) -> facts.withTimes(times));
+    }
 
-void event(RunEvent event) {
+    void event(RunEvent event) {
         mirrors.onEvent(event);
         numericalFaults.onEvent(event);
         runs.computeIfPresent(event.job(), (job, facts) -> facts.withEvent(event));
@@ -159,7 +158,8 @@ void event(RunEvent event) {
                 slowWorkers.current(),
                 mirrors.current(),
                 numericalFaults.faultyWorkers(),
-                numericalFaults.skippingRuns(), numericalFaults.disputedRuns(),
+                numericalFaults.skippingRuns(),
+                numericalFaults.disputedRuns(),
                 jobs,
                 runs);
     }

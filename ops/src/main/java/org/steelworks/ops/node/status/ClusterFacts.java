@@ -36,7 +36,8 @@ record ClusterFacts(
         List<SlowWorkers.Straggler> slowWorkers,
         Map<String, FailingMirrors.Failure> mirrors,
         Map<String, RunEvent> faultyWorkers,
-        List<RunEvent> skippingRuns, List<RunEvent> disputedRuns,
+        List<RunEvent> skippingRuns,
+        List<RunEvent> disputedRuns,
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {
     /**

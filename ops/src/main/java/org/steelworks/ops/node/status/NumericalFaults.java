@@ -1,12 +1,11 @@
 package org.steelworks.ops.node.status;
 
-import org.steelworks.core.reason.ReasonCode;
-
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Tracks the workers that runs found faulty, the runs that skip many steps, and audits that blamed nobody. All outlast
@@ -21,16 +20,16 @@ final class NumericalFaults {
     private final Map<String, RunEvent> faultyByWorker = new TreeMap<>();
     private final Map<String, NavigableSet<Long>> lastSkipsByJob = new TreeMap<>();
     private final Map<String, RunEvent> skippingByJob = new TreeMap<>();
-private final Map<String, RunEvent> disputeByJob = new TreeMap<>();
+    private final Map<String, RunEvent> disputeByJob = new TreeMap<>();
 
     void onEvent(RunEvent event) {
         if (event.type().equals("faulty")) {
             faultyByWorker.put(event.worker(), event);
-if (event.reason().is(ReasonCode.AUDIT_FAULTY)) {
-disputeByJob.remove(event.job());
-}
-} else if (event.type().equals("disputed")) {
-disputeByJob.put(event.job(), event);
+            if (event.reason().is(ReasonCode.AUDIT_FAULTY)) {
+                disputeByJob.remove(event.job());
+            }
+        } else if (event.type().equals("disputed")) {
+            disputeByJob.put(event.job(), event);
         } else if (event.type().equals("skipped")) {
             NavigableSet<Long> steps = lastSkipsByJob.computeIfAbsent(event.job(), job -> new TreeSet<>());
             steps.add(event.step());
@@ -51,7 +50,7 @@ disputeByJob.put(event.job(), event);
     void forgetJob(String job) {
         lastSkipsByJob.remove(job);
         skippingByJob.remove(job);
-disputeByJob.remove(job);
+        disputeByJob.remove(job);
     }
 
     Map<String, RunEvent> faultyWorkers() {
@@ -62,7 +61,7 @@ disputeByJob.remove(job);
         return List.copyOf(skippingByJob.values());
     }
 
-List<RunEvent> disputedRuns() {
-return List.copyOf(disputeByJob.values());
-}
+    List<RunEvent> disputedRuns() {
+        return List.copyOf(disputeByJob.values());
+    }
 }

@@ -1,13 +1,12 @@
 package org.steelworks.ops.node.status;
 
-import org.steelworks.core.run.machine.WorkerTime;
-
 import java.util.List;
 import java.util.regex.Pattern;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * The progress and checkpoint timing of a job, as observed by a status board. Times are wall-clock milliseconds, or 0
@@ -37,7 +36,8 @@ public record RunFacts(
         long checkpointEvery,
         long checkpointsFailingSinceMs,
         Reason checkpointFailure,
-        ProgressSignals progressSignals, List<WorkerTime> times) {
+        ProgressSignals progressSignals,
+        List<WorkerTime> times) {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
     private static final List<ReasonCode> PROGRESS_REASONS =
@@ -74,7 +74,8 @@ public record RunFacts(
                     checkpointEvery,
                     job.state().active() ? checkpointsFailingSinceMs : 0,
                     checkpointFailure,
-                    job.state().active() ? progressSignals : ProgressSignals.NONE, times);
+                    job.state().active() ? progressSignals : ProgressSignals.NONE,
+                    times);
         }
         boolean isFirstStep = lastStepAtMs == 0;
         if (!isFirstStep && job.step() == step) {
@@ -89,7 +90,8 @@ public record RunFacts(
                     checkpointEvery,
                     checkpointsFailingSinceMs,
                     checkpointFailure,
-                    progressSignals, times);
+                    progressSignals,
+                    times);
         }
         double latestStepSeconds =
                 isFirstStep || job.step() < step ? Double.NaN : (nowMs - lastStepAtMs) / 1000.0 / (job.step() - step);
@@ -109,7 +111,8 @@ public record RunFacts(
                 checkpointEvery,
                 checkpointsFailingSinceMs,
                 checkpointFailure,
-                job.step() == step ? progressSignals : ProgressSignals.NONE, times);
+                job.step() == step ? progressSignals : ProgressSignals.NONE,
+                times);
     }
 
     /** Returns the facts updated with an event of the run. */
@@ -132,7 +135,8 @@ public record RunFacts(
                     interval,
                     0,
                     Reason.NONE,
-                    progressSignals, times);
+                    progressSignals,
+                    times);
         } else if (event.type().equals("checkpoint_failed")) {
             return new RunFacts(
                     stateSinceMs,
@@ -145,7 +149,8 @@ public record RunFacts(
                     checkpointEvery,
                     checkpointsFailingSinceMs == 0 ? event.timeMs() : checkpointsFailingSinceMs,
                     event.reason(),
-                    progressSignals, times);
+                    progressSignals,
+                    times);
         }
         return new RunFacts(
                 stateSinceMs,
@@ -158,14 +163,27 @@ public record RunFacts(
                 checkpointEvery,
                 checkpointsFailingSinceMs,
                 checkpointFailure,
-                progressSignals.withEvent(event), times);
+                progressSignals.withEvent(event),
+                times);
     }
 
     RunFacts withTimes(List<WorkerTime> latest) {
-return new RunFacts(stateSinceMs, step, lastStepAtMs, stepSeconds, waitingSinceMs, lastCheckpointAtMs, checkpointStep, checkpointEvery, checkpointsFailingSinceMs, checkpointFailure, progressSignals, latest);
-}
+        return new RunFacts(
+                stateSinceMs,
+                step,
+                lastStepAtMs,
+                stepSeconds,
+                waitingSinceMs,
+                lastCheckpointAtMs,
+                checkpointStep,
+                checkpointEvery,
+                checkpointsFailingSinceMs,
+                checkpointFailure,
+                progressSignals,
+                latest);
+    }
 
-/** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
+    /** Masks the numbers in a reason, so that reasons compare equal if only a step or worker number differs. */
     private static String withoutNumbers(Reason reason) {
         return NUMBERS.matcher(reason.english()).replaceAll("0");
     }

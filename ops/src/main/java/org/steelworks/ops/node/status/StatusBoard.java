@@ -1,8 +1,5 @@
 package org.steelworks.ops.node.status;
 
-import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.run.machine.WorkerTime;
-
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -25,11 +22,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
+import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.ops.node.status.StatusChange.Subject;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.health.StatusMessage;
@@ -85,15 +84,23 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     public record RunHappened(RunEvent event) implements Update {}
 
     public record RunTimed(String job, List<WorkerTime> times) implements Update {
-/** Bounds the message and the page. */
-public static final int MAX_TIMES = 256;
+        /** Bounds the message and the page. */
+        public static final int MAX_TIMES = 256;
 
-public static RunTimed ofBusiest(String job, List<WorkerTime> times) {
-return new RunTimed(job, times.stream().sorted(Comparator.comparing(WorkerTime::slow).thenComparing(WorkerTime::computing).reversed()).limit(MAX_TIMES).sorted(Comparator.comparing(time -> WorkerId.parse(time.worker()))).toList());
-}
-}
+        public static RunTimed ofBusiest(String job, List<WorkerTime> times) {
+            return new RunTimed(
+                    job,
+                    times.stream()
+                            .sorted(Comparator.comparing(WorkerTime::slow)
+                                    .thenComparing(WorkerTime::computing)
+                                    .reversed())
+                            .limit(MAX_TIMES)
+                            .sorted(Comparator.comparing(time -> WorkerId.parse(time.worker())))
+                            .toList());
+        }
+    }
 
-public record NodeRead(NodeFigures figures) implements Update {}
+    public record NodeRead(NodeFigures figures) implements Update {}
 
     /** Part of the roster of another control node. */
     public record NodesKnown(List<KnownNode> nodes) implements Update {}
@@ -188,7 +195,8 @@ public record NodeRead(NodeFigures figures) implements Update {}
                 .onMessage(ActorChanged.class, this::onActorChanged)
                 .onMessage(ActorRemoved.class, this::onActorRemoved)
                 .onMessage(JobChanged.class, this::onJobChanged)
-                .onMessage(RunHappened.class, this::onRunEvent).onMessage(RunTimed.class, this::onRunTimed)
+                .onMessage(RunHappened.class, this::onRunEvent)
+                .onMessage(RunTimed.class, this::onRunTimed)
                 .onMessage(NodeRead.class, this::onNodeSampled)
                 .onMessage(Tick.class, this::onTick)
                 .onMessage(NodesKnown.class, this::onRosterBatch)
@@ -396,12 +404,12 @@ public record NodeRead(NodeFigures figures) implements Update {}
     }
 
     private Behavior<Command> onRunTimed(RunTimed timed) {
-history.times(timed.job(), timed.times());
-snapshot = null;
-return this;
-}
+        history.times(timed.job(), timed.times());
+        snapshot = null;
+        return this;
+    }
 
-private Behavior<Command> onMembersChanged(MembersChanged changed) {
+    private Behavior<Command> onMembersChanged(MembersChanged changed) {
         if (!changed.view().equals(members)) {
             Set<String> gone = history.members(members.members(), changed.view().members(), clock.millis());
             members = changed.view();

@@ -2,6 +2,7 @@ package org.steelworks.ops.platform.machine;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +25,9 @@ public record GpuHealth(
         Long eccUncorrected,
         List<Xid> xids,
         String problem) {
+
+    /** A faulty or killed program causes these Xid errors on a healthy GPU. */
+    private static final Set<Integer> APPLICATION_XIDS = Set.of(13, 31, 43, 45, 68, 109);
 
     /** A cause of reduced clocks. An idle GPU and configured clocks do not count. */
     public enum Throttle {
@@ -58,5 +62,10 @@ public record GpuHealth(
     /** A GPU of which no current value is known. */
     public static GpuHealth unreadable(String uuid, List<Xid> xids, String problem) {
         return new GpuHealth(uuid, null, null, null, null, null, xids, problem);
+    }
+
+    public boolean showsDamage() {
+        return (eccUncorrected != null && eccUncorrected > 0)
+                || (xids != null && xids.stream().anyMatch(xid -> !APPLICATION_XIDS.contains(xid.code())));
     }
 }

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobState;
@@ -17,6 +18,7 @@ import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Alert.Kind;
+import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 
@@ -533,5 +535,37 @@ class AlertRuleTest {
 
         assertThat(kinds(alertsAt(MINUTE))).containsExactly(Kind.STEPS_SKIPPED);
         assertThat(alertsAt(24 * 60 * MINUTE)).isEmpty();
+    }
+
+    @Test
+    void shouldAlertOnADisputeUntilAnAuditBlamesADevice() {
+        recordEvent(0, "disputed", 5L, "results differ");
+        assertThat(kinds(alertsAt(MINUTE))).containsExactly(Kind.AUDIT_DISPUTED);
+        history.event(new RunEvent(
+                START_MS,
+                "pretrain-0001",
+                "faulty",
+                3L,
+                "gpu-2/w0",
+                9L,
+                ReasonCode.AUDIT_FAULTY.of("gpu-2/w0", 9, 0),
+                null));
+        assertThat(alertsAt(MINUTE)).isEmpty();
+    }
+
+    @Test
+    void shouldAlertOnlyOnXidErrorsThatNoProgramCauses() {
+        List<NodeFigures.Device> gpus = Stream.of(13, 79)
+                .map(code -> new NodeFigures.Device(
+                        "cuda:" + code,
+                        0,
+                        0,
+                        0,
+                        GpuHealth.unreadable("", List.of(new GpuHealth.Xid(code, 1, START_MS)), null)))
+                .toList();
+        nodes.add(new NodeFigures("gpu-2", START_MS, 1, 1, null, 1, 1, List.of(), gpus, null, null, null, 0));
+        assertThat(alertsAt(0))
+                .extracting(Alert::kind, Alert::arguments)
+                .containsExactly(tuple(Kind.GPU_ERRORS, List.of("gpu-2", "cuda:79")));
     }
 }

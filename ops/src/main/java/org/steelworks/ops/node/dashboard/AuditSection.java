@@ -1,0 +1,57 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.ops.run.files.AuditFile;
+
+/** A run's last clean audit, and the steps that audits have superseded or could not vouch for. */
+record AuditSection(Html html, Words words) {
+    /** Blocks on disk I/O. */
+    void render(Path run) {
+        new Sections(html, words).open("audits", words.translate("audits.title"));
+        try {
+            render(AuditFile.read(run));
+        } catch (IOException e) {
+            html.element("p", e.getMessage(), "class", "reason bad");
+        }
+        html.close("section");
+    }
+
+    private void render(AuditRecord audits) {
+        html.element(
+                "p",
+                audits.lastCleanStep() == 0
+                        ? words.translate("audits.none")
+                        : words.translate("audits.clean", Words.count(audits.lastCleanStep())));
+        if (Stream.of(audits.disputed(), audits.superseded(), audits.unverified())
+                .allMatch(List::isEmpty)) {
+            return;
+        }
+        Table table = new Table(
+                html,
+                words.translate("audits.title"),
+                List.of(
+                        words.translate("verdicts.steps"),
+                        words.translate("col.worker"),
+                        "!" + words.translate("verdicts.verdict")),
+                "");
+        addNewest(table, "audits.disputed", audits.disputed());
+        addNewest(table, "audits.superseded", audits.superseded());
+        addNewest(table, "audits.unverified", audits.unverified());
+        table.end();
+    }
+
+    private void addNewest(Table table, String key, List<AuditRecord.Span> spans) {
+        for (AuditRecord.Span span : spans.subList(Math.max(0, spans.size() - Page.ROWS), spans.size())) {
+            table.row(
+                    key + " " + span.worker() + " " + span.from(),
+                    span.from() + " – " + span.to(),
+                    Sections.text(span.worker()),
+                    Sections.text(words.translate(key)));
+        }
+    }
+}
