@@ -1,7 +1,5 @@
 package org.steelworks.checkpoint.actor;
 
-import java.util.concurrent.CompletableFuture;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -70,9 +69,9 @@ public final class CheckpointKeeper extends AbstractBehavior<CheckpointKeeper.Co
     public record Abandon(long step, String reason) implements Command {}
 
     /** Cancels the current save, if any. Once {@code done} completes, nothing is being published. */
-public record Settle(CompletableFuture<Void> done) implements Command {}
+    public record Settle(CompletableFuture<Void> done) implements Command {}
 
-private record LedgerDurable(Save save, long durableStep) implements Command {}
+    private record LedgerDurable(Save save, long durableStep) implements Command {}
 
     private record LedgerFailed(Save save, String reason) implements Command {}
 
@@ -163,7 +162,8 @@ private record LedgerDurable(Save save, long durableStep) implements Command {}
                 .onMessage(Begin.class, this::onBegin)
                 .onMessage(PartWritten.class, this::onPartWritten)
                 .onMessage(PartFailed.class, this::onPartFailed)
-                .onMessage(Abandon.class, this::onAbandon).onMessage(Settle.class, this::onSettle)
+                .onMessage(Abandon.class, this::onAbandon)
+                .onMessage(Settle.class, this::onSettle)
                 .onMessage(LedgerDurable.class, this::onLedgerDurable)
                 .onMessage(LedgerFailed.class, this::onLedgerFailed)
                 .build();
@@ -307,14 +307,14 @@ private record LedgerDurable(Save save, long durableStep) implements Command {}
     }
 
     private Behavior<Command> onSettle(Settle settle) {
-if (save != null) {
-onAbandon(new Abandon(save.step(), "the run rolls back"));
-}
-settle.done().complete(null);
-return this;
-}
+        if (save != null) {
+            onAbandon(new Abandon(save.step(), "the run rolls back"));
+        }
+        settle.done().complete(null);
+        return this;
+    }
 
-private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
+    private Behavior<Command> onLedgerFailed(LedgerFailed failed) {
         if (failed.save() == save) {
             fail(ReasonCode.LEDGER_FAILED.of(failed.reason()));
         }

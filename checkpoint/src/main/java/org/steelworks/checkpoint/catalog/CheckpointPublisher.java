@@ -1,7 +1,5 @@
 package org.steelworks.checkpoint.catalog;
 
-import java.util.function.Supplier;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import org.steelworks.checkpoint.bucket.BucketGroup;
 import org.steelworks.checkpoint.format.BucketEntry;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
@@ -37,7 +36,7 @@ public final class CheckpointPublisher {
     private final int keepCount;
     private final LongPredicate isPermanentStep;
     private volatile Chapter chapter = Chapter.first(null);
-private volatile Supplier<List<Long>> rollbackSteps = List::of;
+    private volatile Supplier<List<Long>> rollbackSteps = List::of;
 
     /**
      * @param store the store whose root holds the step folders
@@ -64,11 +63,11 @@ private volatile Supplier<List<Long>> rollbackSteps = List::of;
     }
 
     /** Makes retention keep the newest valid checkpoint at or before each of the supplied steps. */
-public void keepForRollback(Supplier<List<Long>> steps) {
-rollbackSteps = steps;
-}
+    public void keepForRollback(Supplier<List<Long>> steps) {
+        rollbackSteps = steps;
+    }
 
-private boolean isSuperseded(CheckpointMetadata facts) {
+    private boolean isSuperseded(CheckpointMetadata facts) {
         return isSuperseded(facts, chapter);
     }
 
@@ -249,7 +248,8 @@ private boolean isSuperseded(CheckpointMetadata facts) {
             checkpoints.add(new RetentionRule.Published(listing.step(), valid, timed));
         }
         Set<Long> needed = RetentionRule.newestAtOrBefore(checkpoints, rollbackSteps.get());
-RetentionRule.Decision decision = RetentionRule.decide(checkpoints, keepCount, isPermanentStep.or(needed::contains));
+        RetentionRule.Decision decision =
+                RetentionRule.decide(checkpoints, keepCount, isPermanentStep.or(needed::contains));
         if (decision.stepsToDelete().isEmpty()) {
             return List.of();
         }

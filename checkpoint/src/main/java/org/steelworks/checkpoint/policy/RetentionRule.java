@@ -1,14 +1,13 @@
 package org.steelworks.checkpoint.policy;
 
-import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-
-import java.util.Comparator;
-import java.util.List;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 
 /**
  * Chooses the checkpoints to delete: all that are older than the newest K valid ones. The last valid checkpoint is
@@ -68,12 +67,15 @@ public final class RetentionRule {
     }
 
     /** Returns the valid checkpoints from which rollbacks to these steps would start. */
-public static Set<Long> newestAtOrBefore(List<Published> published, List<Long> steps) {
-NavigableSet<Long> valid = published.stream().filter(Published::valid).map(Published::step).collect(Collectors.toCollection(TreeSet::new));
-return steps.stream().map(valid::floor).filter(Objects::nonNull).collect(Collectors.toSet());
-}
+    public static Set<Long> newestAtOrBefore(List<Published> published, List<Long> steps) {
+        NavigableSet<Long> valid = published.stream()
+                .filter(Published::valid)
+                .map(Published::step)
+                .collect(Collectors.toCollection(TreeSet::new));
+        return steps.stream().map(valid::floor).filter(Objects::nonNull).collect(Collectors.toSet());
+    }
 
-/** The oldest of the {@code keep} newest valid steps, or {@code Long.MIN_VALUE} if there are fewer. */
+    /** The oldest of the {@code keep} newest valid steps, or {@code Long.MIN_VALUE} if there are fewer. */
     private static long oldestKept(List<Published> published, int keep) {
         return published.stream()
                 .filter(Published::valid)

@@ -39,9 +39,11 @@ public record PreparedFrame(
         long[] weightsDigests,
         int firstValidationBatch,
         double[] validationLosses,
-        double[] metrics, long[] audit) {
+        double[] metrics,
+        long[] audit) {
     /** The maximum encoded size in bytes. */
-    static final int MAX_LENGTH = length(PayloadBytes.MAX_GROUP_ENTRIES,
+    static final int MAX_LENGTH = length(
+            PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
             PayloadBytes.MAX_GROUP_ENTRIES,
@@ -65,7 +67,7 @@ public record PreparedFrame(
         PayloadBytes.checkGroupSize("leaves", losses.length);
         PayloadBytes.checkGroupSize("batches of validation", validationLosses.length);
         PayloadBytes.checkGroupSize("figures", metrics.length);
-PayloadBytes.checkGroupSize("audit words", audit.length);
+        PayloadBytes.checkGroupSize("audit words", audit.length);
     }
 
     private static int length(int buckets, int leaves, int weights, int validationLosses, int metrics, int audit) {
@@ -76,13 +78,19 @@ PayloadBytes.checkGroupSize("audit words", audit.length);
                 + leaves * PreparedDecoder.LeavesDecoder.sbeBlockLength()
                 + weights * PreparedDecoder.WeightsDecoder.sbeBlockLength()
                 + validationLosses * PreparedDecoder.ValidationDecoder.sbeBlockLength()
-                + metrics * PreparedDecoder.FiguresDecoder.sbeBlockLength() + audit * PreparedDecoder.AuditDecoder.sbeBlockLength();
+                + metrics * PreparedDecoder.FiguresDecoder.sbeBlockLength()
+                + audit * PreparedDecoder.AuditDecoder.sbeBlockLength();
     }
 
     /** Encodes this payload into a new buffer, ready for reading. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(length(
-                buckets.length, losses.length, weightsDigests.length / 2, validationLosses.length, metrics.length, audit.length));
+                buckets.length,
+                losses.length,
+                weightsDigests.length / 2,
+                validationLosses.length,
+                metrics.length,
+                audit.length));
         PreparedEncoder prepared = new PreparedEncoder()
                 .wrapAndApplyHeader(new UnsafeBuffer(bytes), 0, new MessageHeaderEncoder())
                 .firstLeaf(firstLeaf)
@@ -112,10 +120,10 @@ PayloadBytes.checkGroupSize("audit words", audit.length);
             metric.next().value(value);
         }
         PreparedEncoder.AuditEncoder word = prepared.auditCount(audit.length);
-for (long value : audit) {
-word.next().word(value);
-}
-return bytes;
+        for (long value : audit) {
+            word.next().word(value);
+        }
+        return bytes;
     }
 
     /** Decodes the buffer's remaining bytes. Returns empty if they are malformed. */
@@ -177,14 +185,14 @@ return bytes;
         for (int i = 0; i < metrics.length; i++) {
             metrics[i] = metric.next().value();
         }
-PreparedDecoder.AuditDecoder word = prepared.audit();
-long[] audit = new long[word.count()];
-for (int i = 0; i < audit.length; i++) {
-audit[i] = word.next().word();
-}
-if (audit.length > 0 && (audit.length % 2 != 0 || audit[1] < 1 || audit[1] > audit.length / 2 - 2)) {
-return Optional.empty();
-}
+        PreparedDecoder.AuditDecoder word = prepared.audit();
+        long[] audit = new long[word.count()];
+        for (int i = 0; i < audit.length; i++) {
+            audit[i] = word.next().word();
+        }
+        if (audit.length > 0 && (audit.length % 2 != 0 || audit[1] < 1 || audit[1] > audit.length / 2 - 2)) {
+            return Optional.empty();
+        }
         if (weightsDigests.length != 0 && weightsDigests.length != digests.length) {
             return Optional.empty();
         }
@@ -199,7 +207,8 @@ return Optional.empty();
                 weightsDigests,
                 firstValidationBatch,
                 validationLosses,
-                metrics, audit));
+                metrics,
+                audit));
     }
 
     @Override
@@ -215,7 +224,8 @@ return Optional.empty();
                 && Arrays.equals(weightsDigests, that.weightsDigests)
                 && firstValidationBatch == that.firstValidationBatch
                 && Arrays.equals(validationLosses, that.validationLosses)
-                && Arrays.equals(metrics, that.metrics) && Arrays.equals(audit, that.audit);
+                && Arrays.equals(metrics, that.metrics)
+                && Arrays.equals(audit, that.audit);
     }
 
     @Override

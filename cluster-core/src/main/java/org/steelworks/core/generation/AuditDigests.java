@@ -1,7 +1,7 @@
 package org.steelworks.core.generation;
 
-import org.steelworks.core.digest.Digest128;
 import java.util.List;
+import org.steelworks.core.digest.Digest128;
 
 /**
  * What one member computed in an audit.
@@ -11,8 +11,8 @@ import java.util.List;
  * @param probes the results of the optimizer's device code for fixed inputs; empty if the optimizer runs on the host
  */
 public record AuditDigests(Digest128 weights, List<Digest128> ranges, List<Digest128> probes) {
-public AuditDigests {
-ranges = List.copyOf(ranges);
-probes = List.copyOf(probes);
-}
+    public AuditDigests {
+        ranges = List.copyOf(ranges);
+        probes = List.copyOf(probes);
+    }
 }

@@ -43,7 +43,8 @@ public record GenerationPlan(
         long savesSince,
         BaseValidation validation,
         String reason,
-        long inspectStep, AuditPlan audit) {
+        long inspectStep,
+        AuditPlan audit) {
     /** Whether members run validation on the generation's starting weights. */
     public enum BaseValidation {
         /** Validate if the recipe schedules it and the step is not recorded yet. */
@@ -58,7 +59,7 @@ public record GenerationPlan(
         savesSince = savesSince == 0 ? generation.number() : savesSince;
         validation = validation == null ? BaseValidation.AS_DUE : validation;
         data = data == null ? DataPlace.NONE : data;
-audit = audit == null ? AuditPlan.NONE : audit;
+        audit = audit == null ? AuditPlan.NONE : audit;
     }
 
     /**

@@ -10,9 +10,15 @@ package org.steelworks.core.generation;
  * @param calls the kernel calls and decoding steps
  */
 public record LeafEffort(long busyNs, long leaves, long tokens, long squaredLengths, long targets, long calls) {
-public static final LeafEffort NONE = new LeafEffort(0, 0, 0, 0, 0, 0);
+    public static final LeafEffort NONE = new LeafEffort(0, 0, 0, 0, 0, 0);
 
-public LeafEffort plus(LeafEffort other) {
-return new LeafEffort(busyNs + other.busyNs, leaves + other.leaves, tokens + other.tokens, squaredLengths + other.squaredLengths, targets + other.targets, calls + other.calls);
-}
+    public LeafEffort plus(LeafEffort other) {
+        return new LeafEffort(
+                busyNs + other.busyNs,
+                leaves + other.leaves,
+                tokens + other.tokens,
+                squaredLengths + other.squaredLengths,
+                targets + other.targets,
+                calls + other.calls);
+    }
 }

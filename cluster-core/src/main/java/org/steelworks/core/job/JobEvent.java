@@ -88,7 +88,12 @@ public sealed interface JobEvent {
         }
     }
 
-    record Succeeded(long fence, long atMs, String job, long step) implements JobEvent {}
+    /** @param caveat see {@link RunUpdate.Finished}; absent in older journals */
+    record Succeeded(long fence, long atMs, String job, long step, Reason caveat) implements JobEvent {
+        public Succeeded {
+            caveat = caveat == null ? Reason.NONE : caveat;
+        }
+    }
 
     /** The job's node shut down before the job ended. The job stays stopped until it is resumed. */
     record Interrupted(long fence, long atMs, String job) implements JobEvent {}

@@ -165,7 +165,7 @@ final class JobTable {
                     .withState(JobState.FAILED, failed.cause(), failed.atMs()));
         } else if (event instanceof JobEvent.Succeeded succeeded) {
             replace(succeeded.job(), job -> job.withProgress(succeeded.step(), job.generation())
-                    .withState(JobState.SUCCEEDED, Reason.NONE, succeeded.atMs()));
+                    .withState(JobState.SUCCEEDED, succeeded.caveat(), succeeded.atMs()));
         }
     }
 

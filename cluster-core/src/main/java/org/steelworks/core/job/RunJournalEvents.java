@@ -92,7 +92,7 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
         String id = job.value();
         long now = clock.millis();
         if (result instanceof RunUpdate.Finished finished) {
-            return new JobEvent.Succeeded(table.fence(), now, id, finished.step());
+            return new JobEvent.Succeeded(table.fence(), now, id, finished.step(), finished.caveat());
         }
         if (result instanceof RunUpdate.Stopped stopped) {
             return new JobEvent.Stopped(table.fence(), now, id, stopped.step());

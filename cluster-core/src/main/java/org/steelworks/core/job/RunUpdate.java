@@ -54,8 +54,16 @@ public sealed interface RunUpdate {
         }
     }
 
-    /** The run completed, and {@code step} was its last step. */
-    record Finished(long step) implements RunUpdate {}
+    /**
+     * The run completed, and {@code step} was its last step.
+     *
+     * @param caveat what a user of the result must know, such as skipped steps. Usually empty
+     */
+    record Finished(long step, Reason caveat) implements RunUpdate {
+        public Finished(long step) {
+            this(step, Reason.NONE);
+        }
+    }
 
     /** The run failed. */
     record Failed(long step, Reason cause) implements RunUpdate {

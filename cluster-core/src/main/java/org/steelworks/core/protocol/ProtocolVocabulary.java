@@ -1,25 +1,23 @@
 package org.steelworks.core.protocol;
 
-import org.steelworks.core.generation.LeafEffort;
-import org.steelworks.core.generation.WorkerMemory;
-
-import org.steelworks.core.generation.AuditPlan;
-import org.steelworks.core.generation.AuditResult;
-
 import java.util.List;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.generation.AuditPlan;
+import org.steelworks.core.generation.AuditResult;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.kryo.KryoVocabulary;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
@@ -141,6 +139,12 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 ParameterGroup.class,
                 MuonSpec.class,
                 MuonSpec.RateAdjustment.class,
-                SlotProtocol.Exclude.class, AuditPlan.class, AuditPlan.Mode.class, AuditResult.class, StepNotice.Audited.class, LeafEffort.class, WorkerMemory.class);
+                SlotProtocol.Exclude.class,
+                AuditPlan.class,
+                AuditPlan.Mode.class,
+                AuditResult.class,
+                StepNotice.Audited.class,
+                LeafEffort.class,
+                WorkerMemory.class);
     }
 }

@@ -1,11 +1,9 @@
 package org.steelworks.core.protocol;
 
-import org.steelworks.core.generation.LeafEffort;
-
-import org.steelworks.core.generation.AuditResult;
-
 import java.util.List;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditResult;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.WireMessage;
@@ -88,10 +86,11 @@ public sealed interface StepNotice extends WireMessage {
      *
      * @param step the last step measured
      * @param steps the number of steps that the other values are summed over
- * @param stepNs their whole duration
- * @param waitNs the part of it that was spent waiting for data or for a reward program
- */
-record Computed(long generation, long step, int steps, long stepNs, long waitNs, LeafEffort effort) implements StepNotice {}
+     * @param stepNs their whole duration
+     * @param waitNs the part of it that was spent waiting for data or for a reward program
+     */
+    record Computed(long generation, long step, int steps, long stepNs, long waitNs, LeafEffort effort)
+            implements StepNotice {}
 
     /**
      * Reports how long a step was delayed by waiting for data. It is sent only once, because only metrics depend on it.
@@ -129,10 +128,10 @@ record Computed(long generation, long step, int steps, long stepNs, long waitNs,
         }
     }
 
-/**
- * The result of an audit. Resent while the member waits for a new generation.
- *
- * @param nextStep the step of the next periodic audit
- */
-record Audited(long generation, long step, AuditResult result, long nextStep) implements StepNotice {}
+    /**
+     * The result of an audit. Resent while the member waits for a new generation.
+     *
+     * @param nextStep the step of the next periodic audit
+     */
+    record Audited(long generation, long step, AuditResult result, long nextStep) implements StepNotice {}
 }

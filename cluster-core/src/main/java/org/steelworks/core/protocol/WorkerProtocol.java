@@ -1,7 +1,5 @@
 package org.steelworks.core.protocol;
 
-import org.steelworks.core.generation.WorkerMemory;
-
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
@@ -10,6 +8,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.progress.Progress;
@@ -83,7 +82,13 @@ public final class WorkerProtocol {
      * @param peakFlops the device's peak FLOP/s, or NaN if unknown
      */
     public record Offered(
-            RunId run, Member member, Fingerprint fingerprint, Endpoint endpoint, long inGeneration, double peakFlops, WorkerMemory memory)
+            RunId run,
+            Member member,
+            Fingerprint fingerprint,
+            Endpoint endpoint,
+            long inGeneration,
+            double peakFlops,
+            WorkerMemory memory)
             implements FromMember {}
 
     /**

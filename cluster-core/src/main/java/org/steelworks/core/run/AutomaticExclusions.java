@@ -1,14 +1,13 @@
 package org.steelworks.core.run;
 
-import java.util.List;
-import java.util.Objects;
-import org.steelworks.core.id.WorkerId;
-
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
@@ -22,10 +21,10 @@ final class AutomaticExclusions {
     private static final int WORKERS_PER_EXCLUSION = 10;
 
     private final boolean enabled;
-private final boolean runsProgram;
+    private final boolean runsProgram;
 
-/** The workers that this run found faulty, until the cluster has excluded them. */
-private final Map<ActorRef<ToSlot>, WorkerId> found = new HashMap<>();
+    /** The workers that this run found faulty, until the cluster has excluded them. */
+    private final Map<ActorRef<ToSlot>, WorkerId> found = new HashMap<>();
     /** The requests whose slots are still listed as available. */
     private final Map<ActorRef<ToSlot>, Reason> pending = new HashMap<>();
 
@@ -47,14 +46,14 @@ private final Map<ActorRef<ToSlot>, WorkerId> found = new HashMap<>();
     }
 
     /** Receives the slots that any run has excluded. Returns the new ones that this run found faulty. */
-List<WorkerId> onExcluded(Set<ActorRef<ToSlot>> slots) {
+    List<WorkerId> onExcluded(Set<ActorRef<ToSlot>> slots) {
         excluded = slots;
-return slots.stream().map(found::remove).filter(Objects::nonNull).toList();
+        return slots.stream().map(found::remove).filter(Objects::nonNull).toList();
     }
 
     /** @param audited whether an audit found the fault. Outside audits, a reward program can make any worker overflow */
-void request(ActorRef<ToSlot> slot, WorkerId worker, Reason reason, boolean audited, long nowNs) {
-found.put(slot, worker);
+    void request(ActorRef<ToSlot> slot, WorkerId worker, Reason reason, boolean audited, long nowNs) {
+        found.put(slot, worker);
         long limit = Math.max(1, countWithExcluded(available) / WORKERS_PER_EXCLUSION);
         if (enabled && (audited || !runsProgram) && countWithExcluded(pending.keySet()) < limit) {
             pending.put(slot, reason);

@@ -1,7 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.run.machine.AuditSettings;
-
 import java.util.List;
 import java.util.function.LongPredicate;
 import org.steelworks.core.bucket.BucketPlan;
@@ -10,6 +8,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.run.machine.AuditSettings;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.RunSpec;
@@ -44,8 +43,15 @@ public record RunAssignment(
     }
 
     /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */
-public RunAssignment forReplay() {
-return new RunAssignment(setup, plan.withoutAudits(), workers, fence, ClusterSpec.FingerprintMismatchPolicy.WAIT, false, excludesFaulty);
+    public RunAssignment forReplay() {
+        return new RunAssignment(
+                setup,
+                plan.withoutAudits(),
+                workers,
+                fence,
+                ClusterSpec.FingerprintMismatchPolicy.WAIT,
+                false,
+                excludesFaulty);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
@@ -98,7 +104,8 @@ return new RunAssignment(setup, plan.withoutAudits(), workers, fence, ClusterSpe
                 spec.train().nonFinite() == TrainSpec.NonFinite.SKIP,
                 snapshotDue,
                 spec.checkpoint().everyNs(),
-                parts -> Digest128.combine(List.of(parts)), AuditSettings.of(spec));
+                parts -> Digest128.combine(List.of(parts)),
+                AuditSettings.of(spec));
         return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false, false);
     }
 }

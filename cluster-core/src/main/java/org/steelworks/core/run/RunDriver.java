@@ -1,7 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.run.machine.AuditRecord;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -22,6 +20,7 @@ import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -43,7 +42,7 @@ final class RunDriver implements CoordinatorPort {
 
     private static final long TIMES_INTERVAL_NS = 2_000_000_000L;
 
-/** An event to journal, and the action to run once it is durable. */
+    /** An event to journal, and the action to run once it is durable. */
     record JournalWrite(RunEvent event, Runnable onDurable) {}
 
     private final RunAssignment assignment;
@@ -66,7 +65,7 @@ final class RunDriver implements CoordinatorPort {
     private int pendingDataChanges;
     private long durableStep;
     private long servedGeneration;
-private long timesShownNs = nowNs();
+    private long timesShownNs = nowNs();
     private boolean stopRequested;
     private boolean stopPending;
     private boolean suspending;
@@ -107,7 +106,7 @@ private long timesShownNs = nowNs();
         }
         stateMachine.takeover().data(history.data(), history.hasPendingDataChanges());
         stateMachine.takeover().audits(history.audits());
-if (history.validationMissing()) {
+        if (history.validationMissing()) {
             stateMachine.takeover().markValidationMissing(history.lastRecordedStep());
         }
         this.stopPending = state.stopRequested();
@@ -157,10 +156,10 @@ if (history.validationMissing()) {
 
     /** Publishes state changes to the data loader, storage and the parent actor. Called after each input. */
     void publishChanges() {
-if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
-pendingPlan = null;
-chapters.rollBack(stateMachine.pendingRollback());
-}
+        if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
+            pendingPlan = null;
+            chapters.rollBack(stateMachine.pendingRollback());
+        }
         GenerationPlan plan = stateMachine.plan();
         boolean active = stateMachine.phase() == CoordinatorMachine.Phase.FORMING
                 || stateMachine.phase() == CoordinatorMachine.Phase.RUNNING;
@@ -280,7 +279,7 @@ chapters.rollBack(stateMachine.pendingRollback());
                 dataStalls.recordWait(waited.generation(), waited.step(), waited.waitNs());
             }
             stateMachine.onNotice(notice.member(), notice.notice(), nowNs());
-            
+
         } else if (message instanceof WorkerProtocol.PartReport part
                 && part.run().equals(run)
                 && servedGeneration > 0) {
@@ -338,10 +337,11 @@ chapters.rollBack(stateMachine.pendingRollback());
         }
         roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         stateMachine.onTick(nowNs());
-if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS && !stateMachine.balance().times().isEmpty()) {
-timesShownNs = nowNs();
-ports.showTimes(stateMachine.balance().times());
-}
+        if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
+                && !stateMachine.balance().times().isEmpty()) {
+            timesShownNs = nowNs();
+            ports.showTimes(stateMachine.balance().times());
+        }
     }
 
     private boolean maySwitchChapter() {
@@ -374,8 +374,8 @@ ports.showTimes(stateMachine.balance().times());
     void onRecorded(RunStorage.Outcome outcome) {
         if (outcome instanceof RunStorage.ReplayMismatch differs) {
             if (!stateMachine.onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
-failWithoutSaving(Reason.plain(differs.reason()));
-}
+                failWithoutSaving(Reason.plain(differs.reason()));
+            }
             return;
         }
         RunProgress progress = ((RunStorage.Durable) outcome).progress();
@@ -606,11 +606,11 @@ failWithoutSaving(Reason.plain(differs.reason()));
     }
 
     @Override
-public void storeAudits(AuditRecord record) {
-ports.storeAudits(record);
-}
+    public void storeAudits(AuditRecord record) {
+        ports.storeAudits(record);
+    }
 
-@Override
+    @Override
     public void findBase() {
         context.pipeToSelf(
                 ports.findBase(chapters.current()),
@@ -647,7 +647,11 @@ ports.storeAudits(record);
             failWithoutSaving(shardCorruption);
             return;
         }
-        end(step, completed, completed ? new RunUpdate.Finished(step) : new RunUpdate.Stopped(step), Reason.NONE);
+        end(
+                step,
+                completed,
+                completed ? new RunUpdate.Finished(step, stateMachine.caveat()) : new RunUpdate.Stopped(step),
+                Reason.NONE);
     }
 
     @Override

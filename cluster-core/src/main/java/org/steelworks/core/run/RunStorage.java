@@ -1,9 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.run.machine.WorkerTime;
-
-import org.steelworks.core.run.machine.AuditRecord;
-
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -18,8 +14,10 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * The coordinator's interface to a run's storage. Methods are called in order on the coordinator's thread and never
@@ -46,7 +44,8 @@ public interface RunStorage {
             boolean hasPendingDataChanges,
             Chapter chapter,
             boolean validationMissing,
-            PendingRollback requiredRollback, AuditRecord audits) {}
+            PendingRollback requiredRollback,
+            AuditRecord audits) {}
 
     /**
      * Describes applied data changes for the event log. A field is empty if there was no change of its kind.
@@ -151,11 +150,11 @@ public interface RunStorage {
 
     void event(RunNotice notice);
 
-/** Passes the members' times to the run's observers. They are not stored. */
-void showTimes(List<WorkerTime> times);
+    /** Passes the members' times to the run's observers. They are not stored. */
+    void showTimes(List<WorkerTime> times);
 
-/** Stores the record before later steps and rollbacks, and keeps the checkpoints that it needs. */
-void storeAudits(AuditRecord record);
+    /** Stores the record before later steps and rollbacks, and keeps the checkpoints that it needs. */
+    void storeAudits(AuditRecord record);
 
     /**
      * Reports that a member has written its part of a checkpoint, or has failed to. Parts of another step follow only

@@ -53,8 +53,8 @@ final class SlotTable {
         private long backoffNs = BACKOFF_NS;
         private int keptOut;
 
-/** How long the slot is not claimed while the run has other workers. */
-private long restNs;
+        /** How long the slot is not claimed while the run has other workers. */
+        private long restNs;
 
         Slot(ActorRef<ToSlot> ref) {
             this.ref = ref;
@@ -64,7 +64,7 @@ private long restNs;
             claim = next;
             stateSinceNs = nowNs;
             backoffNs = BACKOFF_NS;
-restNs = 0;
+            restNs = 0;
             refusal = Reason.NONE;
             if (next != ClaimState.HELD) {
                 member = null;
@@ -105,7 +105,9 @@ restNs = 0;
             } else if (slot.claim == ClaimState.REQUESTED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
-            } else if (slot.claim == ClaimState.BACKING_OFF && nowNs - slot.stateSinceNs >= slot.backoffNs && (nowNs - slot.stateSinceNs >= slot.restNs || memberCount() == 0)) {
+            } else if (slot.claim == ClaimState.BACKING_OFF
+                    && nowNs - slot.stateSinceNs >= slot.backoffNs
+                    && (nowNs - slot.stateSinceNs >= slot.restNs || memberCount() == 0)) {
                 slot.transitionTo(ClaimState.FREE, nowNs);
             }
         }
@@ -175,14 +177,14 @@ restNs = 0;
     }
 
     /** Like {@link #backOff}, but for at least {@code ns} unless the run loses all its workers. */
-void rest(ActorRef<ToSlot> ref, long ns, long nowNs) {
-backOff(ref, nowNs);
-if (slots.containsKey(ref)) {
-slots.get(ref).restNs = ns;
-}
-}
+    void rest(ActorRef<ToSlot> ref, long ns, long nowNs) {
+        backOff(ref, nowNs);
+        if (slots.containsKey(ref)) {
+            slots.get(ref).restNs = ns;
+        }
+    }
 
-/** Excludes a slot temporarily, with exponential backoff. */
+    /** Excludes a slot temporarily, with exponential backoff. */
     void keptOut(ActorRef<ToSlot> ref, Reason reason, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {

@@ -86,13 +86,13 @@ final class WorkerRoster {
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
-int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
-machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
-if (straggler.isPresent() && slots.memberCount() > maxWorkers) {
-machine.onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
-return;
-}
-// A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
+        int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
+        machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
+        if (straggler.isPresent() && slots.memberCount() > maxWorkers) {
+            machine.onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
+            return;
+        }
+        // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
         boolean searchingForHolders = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
         for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
@@ -112,8 +112,8 @@ return;
     }
 
     void release(ActorRef<ToSlot> slot, String reason) {
-Member member = slots.memberOf(slot);
-slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker()), nowNs());
+        Member member = slots.memberOf(slot);
+        slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker()), nowNs());
         slot.tell(new SlotProtocol.Release(run, reason));
     }
 
@@ -170,7 +170,7 @@ slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker(
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
         machine.balance().onOffered(offered.member().worker(), offered.memory());
-machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
+        machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
     }
 
     void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {
@@ -195,7 +195,12 @@ machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
         if (slot != null) {
             slots.markRefused(slot, reason, nowNs());
             // The exclusion goes first, so that no other run can claim the released slot.
-            exclusions.request(slot, member.worker(), ReasonCode.NAMED.of(run, reason), reason.is(ReasonCode.AUDIT_FAULTY), nowNs());
+            exclusions.request(
+                    slot,
+                    member.worker(),
+                    ReasonCode.NAMED.of(run, reason),
+                    reason.is(ReasonCode.AUDIT_FAULTY),
+                    nowNs());
             slot.tell(new SlotProtocol.Release(run, reason.english()));
         }
     }

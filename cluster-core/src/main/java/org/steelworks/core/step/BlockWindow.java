@@ -1,10 +1,9 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.leaf.LeafRange;
-
 import java.util.BitSet;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.steelworks.core.leaf.LeafRange;
 
 /** Prefetches the token blocks of a member's leaves for the current step and the next few. */
 final class BlockWindow {
@@ -13,12 +12,12 @@ final class BlockWindow {
 
     private final MemberContext context;
     private final StepPort port;
-private final MemberAudit audit;
+    private final MemberAudit audit;
     /** Leaves whose tokens are in memory, by step. */
     private final NavigableMap<Long, BitSet> receivedLeavesByStep = new TreeMap<>();
 
     BlockWindow(MemberContext context, MemberAudit audit, StepPort port) {
-this.audit = audit;
+        this.audit = audit;
         this.context = context;
         this.port = port;
     }
@@ -30,13 +29,15 @@ this.audit = audit;
 
     boolean hasCurrentStep() {
         BitSet present = receivedLeavesByStep.get(context.current().step);
-        return present != null && hasAll(present, context.leafRange())
-&& (audit.task().step() != context.current().step || audit.task().ranges().stream().allMatch(range -> hasAll(present, range)));
-}
+        return present != null
+                && hasAll(present, context.leafRange())
+                && (audit.task().step() != context.current().step
+                        || audit.task().ranges().stream().allMatch(range -> hasAll(present, range)));
+    }
 
-private static boolean hasAll(BitSet present, LeafRange range) {
-return present.nextClearBit(range.from()) >= range.to();
-}
+    private static boolean hasAll(BitSet present, LeafRange range) {
+        return present.nextClearBit(range.from()) >= range.to();
+    }
 
     /** Returns false for a block outside the window, which is ignored. */
     boolean add(long step, int leaf) {

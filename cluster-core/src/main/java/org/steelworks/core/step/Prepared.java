@@ -1,8 +1,7 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.AuditDigests;
-
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.ValidationLosses;
 
 /**
@@ -27,7 +26,8 @@ public record Prepared(
         int firstLeaf,
         LeafSums leaves,
         Digest128[] weightsDigests,
-        ValidationLosses validation, Audit audit) {
-/** @param autoSteps the automatic interval that the sender's timing requires */
-public record Audit(AuditDigests digests, long autoSteps) {}
+        ValidationLosses validation,
+        Audit audit) {
+    /** @param autoSteps the automatic interval that the sender's timing requires */
+    public record Audit(AuditDigests digests, long autoSteps) {}
 }

@@ -152,7 +152,8 @@ final class Reductions {
                 context.leafRange().from(),
                 state.leafResults,
                 weightDigests,
-                validationLosses, audit);
+                validationLosses,
+                audit);
     }
 
     /** Adds the roots and the reduced gradient of a bucket that have not arrived yet. */

@@ -1,18 +1,16 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.LeafEffort;
-
-import org.steelworks.core.generation.AuditDigests;
-
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.GenerationPlan.BaseValidation;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
@@ -70,7 +68,7 @@ public final class StepMachine {
     private final StepProgress progress;
     private final CatchUp catchUp;
     private final MemberAudit audit;
-private final BlockWindow blocks;
+    private final BlockWindow blocks;
     private final Reductions reductions;
     private final ItemAdmission admission;
     private final ItemSender sender;
@@ -95,7 +93,7 @@ private final BlockWindow blocks;
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
         this.catchUp = new CatchUp(context, progress, buckets, resendTimer, port);
         this.audit = new MemberAudit(context, port);
-this.blocks = new BlockWindow(context, audit, port);
+        this.blocks = new BlockWindow(context, audit, port);
         this.reductions = new Reductions(context, buckets.count(), port);
         this.admission = new ItemAdmission(context, progress, buckets, reductions);
         this.sender = new ItemSender(context, progress, buckets, port);
@@ -150,7 +148,7 @@ this.blocks = new BlockWindow(context, audit, port);
         lastStoppedGeneration = Math.max(lastStoppedGeneration, generationNumber);
         if (phase != Phase.IDLE && generation() <= lastStoppedGeneration && phase != Phase.STOPPED) {
             setPhase(Phase.STOPPED);
-audit.report();
+            audit.report();
         }
         return progress.stopReport();
     }
@@ -191,7 +189,7 @@ audit.report();
         context.stateFetcher().enterGeneration(newPlan, context.index(), heldBuckets()::get);
         context.startAfter(progress.decidedStep());
         reports.onGenerationStarted();
-audit.enterGeneration();
+        audit.enterGeneration();
         blocks.clear();
         setPhase(Phase.CATCHING_UP);
         resendTimer.reset(nowNs);
@@ -405,7 +403,7 @@ audit.enterGeneration();
                 && current.step <= context.plan().lastStep();
         if (canCompute && blocks.hasCurrentStep()) {
             current.computing = true;
-            
+
             current.dataWaitNs = current.waitingForDataSinceNs < 0 ? 0 : nowNs - current.waitingForDataSinceNs;
             port.compute(generation(), current.step, context.leafRange(), awaitedWeights(), audit.task());
         } else if (canCompute && current.waitingForDataSinceNs < 0) {
@@ -421,20 +419,21 @@ audit.enterGeneration();
     }
 
     public void onAuditComputed(long generation, long step, AuditDigests auditDigests) {
-if (isComputing(generation, step)) {
-audit.onComputed(auditDigests);
-}
-}
+        if (isComputing(generation, step)) {
+            audit.onComputed(auditDigests);
+        }
+    }
 
-/** Called when the forward and backward passes of all this member's leaves have finished. */
-    public void onLeavesDone(long generation, long step, LeafSums leaves, LeafEffort effort, long rewardWaitNs, long nowNs) {
+    /** Called when the forward and backward passes of all this member's leaves have finished. */
+    public void onLeavesDone(
+            long generation, long step, LeafSums leaves, LeafEffort effort, long rewardWaitNs, long nowNs) {
         if (!isComputing(generation, step)) {
             return;
         }
         context.current().leafResults = leaves;
         context.current().effort = effort;
-context.current().rewardWaitNs = rewardWaitNs;
-reports.reportDataWait();
+        context.current().rewardWaitNs = rewardWaitNs;
+        reports.reportDataWait();
         resendTimer.reset(nowNs);
         tryPrepare(nowNs);
     }
@@ -482,7 +481,8 @@ reports.reportDataWait();
                 || !reductions.isComplete()) {
             return;
         }
-        Prepared prepared = reductions.buildPrepared(digests.primaryDigests(), validation.losses(), audit.contribution(nowNs - stepStartNs));
+        Prepared prepared = reductions.buildPrepared(
+                digests.primaryDigests(), validation.losses(), audit.contribution(nowNs - stepStartNs));
         context.current().prepared[context.index()] = prepared;
         // Only held buckets will be updated, so drop other optimizer state left over from older generations.
         buckets.retainState(context::holds);
@@ -502,14 +502,15 @@ reports.reportDataWait();
         }
         StepState current = context.current();
         List<Prepared> preparedMessages = Arrays.asList(current.prepared);
-        
+
         boolean skipped = context.plan().skipStep() == current.step;
         OutcomeRule.Outcome outcome =
                 outcomeRule.decide(current.step, progress.appliedSteps(), skipped, preparedMessages);
-        if (audit.blocksDecision(preparedMessages, outcome.finite()) || reports.reportReplicaMismatch(preparedMessages)) {
-return;
-}
-if (!outcome.finite() && !skipped) {
+        if (audit.blocksDecision(preparedMessages, outcome.finite())
+                || reports.reportReplicaMismatch(preparedMessages)) {
+            return;
+        }
+        if (!outcome.finite() && !skipped) {
             reports.reportNonFinite(outcome);
             return;
         }
@@ -523,8 +524,8 @@ if (!outcome.finite() && !skipped) {
                 ? outcome.decision().withValidationLossBefore(validationLoss)
                 : outcome.decision();
         long durationNs = nowNs - stepStartNs;
-audit.onDecided(durationNs);
-reports.reportSpeed(durationNs);
+        audit.onDecided(durationNs);
+        reports.reportSpeed(durationNs);
         progress.markDecided(current.step, generation(), outcomeDecision);
         reports.reportStable();
         context.stateFetcher().onDecided();
@@ -744,7 +745,7 @@ reports.reportSpeed(durationNs);
             }
         }
         reports.resendStable(nowNs);
-audit.onTick(nowNs);
+        audit.onTick(nowNs);
         tryCompute(nowNs);
         if (!context.isPrepared()) {
             long decided = progress.decidedStep();

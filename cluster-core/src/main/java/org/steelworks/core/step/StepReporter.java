@@ -1,10 +1,9 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.LeafEffort;
-
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.protocol.StepNotice;
 
 /** Reports the results of steps to the coordinator. No step waits for an answer to these reports. */
@@ -13,8 +12,8 @@ final class StepReporter {
     /** Steps between two speed reports. */
     private static final int SPEED_REPORT_INTERVAL = 4;
 
-/** A worker compiles kernels and allocates memory in its first steps, so they do not show its speed. */
-private static final int WARM_UP_STEPS = 4;
+    /** A worker compiles kernels and allocates memory in its first steps, so they do not show its speed. */
+    private static final int WARM_UP_STEPS = 4;
 
     private final StepSpec spec;
     private final MemberContext context;
@@ -23,11 +22,11 @@ private static final int WARM_UP_STEPS = 4;
     private final WeightDigests digests;
     private final ValidationTracker validation;
     private final MemberAudit audit;
-private final StepPort port;
+    private final StepPort port;
     private long computedSteps;
 
-/** The sums since the last speed report, or null. */
-private StepNotice.Computed speed;
+    /** The sums since the last speed report, or null. */
+    private StepNotice.Computed speed;
 
     private long stableSentNs;
 
@@ -37,7 +36,9 @@ private StepNotice.Computed speed;
             StepProgress progress,
             UnrecordedSteps unrecorded,
             WeightDigests digests,
-            ValidationTracker validation, MemberAudit audit, StepPort port) {
+            ValidationTracker validation,
+            MemberAudit audit,
+            StepPort port) {
         this.spec = spec;
         this.context = context;
         this.progress = progress;
@@ -45,33 +46,40 @@ private StepNotice.Computed speed;
         this.digests = digests;
         this.validation = validation;
         this.audit = audit;
-this.port = port;
+        this.port = port;
     }
 
     void onGenerationStarted() {
-speed = null;
-}
+        speed = null;
+    }
 
-void reportDataWait() {
+    void reportDataWait() {
         // Member 0 reports its data wait as part of its stable steps.
         if (context.index() != 0 && context.current().dataWaitNs > 0) {
             port.report(
                     new StepNotice.Waited(context.generation(), context.current().step, context.current().dataWaitNs));
         }
-        }
+    }
 
-/** Adds the step that was just decided to the speed report, and sends that every few steps. */
-void reportSpeed(long durationNs) {
-StepState state = context.current();
-if (++computedSteps <= WARM_UP_STEPS || state.step == context.plan().base().step() + 1) {
-return;
-}
-StepNotice.Computed before = speed == null ? new StepNotice.Computed(0, 0, 0, 0, 0, LeafEffort.NONE) : speed;
-speed = new StepNotice.Computed(context.generation(), state.step, before.steps() + 1, before.stepNs() + durationNs, before.waitNs() + state.dataWaitNs + state.rewardWaitNs, before.effort().plus(state.effort));
-if (state.step % SPEED_REPORT_INTERVAL == 0) {
-port.report(speed);
-speed = null;
-}
+    /** Adds the step that was just decided to the speed report, and sends that every few steps. */
+    void reportSpeed(long durationNs) {
+        StepState state = context.current();
+        if (++computedSteps <= WARM_UP_STEPS
+                || state.step == context.plan().base().step() + 1) {
+            return;
+        }
+        StepNotice.Computed before = speed == null ? new StepNotice.Computed(0, 0, 0, 0, 0, LeafEffort.NONE) : speed;
+        speed = new StepNotice.Computed(
+                context.generation(),
+                state.step,
+                before.steps() + 1,
+                before.stepNs() + durationNs,
+                before.waitNs() + state.dataWaitNs + state.rewardWaitNs,
+                before.effort().plus(state.effort));
+        if (state.step % SPEED_REPORT_INTERVAL == 0) {
+            port.report(speed);
+            speed = null;
+        }
     }
 
     /**
@@ -127,7 +135,7 @@ speed = null;
             return;
         }
         audit.report();
-reportStable();
+        reportStable();
         port.report(new StepNotice.Finished(
                 context.generation(),
                 progress.decidedStep(),

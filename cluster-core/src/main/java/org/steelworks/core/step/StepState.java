@@ -1,13 +1,12 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.LeafEffort;
-
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.leaf.LeafTree;
 
 /** A member's state for one undecided step. */
@@ -27,7 +26,7 @@ final class StepState {
     final Prepared[] prepared;
     boolean computing;
     LeafEffort effort = LeafEffort.NONE;
-long rewardWaitNs;
+    long rewardWaitNs;
     /** The time at which the step became blocked only on token blocks, or negative if it has not. */
     long waitingForDataSinceNs = -1;
     /** How long the step waited for token blocks. */

@@ -110,7 +110,8 @@ class WrongFrameTest implements Fuzzed {
                 new long[] {5, 6, 7, 8},
                 0,
                 new double[] {2.25},
-                new double[] {1.5}, new long[0]);
+                new double[] {1.5},
+                new long[0]);
         List<byte[]> samples = new ArrayList<>();
         samples.add(frame(FrameKey.prepared(RUN, 1, 7, 0), prepared.encode()));
         samples.add(frame(FrameKey.missing(RUN, 1, 7, 0, 1), new MissingFrame(List.of(gradient)).encode()));

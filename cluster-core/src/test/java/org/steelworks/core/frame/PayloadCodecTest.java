@@ -38,7 +38,8 @@ class PayloadCodecTest {
             new long[] {5, 6, -1, 7},
             40,
             new double[] {2.25, 0.5},
-            new double[] {1.5, -2, 0.25}, new long[] {200, 1, 2, 3, 4, 5});
+            new double[] {1.5, -2, 0.25},
+            new long[] {200, 1, 2, 3, 4, 5});
     private static final String PREPARED_BYTES = "0800030049530200" + "10000000" + "28000000" + "1c000200"
             + "000000000000e03f" + "efcdab8967452301" + "feffffffffffffff" + "03000000"
             + "9c7500883ce4377e" + "0100000000000000" + "0000000000000000" + "09000000" + "11000300"
@@ -47,8 +48,8 @@ class PayloadCodecTest {
             + "0500000000000000" + "0600000000000000" + "ffffffffffffffff" + "0700000000000000"
             + "08000200" + "0000000000000240" + "000000000000e03f"
             + "08000300" + "000000000000f83f" + "00000000000000c0" + "000000000000d03f"
-+ "08000600" + "c800000000000000" + "0100000000000000" + "0200000000000000" + "0300000000000000"
- + "0400000000000000" + "0500000000000000";
+            + "08000600" + "c800000000000000" + "0100000000000000" + "0200000000000000" + "0300000000000000"
+            + "0400000000000000" + "0500000000000000";
 
     private static final MissingFrame MISSING = new MissingFrame(
             List.of(FrameKey.reduced(0xF123456789ABCDEFL, 7, 123, 1, 5), FrameKey.block(1, 8, 124, FrameKey.NONE, 63)));
@@ -91,7 +92,8 @@ class PayloadCodecTest {
                 new long[0],
                 0,
                 new double[0],
-                new double[0], new long[0]);
+                new double[0],
+                new long[0]);
 
         assertThat(PreparedFrame.decode(empty.encode())).contains(empty);
         assertThat(MissingFrame.decode(new MissingFrame(List.of()).encode())).contains(new MissingFrame(List.of()));

@@ -29,7 +29,7 @@ class ChangeRuleTest {
                     case STOPPING -> new JobEvent.StopAsked(1, 7, ID);
                     case STOPPED -> new JobEvent.Stopped(1, 7, ID, 9);
                     case FAILED -> JobEvent.Failed.of(1, 7, ID, 9, Reason.plain("why"));
-                    case SUCCEEDED -> new JobEvent.Succeeded(1, 7, ID, 100);
+                    case SUCCEEDED -> new JobEvent.Succeeded(1, 7, ID, 100, Reason.NONE);
                 };
         if (last != null) {
             table.apply(last);

@@ -64,7 +64,7 @@ class JobSerializationTest {
                         "j",
                         3,
                         ReasonCode.RUN_FAILS.of(ReasonCode.NO_HEARTBEAT.of(4)).withDetail(Reason.plain("x"))),
-                new JobEvent.Succeeded(1, 2, "j", 3),
+                new JobEvent.Succeeded(1, 2, "j", 3, Reason.NONE),
                 new JobEvent.Interrupted(1, 2, "j"),
                 new JobEvent.Revised(1, 2, "j", "kind: x", "/d", 3, 4),
                 new JobEvent.Resumed(1, 2, "j", true),

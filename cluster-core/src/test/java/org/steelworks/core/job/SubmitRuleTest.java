@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
 
@@ -163,7 +164,7 @@ class SubmitRuleTest {
         assertThat(asked(table, new JobOwner("eve", 0, 1), new Recipe(pipeline, List.of(), List.of(recipe))))
                 .as("a stage exceeds the worker quota")
                 .isInstanceOf(SubmitRule.Refuse.class);
-        table.apply(new JobEvent.Succeeded(1, 9, "pretrain-0002", 20));
+        table.apply(new JobEvent.Succeeded(1, 9, "pretrain-0002", 20, Reason.NONE));
         assertThat(asked(table, ada)).as("a finished job frees quota").isInstanceOf(SubmitRule.New.class);
     }
 }

@@ -1,7 +1,5 @@
 package org.steelworks.core.kryo;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -24,6 +22,7 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
@@ -127,7 +126,8 @@ class LargeMessageTest {
                 0,
                 null,
                 "",
-                0, AuditPlan.NONE);
+                0,
+                AuditPlan.NONE);
 
         WorkerProtocol.Enter arrived =
                 (WorkerProtocol.Enter) sendAndReceive(new WorkerProtocol.Enter(RUN, plan, endpoints, null));

@@ -1,9 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.run.machine.WorkerTime;
-
-import org.steelworks.core.run.machine.AuditRecord;
-
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,8 +20,10 @@ import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * In-memory run storage whose contents survive coordinator restarts. Writes are durable immediately unless the test
@@ -42,7 +40,7 @@ final class InMemoryRunStorage implements RunStorage {
         DataPlace dataChangePoint = DataPlace.NONE;
         Chapter chapter = Chapter.first(null);
         PendingRollback pendingRollback;
-volatile AuditRecord audits = AuditRecord.EMPTY;
+        volatile AuditRecord audits = AuditRecord.EMPTY;
         boolean dataChangesPending;
         DataChangeSummary dataChangeSummary = new DataChangeSummary("blocks more", "");
         boolean deferWrites;
@@ -84,7 +82,8 @@ volatile AuditRecord audits = AuditRecord.EMPTY;
                     disk.dataChangesPending,
                     disk.chapter,
                     false,
-                    disk.pendingRollback, disk.audits));
+                    disk.pendingRollback,
+                    disk.audits));
         }
     }
 
@@ -185,14 +184,14 @@ volatile AuditRecord audits = AuditRecord.EMPTY;
     }
 
     @Override
-public void storeAudits(AuditRecord record) {
-disk.audits = record;
-}
+    public void storeAudits(AuditRecord record) {
+        disk.audits = record;
+    }
 
-@Override
-public void showTimes(List<WorkerTime> times) {}
+    @Override
+    public void showTimes(List<WorkerTime> times) {}
 
-@Override
+    @Override
     public void event(RunNotice notice) {
         synchronized (disk) {
             disk.events.add(notice);

@@ -1,7 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -15,6 +13,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
@@ -60,7 +59,8 @@ class RunEventTest {
                 number - 1,
                 GenerationPlan.BaseValidation.SKIP,
                 "because",
-                0, AuditPlan.NONE);
+                0,
+                AuditPlan.NONE);
     }
 
     static Stream<RunEvent> events() {

@@ -1,7 +1,5 @@
 package org.steelworks.core.run;
 
-import org.steelworks.core.generation.WorkerMemory;
-
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -17,6 +15,7 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditResult;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
@@ -24,6 +23,7 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.ValidationLosses;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
@@ -204,7 +204,13 @@ final class ScriptedWorker {
     private void register() {
         long currentGeneration = plan == null ? 0 : plan.generation().number();
         sendToCoordinator(new WorkerProtocol.Offered(
-                setup.run(), member(), fingerprint, new Endpoint("m", 1 + id.slot(), ""), currentGeneration, 1e9, WorkerMemory.UNKNOWN));
+                setup.run(),
+                member(),
+                fingerprint,
+                new Endpoint("m", 1 + id.slot(), ""),
+                currentGeneration,
+                1e9,
+                WorkerMemory.UNKNOWN));
     }
 
     private void sendToCoordinator(WorkerProtocol.FromWorker message) {
@@ -293,6 +299,13 @@ final class ScriptedWorker {
             }
         }
         notice(new StepNotice.Ready(plan.generation().number()));
+        if (plan.audit().mode().pausesTraining()) {
+            notice(new StepNotice.Audited(
+                    plan.generation().number(),
+                    decided + 1,
+                    new AuditResult(List.of(), List.of(), 0, List.of()),
+                    plan.lastStep()));
+        }
         if (requestedStep > decided || plan.lastStep() == decided) {
             runStepsThrough(Math.max(requestedStep, decided));
         }
@@ -315,6 +328,9 @@ final class ScriptedWorker {
      * if it is the last.
      */
     private void runStepsThrough(long targetStep) {
+        if (plan.audit().mode().pausesTraining()) {
+            return;
+        }
         long generationNumber = plan.generation().number();
         while (decided < Math.min(targetStep, plan.lastStep())) {
             decided++;

@@ -1,14 +1,14 @@
 package org.steelworks.core.step;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.step.StepProtocolSimulationTest.assertCoverage;
+import static org.steelworks.core.step.StepProtocolSimulationTest.seeds;
+
 import java.util.concurrent.atomic.AtomicInteger;
-import org.steelworks.core.spec.ClusterSpec;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import static org.steelworks.core.step.StepProtocolSimulationTest.assertCoverage;
-import static org.steelworks.core.step.StepProtocolSimulationTest.seeds;
+import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.step.SimDeviceFaults.Fault;
 
 /**
@@ -16,81 +16,88 @@ import org.steelworks.core.step.SimDeviceFaults.Fault;
  * device is excluded, and that the ledger and the weights are right unless the run admits a doubt.
  */
 class AuditSimulationTest {
-private static final int SCHEDULES = Integer.getInteger("steel.schedules", 300);
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 300);
 
-@Test
-void shouldExcludeAWrongDeviceAtTheNextAudit() {
-forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
-world.devices.inject(world.devices.settings.coversOwnStep() ? Fault.GRADIENTS : Fault.UPDATES);
-world.run();
-long interval = world.devices.settings.every() > 0 ? world.devices.settings.every() : world.reference.steps;
-assertThat(world.devices.blamedAtStep - world.devices.fromStep).isBetween(0L, interval - 1);
-assertThat(world.devices.admitsDoubt()).isFalse();
-assertThat(world.devices.record.disputed()).isEmpty();
-assertThat(world.rollbacks).isOne();
-});
-}
+    @Test
+    void shouldExcludeAWrongDeviceAtTheNextAudit() {
+        forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
+            world.devices.inject(world.devices.settings.coversOwnStep() ? Fault.GRADIENTS : Fault.UPDATES);
+            world.run();
+            long interval = world.devices.settings.every() > 0 ? world.devices.settings.every() : world.reference.steps;
+            assertThat(world.devices.blamedAtStep - world.devices.fromStep).isBetween(0L, interval - 1);
+            assertThat(world.devices.admitsDoubt()).isFalse();
+            assertThat(world.devices.record.disputed()).isEmpty();
+            assertThat(world.rollbacks).isOne();
+        });
+    }
 
-@Test
-void shouldRepairTheDamageOrAdmitADoubtAmidAllOtherFaults() {
-AtomicInteger repaired = new AtomicInteger();
-forSchedules(3, SimWorld::new, world -> {
-world.devices.inject(Fault.GRADIENTS);
-world.run();
-repaired.addAndGet(world.devices.blamedAtStep > 0 && !world.devices.admitsDoubt() ? 1 : 0);
-});
-assertCoverage("repaired runs", repaired.get(), SCHEDULES / 10);
-}
+    @Test
+    void shouldRepairTheDamageOrAdmitADoubtAmidAllOtherFaults() {
+        AtomicInteger repaired = new AtomicInteger();
+        forSchedules(3, SimWorld::new, world -> {
+            world.devices.inject(Fault.GRADIENTS);
+            world.run();
+            repaired.addAndGet(world.devices.blamedAtStep > 0 && !world.devices.admitsDoubt() ? 1 : 0);
+        });
+        assertCoverage("repaired runs", repaired.get(), SCHEDULES / 10);
+    }
 
-@Test
-void shouldLoseNothingIfTheCoordinatorDiesDuringAnAuditOrItsRollback() {
-forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
-world.devices.inject(Fault.GRADIENTS);
-world.when(() -> !world.devices.record.disputed().isEmpty(), () -> world.schedule(world.random.nextInt(400_000_000), world.coordinator::kill));
-world.when(() -> world.devices.blamedAtStep > 0, world.coordinator::kill);
-world.run();
-assertThat(world.devices.blamedAtStep).isPositive();
-assertThat(world.devices.admitsDoubt()).isFalse();
-});
-}
+    @Test
+    void shouldLoseNothingIfTheCoordinatorDiesDuringAnAuditOrItsRollback() {
+        forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
+            world.devices.inject(Fault.GRADIENTS);
+            world.when(
+                    () -> !world.devices.record.disputed().isEmpty(),
+                    () -> world.schedule(world.random.nextInt(400_000_000), world.coordinator::kill));
+            world.when(() -> world.devices.blamedAtStep > 0, world.coordinator::kill);
+            world.run();
+            assertThat(world.devices.blamedAtStep).isPositive();
+            assertThat(world.devices.admitsDoubt()).isFalse();
+        });
+    }
 
-@Test
-void shouldAuditADeviceBeforeItIsDrained() {
-forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
-world.devices.inject(Fault.GRADIENTS);
-world.devices.fromStep = 1;
-world.when(() -> !world.ledger.isEmpty(), () -> world.coordinator.drain(world.devices.slot));
-world.run();
-assertThat(world.devices.blamedAtStep).isBetween(1L, 4L);
-assertThat(world.devices.admitsDoubt()).isFalse();
-});
-}
+    @Test
+    void shouldAuditADeviceBeforeItIsDrained() {
+        forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
+            world.devices.inject(Fault.GRADIENTS);
+            world.devices.fromStep = 1;
+            world.when(() -> !world.ledger.isEmpty(), () -> world.coordinator.drain(world.devices.slot));
+            world.run();
+            assertThat(world.devices.blamedAtStep).isBetween(1L, 4L);
+            assertThat(world.devices.admitsDoubt()).isFalse();
+        });
+    }
 
-@Test
-void shouldContinueWithoutARollbackIfNoDeviceCanBeBlamed() {
-forSchedules(2, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
-world.devices.inject(world.slots == 2 ? Fault.GRADIENTS : Fault.NOT_REPEATABLE);
-world.run();
-assertThat(world.rollbacks).isZero();
-assertThat(world.ledger).hasSize((int) world.reference.steps);
-assertThat(world.devices.record.faulty()).isEmpty();
-assertThat(world.devices.record.rollbackSteps(true)).singleElement().matches(step -> step < world.devices.fromStep);
-});
-}
+    @Test
+    void shouldContinueWithoutARollbackIfNoDeviceCanBeBlamed() {
+        forSchedules(2, seed -> SimWorld.withFixedWorkers(seed, false), world -> {
+            world.devices.inject(world.slots == 2 ? Fault.GRADIENTS : Fault.NOT_REPEATABLE);
+            world.run();
+            assertThat(world.rollbacks).isZero();
+            assertThat(world.ledger).hasSize((int) world.reference.steps);
+            assertThat(world.devices.record.faulty()).isEmpty();
+            assertThat(world.devices.record.rollbackSteps(true))
+                    .singleElement()
+                    .matches(step -> step < world.devices.fromStep);
+        });
+    }
 
-private static void forSchedules(int minWorkers, LongFunction<SimWorld> schedule, Consumer<SimWorld> check) {
-int checked = 0;
-for (long seed : seeds(SCHEDULES)) {
-SimWorld world = schedule.apply(seed);
-if (world.slots >= minWorkers && world.devices.settings.every() != ClusterSpec.AUDIT_OFF && world.reference.nonFiniteStep == 0) {
-try {
-check.accept(world);
-} catch (AssertionError e) {
-throw new AssertionError("-Dsteel.seed=" + seed + " with " + world.devices.record + ": " + e.getMessage(), e);
-}
-checked++;
-}
-}
-assertCoverage("schedules", checked, SCHEDULES / 3);
-}
+    private static void forSchedules(int minWorkers, LongFunction<SimWorld> schedule, Consumer<SimWorld> check) {
+        int checked = 0;
+        for (long seed : seeds(SCHEDULES)) {
+            SimWorld world = schedule.apply(seed);
+            if (world.slots >= minWorkers
+                    && world.devices.settings.every() != ClusterSpec.AUDIT_OFF
+                    && world.reference.nonFiniteStep == 0) {
+                try {
+                    check.accept(world);
+                } catch (AssertionError e) {
+                    throw new AssertionError(
+                            "-Dsteel.seed=" + seed + " with " + world.devices.record + ": " + e.getMessage(), e);
+                }
+                checked++;
+            }
+        }
+        assertCoverage("schedules", checked, SCHEDULES / 3);
+    }
 }

@@ -34,7 +34,8 @@ class OutcomeRuleTest {
                 0,
                 new LeafSums(losses, targetCounts),
                 new Digest128[0],
-                ValidationLosses.NONE, null);
+                ValidationLosses.NONE,
+                null);
         return new OutcomeRule(spec).decide(1, 0, false, List.of(prepared)).decision();
     }
 

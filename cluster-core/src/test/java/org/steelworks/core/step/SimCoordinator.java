@@ -1,7 +1,5 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.run.machine.AuditRecord;
-
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
@@ -21,6 +19,7 @@ import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -69,7 +68,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     private boolean replayDiffers;
 
-private String lastEvent = "";
+    private String lastEvent = "";
 
     SimCoordinator(SimWorld world) {
         this.world = world;
@@ -90,7 +89,8 @@ private String lastEvent = "";
                 world.skipNonFinite,
                 world.reference.spec.snapshotDue(),
                 world.saveEveryNs,
-                SimValues::combineDigests, world.devices.settings);
+                SimValues::combineDigests,
+                world.devices.settings);
         long published =
                 world.checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         machine = new CoordinatorMachine(settings, this, world.ledger.size(), published);
@@ -108,12 +108,12 @@ private String lastEvent = "";
             machine.takeover().markValidationMissing(world.ledger.size());
         }
         replayDiffers = false;
-machine.takeover().audits(world.devices.record);
-tick(++incarnation);
-if (world.devices.record.rollback() != null) {
-world.rollBackTo(world.devices.record.rollback().lastGoodStep());
-machine.onChapter(world.chapterStartStep);
-}
+        machine.takeover().audits(world.devices.record);
+        tick(++incarnation);
+        if (world.devices.record.rollback() != null) {
+            world.rollBackTo(world.devices.record.rollback().lastGoodStep());
+            machine.onChapter(world.chapterStartStep);
+        }
     }
 
     private void tick(long expectedIncarnation) {
@@ -122,7 +122,7 @@ machine.onChapter(world.chapterStartStep);
                 // After a pause, the tick is delivered before the queued messages.
                 if (world.now() >= pausedUntilNs) {
                     machine.onTick(world.now());
-rollBackIfCorruptionSuspected();
+                    rollBackIfCorruptionSuspected();
                     while (machine != null && !queuedInputs.isEmpty()) {
                         queuedInputs.poll().run();
                     }
@@ -174,10 +174,10 @@ rollBackIfCorruptionSuspected();
     }
 
     void drain(int slot) {
-machine.onLeaving(world.workers.get(slot).member(), Reason.plain("drained"), world.now());
-}
+        machine.onLeaving(world.workers.get(slot).member(), Reason.plain("drained"), world.now());
+    }
 
-/** Signals that a change to the run's data has been stored durably. */
+    /** Signals that a change to the run's data has been stored durably. */
     void onDataChanged() {
         runWhenUnpaused(() -> machine.onDataChanged(world.now()));
     }
@@ -297,9 +297,9 @@ machine.onLeaving(world.workers.get(slot).member(), Reason.plain("drained"), wor
         world.schedule(world.random.nextInt(30) * MS, () -> {
             if (machine != null && incarnation == expectedIncarnation) {
                 queuedRecords.clear();
-save = null;
-replayDiffers = false;
-world.rollBackTo(machine.pendingRollback().lastGoodStep());
+                save = null;
+                replayDiffers = false;
+                world.rollBackTo(machine.pendingRollback().lastGoodStep());
                 startingChapter = false;
                 machine.onChapter(world.chapterStartStep);
                 world.schedule(2 * MS, () -> world.corrupted = world.devices.fault != SimDeviceFaults.Fault.NONE);
@@ -456,7 +456,9 @@ world.rollBackTo(machine.pendingRollback().lastGoodStep());
 
     @Override
     public void excludeFaulty(Member member, Reason reason) {
-        world.check(member.worker().slot() == Math.max(world.nanSlot, world.devices.slot), "the healthy " + member + " is excluded");
+        world.check(
+                member.worker().slot() == Math.max(world.nanSlot, world.devices.slot),
+                "the healthy " + member + " is excluded");
         world.nanSlotExcluded = true;
         expel(member, reason);
     }
@@ -520,11 +522,11 @@ world.rollBackTo(machine.pendingRollback().lastGoodStep());
     }
 
     @Override
-public void storeAudits(AuditRecord record) {
-world.devices.store(record);
-}
+    public void storeAudits(AuditRecord record) {
+        world.devices.store(record);
+    }
 
-@Override
+    @Override
     public void findBase() {
         checkFallbackIsNecessary();
         long expectedIncarnation = incarnation;
@@ -577,7 +579,8 @@ world.devices.store(record);
                 .filter(worker -> worker.alive() && !worker.isPaused() && !expelled.contains(worker.member()))
                 .filter(worker ->
                         world.now() - worker.responsiveSinceNs() > durationNs && world.reachableFor(worker, durationNs))
-                .map(SimWorker::machine).filter(member -> member.generation() > world.devices.record.supersededGeneration())
+                .map(SimWorker::machine)
+                .filter(member -> member.generation() > world.devices.record.supersededGeneration())
                 .filter(member -> member.decided() <= world.dataChangePoint.step()
                         || member.generation() >= world.dataChangePoint.generation())
                 .toList();
@@ -614,27 +617,29 @@ world.devices.store(record);
     }
 
     private boolean differsFromLedger(Decision decision) {
-return world.devices.fault != SimDeviceFaults.Fault.NONE && decision.step() <= world.ledger.size()
-&& !decision.gradientDigest().equals(world.ledger.get((int) decision.step() - 1).gradientDigest());
-}
+        return world.devices.fault != SimDeviceFaults.Fault.NONE
+                && decision.step() <= world.ledger.size()
+                && !decision.gradientDigest()
+                        .equals(world.ledger.get((int) decision.step() - 1).gradientDigest());
+    }
 
-private void onReplayMismatch() {
-replayDiffers = true;
-world.schedule(1, () -> {
-if (machine != null && replayDiffers && !machine.onReplayMismatch(Reason.plain("differs"), world.now())) {
-world.devices.replayFailed = true;
-world.ended = true;
-}
-});
-}
+    private void onReplayMismatch() {
+        replayDiffers = true;
+        world.schedule(1, () -> {
+            if (machine != null && replayDiffers && !machine.onReplayMismatch(Reason.plain("differs"), world.now())) {
+                world.devices.replayFailed = true;
+                world.ended = true;
+            }
+        });
+    }
 
-private void write(List<StableStep> steps) {
+    private void write(List<StableStep> steps) {
         for (StableStep step : steps) {
             Decision decision = step.decision();
-if (replayDiffers || differsFromLedger(decision)) {
-onReplayMismatch();
-return;
-}
+            if (replayDiffers || differsFromLedger(decision)) {
+                onReplayMismatch();
+                return;
+            }
             world.check(
                     step.durationNs() == StableStep.UNKNOWN
                             || (step.durationNs() >= 0 && step.durationNs() <= world.now()),
@@ -665,7 +670,6 @@ return;
         });
     }
 
-    
     /** The time of the first expulsion, or -1. */
     long firstExpelledNs = -1;
 
@@ -673,7 +677,7 @@ return;
     public void publishEvent(RunNotice notice) {
         lastEvent = notice.type() + " " + notice.reason();
         if (notice.type() == RunNotice.Type.GENERATION) {
-            
+
             world.generations++;
             if (save != null && save.since != machine.plan().savesSince()) {
                 save = null;

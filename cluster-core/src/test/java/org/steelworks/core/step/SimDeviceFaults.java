@@ -1,78 +1,87 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.AuditDigests;
-import org.steelworks.core.run.machine.AuditRecord;
-import org.steelworks.core.run.machine.AuditSettings;
 import java.util.Collections;
-import org.steelworks.core.digest.Digest128;
-import org.steelworks.core.leaf.LeafRange;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.AuditSettings;
 
 /** The devices of a schedule that compute wrong finite results, and what the audits must achieve. */
 final class SimDeviceFaults {
-enum Fault {
-NONE,
-GRADIENTS,
-/** As if Muon's iteration were wrong. */
-UPDATES,
-/** Every device gets another result each time. */
-NOT_REPEATABLE
-}
+    enum Fault {
+        NONE,
+        GRADIENTS,
+        /** As if Muon's iteration were wrong. */
+        UPDATES,
+        /** Every device gets another result each time. */
+        NOT_REPEATABLE
+    }
 
-final AuditSettings settings;
-AuditRecord record = AuditRecord.EMPTY;
-Fault fault = Fault.NONE;
-int slot = -1;
-long fromStep;
+    final AuditSettings settings;
+    AuditRecord record = AuditRecord.EMPTY;
+    Fault fault = Fault.NONE;
+    int slot = -1;
+    long fromStep;
 
-/** The step of the audit that blamed the device, or 0. */
-long blamedAtStep;
+    /** The step of the audit that blamed the device, or 0. */
+    long blamedAtStep;
 
-/** Whether the run failed, because a replay differed and there had never been three workers. */
-boolean replayFailed;
+    /** Whether the run failed, because a replay differed and there had never been three workers. */
+    boolean replayFailed;
 
-private final SimWorld world;
+    private final SimWorld world;
 
-SimDeviceFaults(SimWorld world, long seed) {
-this.world = world;
-this.settings = new AuditSettings(Math.floorMod(SimValues.mix(seed), 6) - 1, seed % 3 != 0, true);
-}
+    SimDeviceFaults(SimWorld world, long seed) {
+        this.world = world;
+        this.settings = new AuditSettings(Math.floorMod(SimValues.mix(seed), 6) - 1, seed % 3 != 0, true);
+    }
 
-void inject(Fault kind) {
-fault = kind;
-slot = kind == Fault.NOT_REPEATABLE ? -1 : world.random.nextInt(world.slots);
-fromStep = 1 + world.random.nextLong(world.reference.steps);
-world.corrupted = true;
-}
+    void inject(Fault kind) {
+        fault = kind;
+        slot = kind == Fault.NOT_REPEATABLE ? -1 : world.random.nextInt(world.slots);
+        fromStep = 1 + world.random.nextLong(world.reference.steps);
+        world.corrupted = true;
+    }
 
-/** Returns the bits that a device changes in a result of this kind. */
-long error(Fault kind, int device, long step) {
-if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
-return world.random.nextLong() & 0x007f_007f_007f_007fL;
-}
-return fault == kind && device == slot && step >= fromStep ? 0x40 : 0;
-}
+    /** Returns the bits that a device changes in a result of this kind. */
+    long error(Fault kind, int device, long step) {
+        if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
+            return world.random.nextLong() & 0x007f_007f_007f_007fL;
+        }
+        return fault == kind && device == slot && step >= fromStep ? 0x40 : 0;
+    }
 
-AuditDigests audit(SimValues values, int device, AuditTask task, LeafRange own, long[] weights) {
-List<Digest128> ranges = Stream.concat(Stream.of(own), task.ranges().stream())
-.map(range -> SimValues.digest(values.gradient(task.step(), range.to(), range.from(), weights) ^ error(Fault.GRADIENTS, device, task.step()))).toList();
-return new AuditDigests(SimValues.weightsDigest(weights), ranges,
-Collections.nCopies(settings.coversOwnStep() ? 0 : task.probes(), SimValues.digest(error(Fault.UPDATES, device, task.step()))));
-}
+    AuditDigests audit(SimValues values, int device, AuditTask task, LeafRange own, long[] weights) {
+        List<Digest128> ranges = Stream.concat(Stream.of(own), task.ranges().stream())
+                .map(range -> SimValues.digest(values.gradient(task.step(), range.to(), range.from(), weights)
+                        ^ error(Fault.GRADIENTS, device, task.step())))
+                .toList();
+        return new AuditDigests(
+                SimValues.weightsDigest(weights),
+                ranges,
+                Collections.nCopies(
+                        settings.coversOwnStep() ? 0 : task.probes(),
+                        SimValues.digest(error(Fault.UPDATES, device, task.step()))));
+    }
 
-void store(AuditRecord next) {
-if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
-blamedAtStep = world.journal.base().step() + 1;
-}
-record = next;
-}
+    void store(AuditRecord next) {
+        if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
+            blamedAtStep = world.journal.base().step() + 1;
+        }
+        record = next;
+    }
 
-/** Whether the run admits that the faulty device's steps may be wrong, or never had a second worker to ask. */
-boolean admitsDoubt() {
-return fault != Fault.NONE && (replayFailed || (record.lastCleanStep() == 0 && !record.hadQuorum())
-|| Stream.concat(record.disputed().stream(), record.unverified().stream())
-.anyMatch(span -> slot < 0 || (WorkerId.parse(span.worker()).slot() == slot && span.to() >= fromStep)));
-}
+    /** Whether the run admits that the faulty device's steps may be wrong, or never had a second worker to ask. */
+    boolean admitsDoubt() {
+        return fault != Fault.NONE
+                && (replayFailed
+                        || (record.lastCleanStep() == 0 && !record.hadQuorum())
+                        || Stream.concat(record.disputed().stream(), record.unverified().stream())
+                                .anyMatch(span -> slot < 0
+                                        || (WorkerId.parse(span.worker()).slot() == slot && span.to() >= fromStep)));
+    }
 }

@@ -155,7 +155,8 @@ final class SimValues {
                     0,
                     new LeafSums(losses, new long[leaves]),
                     new Digest128[0],
-                    ValidationLosses.NONE, null);
+                    ValidationLosses.NONE,
+                    null);
             Decision decision = rule.decide(step, applied, step == nonFiniteStep, List.of(prepared))
                     .decision();
             applied = decision.appliedSteps();

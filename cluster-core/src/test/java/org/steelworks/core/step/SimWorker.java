@@ -1,7 +1,5 @@
 package org.steelworks.core.step;
 
-import org.steelworks.core.generation.LeafEffort;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +18,7 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.id.RunId;
@@ -373,7 +372,7 @@ final class SimWorker implements StepPort {
         Member expectedMember = member;
         // Occasionally an operation is so slow that it outlives its generation.
         long extraDelayNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
-        
+
         device.submit(activity, durationNs + extraDelayNs, () -> {
             if (alive && expectedMember.equals(member)) {
                 runWhenUnpaused(work);
@@ -418,9 +417,18 @@ final class SimWorker implements StepPort {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
         long startNs = world.now();
-// Without timed leaves, a range takes about the same time whatever its size is, as if it were one leaf.
-int timedLeaves = world.leafNs == 0 ? 1 : leaves.size() + (audit.step() == step ? audit.ranges().stream().mapToInt(LeafRange::size).sum() : 0);
-long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50) * MS + Math.round(timedLeaves * world.leafNs * (slot == 0 ? world.slowdown : 1));
+        // Without timed leaves, a range takes about the same time whatever its size is, as if it were one leaf.
+        int timedLeaves = world.leafNs == 0
+                ? 1
+                : leaves.size()
+                        + (audit.step() == step
+                                ? audit.ranges().stream()
+                                        .mapToInt(LeafRange::size)
+                                        .sum()
+                                : 0);
+        long leavesNs = world.durations.of(Operation.COMPUTE)
+                + world.random.nextInt(50) * MS
+                + Math.round(timedLeaves * world.leafNs * (slot == 0 ? world.slowdown : 1));
         submitCancellable(Activity.COMPUTING, computeId, leavesNs, () -> {
             // This step's gradients overwrite those of the previous step.
             version[0]++;
@@ -464,9 +472,15 @@ long leavesNs = world.durations.of(Operation.COMPUTE) + world.random.nextInt(50)
         submitCancellable(Activity.COMPUTING, computeId, 0, () -> {
             inBackwardPass = false;
             if (audit.step() == step) {
-machine.onAuditComputed(generation, step, world.devices.audit(values, slot, audit, leaves, weights));
-}
-machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.length]), new LeafEffort(world.now() - startNs, timedLeaves, 0, 0, 0, 0), 0, world.now());
+                machine.onAuditComputed(generation, step, world.devices.audit(values, slot, audit, leaves, weights));
+            }
+            machine.onLeavesDone(
+                    generation,
+                    step,
+                    new LeafSums(losses, new long[losses.length]),
+                    new LeafEffort(world.now() - startNs, timedLeaves, 0, 0, 0, 0),
+                    0,
+                    world.now());
             finishOverlappedSums();
         });
     }
@@ -640,8 +654,11 @@ machine.onLeavesDone(generation, step, new LeafSums(losses, new long[losses.leng
                 for (int b : unit) {
                     RemoteBucket remote = remoteReduced.get(b);
                     state.update(b, remote == null ? localReducedGradient(b) : remote.memory[b], decision);
-                    state.setWeight(b, state.weight(b) ^ world.devices.error(SimDeviceFaults.Fault.UPDATES, slot, decision.step()));
-intact &= remote == null || remote.intact(b);
+                    state.setWeight(
+                            b,
+                            state.weight(b)
+                                    ^ world.devices.error(SimDeviceFaults.Fault.UPDATES, slot, decision.step()));
+                    intact &= remote == null || remote.intact(b);
                 }
                 if (intact) {
                     IntStream.of(unit).forEach(b -> machine.onUpdated(decision.step(), b));
@@ -969,9 +986,9 @@ intact &= remote == null || remote.intact(b);
 
     @Override
     public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
-for (long step = first; step <= last; step++) {
-for (int leaf = 0; leaf < world.reference.leaves; leaf++) {
-if ((leaves.contains(leaf) || audit.needs(step, leaf)) && !world.chance(0.02)) {
+        for (long step = first; step <= last; step++) {
+            for (int leaf = 0; leaf < world.reference.leaves; leaf++) {
+                if ((leaves.contains(leaf) || audit.needs(step, leaf)) && !world.chance(0.02)) {
                     long wantedStep = step;
                     int wantedLeaf = leaf;
                     Member expectedMember = member;

@@ -114,13 +114,12 @@ final class SimWorld {
 
     /** The number of reports of an overdue step. */
     int overdueReports;
-    
 
-/** If positive, the time of each leaf, which then dominates a step. */
-long leafNs;
+    /** If positive, the time of each leaf, which then dominates a step. */
+    long leafNs;
 
-/** The factor on the first worker's {@link #leafNs}. */
-double slowdown = 1;
+    /** The factor on the first worker's {@link #leafNs}. */
+    double slowdown = 1;
 
     /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
     int nanSlot = -1;
@@ -132,7 +131,7 @@ double slowdown = 1;
     final boolean longLeaves;
 
     final SimDurations durations;
-final SimDeviceFaults devices;
+    final SimDeviceFaults devices;
     /** Time between timed checkpoints, or 0. */
     final long saveEveryNs;
 
@@ -201,16 +200,14 @@ final SimDeviceFaults devices;
         return random.nextInt(withinMs) * MS * durations.faultIntervalScale();
     }
 
-    
-
     /** Makes every leaf take a second. Call it before {@link #run}. */
-void useTimedLeaves(int leaves, int steps) {
-leafNs = 1000 * MS;
-reference = new SimValues(leaves, 4, steps, 10, steps, 0, false);
-coordinator.start();
-}
+    void useTimedLeaves(int leaves, int steps) {
+        leafNs = 1000 * MS;
+        reference = new SimValues(leaves, 4, steps, 10, steps, 0, false);
+        coordinator.start();
+    }
 
-/** Creates a schedule whose only fault is a bit flip in one worker's memory. */
+    /** Creates a schedule whose only fault is a bit flip in one worker's memory. */
     static SimWorld withBitFlip(long seed) {
         SimWorld world = faultFree(seed);
         world.schedule(world.random.nextInt(5000) * MS, world::injectBitFlip);
@@ -221,7 +218,7 @@ coordinator.start();
         this.seed = seed;
         durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
-devices = new SimDeviceFaults(this, seed);
+        devices = new SimDeviceFaults(this, seed);
         slots = 1 + random.nextInt(6);
         int leaves = slots + random.nextInt(17 - slots);
         // Force rebalancing with few replicas, more buckets than workers, and workers that join late.
@@ -263,7 +260,11 @@ devices = new SimDeviceFaults(this, seed);
     /** Returns whether the range contains the step's long leaf. */
     boolean containsLongLeaf(long step, LeafRange leaves) {
         int leaf = (int) (step * 31 % reference.leaves);
-        return leafNs == 0 && longLeaves && step % LONG_LEAF_INTERVAL == 0 && leaf >= leaves.from() && leaf < leaves.to();
+        return leafNs == 0
+                && longLeaves
+                && step % LONG_LEAF_INTERVAL == 0
+                && leaf >= leaves.from()
+                && leaf < leaves.to();
     }
 
     private void scheduleFaults() {
@@ -335,8 +336,8 @@ devices = new SimDeviceFaults(this, seed);
     /** Replaces every machine with one that has a different fingerprint. */
     private void replaceMachines() {
         // A faulty device stays alive, so its machine is not replaced.
-if (!ended && !corrupted) {
-countFault("machines replaced");
+        if (!ended && !corrupted) {
+            countFault("machines replaced");
             hardwareVersion++;
             workers.forEach(SimWorker::kill);
         }
@@ -410,7 +411,9 @@ countFault("machines replaced");
     }
 
     private void simulate() {
-        long limitNs = faultsEndNs + 600_000 * MS * (1 + durations.faultIntervalScale()) + leafNs * reference.leaves * reference.steps;
+        long limitNs = faultsEndNs
+                + 600_000 * MS * (1 + durations.faultIntervalScale())
+                + leafNs * reference.leaves * reference.steps;
         while (!ended) {
             Event event = queue.poll();
             if (event == null || event.atNs > limitNs) {
@@ -430,7 +433,10 @@ countFault("machines replaced");
                 ledger.size() == reference.steps,
                 "the ledger has " + ledger.size() + " of " + reference.steps + " steps");
         for (Decision recorded : ledger) {
-check(recorded.gradientDigest().equals(reference.decision(recorded.step()).gradientDigest()), "step " + recorded.step() + " stays wrong");
+            check(
+                    recorded.gradientDigest()
+                            .equals(reference.decision(recorded.step()).gradientDigest()),
+                    "step " + recorded.step() + " stays wrong");
             boolean maySkipValidation = maxStepAtFileLoss > 0 || chapterEnds.contains(recorded.step());
             check(!lacksValidation(recorded) || maySkipValidation, "step " + recorded.step() + " was never validated");
         }
@@ -478,13 +484,16 @@ check(recorded.gradientDigest().equals(reference.decision(recorded.step()).gradi
     /** Rolls back to the newest checkpoint at or before the last trusted step. */
     void rollBackTo(long lastTrustedStep) {
         check(corrupted, "the state is doubted though nothing is wrong with it");
-        check(devices.fault != SimDeviceFaults.Fault.NONE || ledger.size() - lastTrustedStep <= 2L * reference.spec.weightsDigestEvery() + 1, "the doubt comes late");
+        check(
+                devices.fault != SimDeviceFaults.Fault.NONE
+                        || ledger.size() - lastTrustedStep <= 2L * reference.spec.weightsDigestEvery() + 1,
+                "the doubt comes late");
         checkpoints.keySet().removeIf(step -> step > lastTrustedStep);
         chapterStartStep = checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
         ledger.subList((int) chapterStartStep, ledger.size()).clear();
         rollbacks++;
-chapterEnds.add(chapterStartStep);
-trace(() -> "rolled back to " + chapterStartStep + " with " + devices.record);
+        chapterEnds.add(chapterStartStep);
+        trace(() -> "rolled back to " + chapterStartStep + " with " + devices.record);
     }
 
     void schedule(long delayNs, Runnable action) {

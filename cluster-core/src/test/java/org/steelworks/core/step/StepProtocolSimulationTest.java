@@ -148,8 +148,6 @@ class StepProtocolSimulationTest {
         }
     }
 
-    
-
     @Test
     @Faults(57)
     void shouldExcludeOnlyTheWorkerThatComputesNanAmidAllOtherFaults() {

@@ -1,15 +1,14 @@
 package org.steelworks.gpu.model;
 
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
-
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.agrona.BufferUtil;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
@@ -200,23 +199,23 @@ public final class DeviceVectors implements AutoCloseable {
     }
 
     /**
- * Passes each fp32 vector of a section to the reader.
- *
- * @param staging returns a direct buffer of the given size, if a vector has to be copied to the host
- */
-public void read(int section, IntFunction<ByteBuffer> staging, Consumer<ByteBuffer> reader) {
-for (FlatVector vector : vectors(section)) {
-ByteBuffer values = shared ? host.bytes(vector.ordinal()) : staging.apply(bytes(vector));
-if (!shared) {
-try (DeviceTensor view = library.view(values, DType.F32, vector.length())) {
-library.kernel("copy_into").run(view, vectors[vector.ordinal()]);
-}
-}
-reader.accept(values);
-}
-}
+     * Passes each fp32 vector of a section to the reader.
+     *
+     * @param staging returns a direct buffer of the given size, if a vector has to be copied to the host
+     */
+    public void read(int section, IntFunction<ByteBuffer> staging, Consumer<ByteBuffer> reader) {
+        for (FlatVector vector : vectors(section)) {
+            ByteBuffer values = shared ? host.bytes(vector.ordinal()) : staging.apply(bytes(vector));
+            if (!shared) {
+                try (DeviceTensor view = library.view(values, DType.F32, vector.length())) {
+                    library.kernel("copy_into").run(view, vectors[vector.ordinal()]);
+                }
+            }
+            reader.accept(values);
+        }
+    }
 
-/** Adds a section of {@code other}, which has the same element type and location. The sum is rounded to that type. */
+    /** Adds a section of {@code other}, which has the same element type and location. The sum is rounded to that type. */
     public void add(DeviceVectors other, int section) {
         for (FlatVector vector : vectors(section)) {
             library.kernel("add_into").run(vectors[vector.ordinal()], other.vectors[vector.ordinal()]);

@@ -1,20 +1,19 @@
 package org.steelworks.gpu.optim;
 
-import org.steelworks.core.tensor.AlignedBuffers;
-import org.steelworks.core.tensor.DType;
-import org.steelworks.core.digest.Digest128;
-import java.util.stream.IntStream;
-import java.util.SplittableRandom;
-import org.steelworks.gpu.state.UnusedPages;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.MuonSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.AlignedBuffers;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Shape;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.state.UnusedPages;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
@@ -87,7 +86,8 @@ public final class Muon implements Optimizer {
         double rate = step.learningRate() * first.lrScale();
         double adjustedRate = rate * spec.adjustment().factor(shape.extent(0), shape.extent(1));
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor update = scope.own(orthogonalize(pieces.stream().map(Piece::direction).toList(), shape));
+            DeviceTensor update = scope.own(
+                    orthogonalize(pieces.stream().map(Piece::direction).toList(), shape));
             int offset = 0;
             for (Piece piece : pieces) {
                 DeviceTensor settings = scope.own(memory.doubles(1 - rate * first.weightDecay(), adjustedRate, offset));
@@ -98,26 +98,30 @@ public final class Muon implements Optimizer {
     }
 
     @Override
-public List<Digest128> probe(UpdatePlan plan, int count) {
-return IntStream.range(0, count).mapToObj(seed -> Digest128.combine(plan.muonInputs().stream().map(input -> probeInput(input, seed)).toList())).toList();
-}
+    public List<Digest128> probe(UpdatePlan plan, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(seed -> Digest128.combine(plan.muonInputs().stream()
+                        .map(input -> probeInput(input, seed))
+                        .toList()))
+                .toList();
+    }
 
-private Digest128 probeInput(UpdatePlan.Range input, int seed) {
-ByteBuffer values = AlignedBuffers.allocate(DType.F32, input.length());
-SplittableRandom random = new SplittableRandom(seed);
-for (int i = 0; i < input.length(); i++) {
-values.putFloat(i * Float.BYTES, (float) random.nextInt() * 0x1p-31f);
-}
-try (TensorScope scope = new TensorScope()) {
-DeviceTensor view = input.view(values, memory, scope);
-host.kernel("copy_into").run(view, scope.own(orthogonalize(List.of(view), input.matrix())));
-return Digest128.of(values);
-} finally {
-UnusedPages.release(List.of(values));
-}
-}
+    private Digest128 probeInput(UpdatePlan.Range input, int seed) {
+        ByteBuffer values = AlignedBuffers.allocate(DType.F32, input.length());
+        SplittableRandom random = new SplittableRandom(seed);
+        for (int i = 0; i < input.length(); i++) {
+            values.putFloat(i * Float.BYTES, (float) random.nextInt() * 0x1p-31f);
+        }
+        try (TensorScope scope = new TensorScope()) {
+            DeviceTensor view = input.view(values, memory, scope);
+            host.kernel("copy_into").run(view, scope.own(orthogonalize(List.of(view), input.matrix())));
+            return Digest128.of(values);
+        } finally {
+            UnusedPages.release(List.of(values));
+        }
+    }
 
-private DeviceTensor orthogonalize(List<DeviceTensor> directions, Shape shape) {
+    private DeviceTensor orthogonalize(List<DeviceTensor> directions, Shape shape) {
         try (DeviceTensor settings =
                 memory.integers(shape.extent(0), shape.extent(1), spec.nsSteps(), iteratesInBf16 ? 1 : 0)) {
             return compute.kernel("muon_orthogonalize").callWithList(directions, compute.deviceTemplate(), settings);

@@ -1,10 +1,9 @@
 package org.steelworks.gpu.optim;
 
-import org.steelworks.core.digest.Digest128;
-import java.util.List;
-
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.function.IntFunction;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
 
@@ -50,8 +49,8 @@ public interface Optimizer {
      */
     void update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan);
 
-/** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */
-default List<Digest128> probe(UpdatePlan plan, int count) {
-return List.of();
-}
+    /** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */
+    default List<Digest128> probe(UpdatePlan plan, int count) {
+        return List.of();
+    }
 }

@@ -96,10 +96,18 @@ public final class UpdatePlan {
         return ranges.get(bucket);
     }
 
-/** Returns one range for each distinct input that Muon's iteration gets: one large matrix, or several small ones. */
-List<Range> muonInputs() {
-return ranges.stream().flatMap(List::stream).filter(range -> range.matrix != null)
-.map(range -> new Range(0, Math.toIntExact(Math.max(range.length, range.matrix.extent(0) * range.matrix.extent(1))), 0, 1, range.matrix))
-.distinct().toList();
-}
+    /** Returns one range for each distinct input that Muon's iteration gets: one large matrix, or several small ones. */
+    List<Range> muonInputs() {
+        return ranges.stream()
+                .flatMap(List::stream)
+                .filter(range -> range.matrix != null)
+                .map(range -> new Range(
+                        0,
+                        Math.toIntExact(Math.max(range.length, range.matrix.extent(0) * range.matrix.extent(1))),
+                        0,
+                        1,
+                        range.matrix))
+                .distinct()
+                .toList();
+    }
 }

@@ -1,60 +1,60 @@
 package org.steelworks.gpu.train;
 
-import org.agrona.BufferUtil;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import org.steelworks.gpu.model.DeviceVectors;
+import org.agrona.BufferUtil;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
-import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.step.LeafSums;
+import org.steelworks.gpu.model.DeviceVectors;
 
 /** Hashes the fp32 gradients of a range's leaves, and passes the other hooks on. Device thread only. */
 final class GradientDigester implements RootListener, AutoCloseable {
-private final RootListener listener;
-private DigestStream stream = new DigestStream();
+    private final RootListener listener;
+    private DigestStream stream = new DigestStream();
 
-/** Receives one vector at a time from a device with separate memory. */
-private ByteBuffer staging = ByteBuffer.allocateDirect(0);
+    /** Receives one vector at a time from a device with separate memory. */
+    private ByteBuffer staging = ByteBuffer.allocateDirect(0);
 
-GradientDigester(RootListener listener) {
-this.listener = listener;
-}
+    GradientDigester(RootListener listener) {
+        this.listener = listener;
+    }
 
-@Override
-public void onLeafGradient(DeviceVectors gradient, int section) {
-gradient.read(section, this::staging, stream::put);
-}
+    @Override
+    public void onLeafGradient(DeviceVectors gradient, int section) {
+        gradient.read(section, this::staging, stream::put);
+    }
 
-private ByteBuffer staging(int bytes) {
-if (staging.capacity() < bytes) {
-BufferUtil.free(staging);
-staging = ByteBuffer.allocateDirect(bytes);
-}
-return staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
-}
+    private ByteBuffer staging(int bytes) {
+        if (staging.capacity() < bytes) {
+            BufferUtil.free(staging);
+            staging = ByteBuffer.allocateDirect(bytes);
+        }
+        return staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
 
-/** Returns the digest of the range that was just computed, and starts the next one. */
-Digest128 finish(LeafSums sums) {
-ByteBuffer losses = ByteBuffer.allocate(sums.losses().length * Double.BYTES);
-losses.asDoubleBuffer().put(sums.losses());
-Digest128 digest = stream.put(losses).digest();
-stream = new DigestStream();
-return digest;
-}
+    /** Returns the digest of the range that was just computed, and starts the next one. */
+    Digest128 finish(LeafSums sums) {
+        ByteBuffer losses = ByteBuffer.allocate(sums.losses().length * Double.BYTES);
+        losses.asDoubleBuffer().put(sums.losses());
+        Digest128 digest = stream.put(losses).digest();
+        stream = new DigestStream();
+        return digest;
+    }
 
-@Override
-public void onRoot(LeafTree.Node root, int section) {
-listener.onRoot(root, section);
-}
+    @Override
+    public void onRoot(LeafTree.Node root, int section) {
+        listener.onRoot(root, section);
+    }
 
-@Override
-public void beforeForward(int section) {
-listener.beforeForward(section);
-}
+    @Override
+    public void beforeForward(int section) {
+        listener.beforeForward(section);
+    }
 
-@Override
-public void close() {
-BufferUtil.free(staging);
-}
+    @Override
+    public void close() {
+        BufferUtil.free(staging);
+    }
 }

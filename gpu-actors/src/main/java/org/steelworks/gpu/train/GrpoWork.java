@@ -1,12 +1,10 @@
 package org.steelworks.gpu.train;
 
-import java.util.concurrent.atomic.AtomicLong;
-
-import java.util.Optional;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -48,7 +46,8 @@ record GrpoWork(
         Rollouts rollouts,
         RewardFunction judge,
         Supplier<DeviceVectors> referenceWeights,
-        AnswerListener listener, AtomicLong rewardNs)
+        AnswerListener listener,
+        AtomicLong rewardNs)
         implements LeafWork {
 
     @Override
@@ -83,11 +82,18 @@ record GrpoWork(
     }
 
     @Override
-public Optional<LeafWork> auditSubstitute() {
-return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge.stopTokens()), referenceWeights, AnswerListener.NONE, new AtomicLong()));
-}
+    public Optional<LeafWork> auditSubstitute() {
+        return Optional.of(new GrpoWork(
+                decoder,
+                setup,
+                rollouts,
+                new AuditRewards(judge.stopTokens()),
+                referenceWeights,
+                AnswerListener.NONE,
+                new AtomicLong()));
+    }
 
-/** Wraps a cancel flag so that each poll also counts as device progress. */
+    /** Wraps a cancel flag so that each poll also counts as device progress. */
     private BooleanSupplier withProgress(BooleanSupplier cancelled) {
         return () -> {
             DeviceProgress.advance();
@@ -135,13 +141,13 @@ return Optional.of(new GrpoWork(decoder, setup, rollouts, new AuditRewards(judge
 
     private List<ScoredAnswer> judge(int[] prompt, String row, List<Answer> completions, BooleanSupplier cancelled) {
         long startNs = System.nanoTime();
-List<ScoredAnswer> scores = judge.score(prompt, row, completions, () -> {
+        List<ScoredAnswer> scores = judge.score(prompt, row, completions, () -> {
             if (cancelled.getAsBoolean()) {
                 throw new ComputeCancelled("the rewards of a prompt");
             }
         });
-rewardNs.addAndGet(System.nanoTime() - startNs);
-return scores;
+        rewardNs.addAndGet(System.nanoTime() - startNs);
+        return scores;
     }
 
     private MicroBatchLoss prompt(

@@ -1,9 +1,5 @@
 package org.steelworks.gpu.train;
 
-import org.steelworks.core.step.AuditTask;
-import org.steelworks.core.digest.Digest128;
-import java.util.Optional;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,18 +7,21 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.tensor.Bfloat16;
 import org.steelworks.core.tensor.DType;
@@ -92,40 +91,46 @@ public final class LeafComputation implements AutoCloseable {
         }
         pool.endStep();
         return pass.sums();
-}
+    }
 
-/**
- * Like {@link #run}, but first computes the audit's ranges. Their leaves share one buffer and are not summed, so an
- * audit needs no additional gradient memory.
- *
- * @param digests receives the digest of {@code range}, followed by those of the audit's ranges
- */
-LeafSums runAudited(AuditTask audit, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener, List<Digest128> digests) {
-roots.dropLocal();
-pool.beginStep(range.size());
-weights.markStale();
-DeviceVectors gradient = pool.takeLeaf();
-Optional<LeafWork> substitute = work.auditSubstitute();
-List<LeafRange> ranges = new ArrayList<>(audit.ranges());
-if (substitute.isPresent()) {
-ranges.add(0, range);
-}
-try (GradientDigester digester = new GradientDigester(listener)) {
-for (LeafRange checked : ranges) {
-Pass pass = new Pass(substitute.orElse(work), audit.step(), checked, tokens, cancelled, listener);
-for (int leaf = checked.from(); leaf < checked.to(); leaf++) {
-pass.compute(leaf, gradient, section -> digester.onLeafGradient(gradient, section));
-}
-digests.add(digester.finish(pass.sums()));
-}
-if (substitute.isPresent()) {
-return run(audit.step(), range, tokens, cancelled, listener);
-}
-LeafSums sums = run(audit.step(), range, tokens, cancelled, digester);
-digests.add(0, digester.finish(sums));
-return sums;
-}
-}
+    /**
+     * Like {@link #run}, but first computes the audit's ranges. Their leaves share one buffer and are not summed, so an
+     * audit needs no additional gradient memory.
+     *
+     * @param digests receives the digest of {@code range}, followed by those of the audit's ranges
+     */
+    LeafSums runAudited(
+            AuditTask audit,
+            LeafRange range,
+            IntFunction<int[]> tokens,
+            BooleanSupplier cancelled,
+            RootListener listener,
+            List<Digest128> digests) {
+        roots.dropLocal();
+        pool.beginStep(range.size());
+        weights.markStale();
+        DeviceVectors gradient = pool.takeLeaf();
+        Optional<LeafWork> substitute = work.auditSubstitute();
+        List<LeafRange> ranges = new ArrayList<>(audit.ranges());
+        if (substitute.isPresent()) {
+            ranges.add(0, range);
+        }
+        try (GradientDigester digester = new GradientDigester(listener)) {
+            for (LeafRange checked : ranges) {
+                Pass pass = new Pass(substitute.orElse(work), audit.step(), checked, tokens, cancelled, listener);
+                for (int leaf = checked.from(); leaf < checked.to(); leaf++) {
+                    pass.compute(leaf, gradient, section -> digester.onLeafGradient(gradient, section));
+                }
+                digests.add(digester.finish(pass.sums()));
+            }
+            if (substitute.isPresent()) {
+                return run(audit.step(), range, tokens, cancelled, listener);
+            }
+            LeafSums sums = run(audit.step(), range, tokens, cancelled, digester);
+            digests.add(0, digester.finish(sums));
+            return sums;
+        }
+    }
 
     /**
      * Computes the loss and gradient norm of one sample. Overwrites the previous step's local roots and reduced
@@ -168,7 +173,8 @@ return sums;
      *
      * @param firstSampleIndex the index of its first sample
      */
-    private MicroBatchLoss microBatch(LeafWork leafWork, 
+    private MicroBatchLoss microBatch(
+            LeafWork leafWork,
             long firstSampleIndex,
             int[] samples,
             GradientTarget target,
@@ -221,7 +227,7 @@ return sums;
 
     private final class Pass {
         private final LeafWork leafWork;
-private final long step;
+        private final long step;
         private final LeafRange range;
         private final IntFunction<int[]> tokens;
         private final BooleanSupplier cancelled;
@@ -233,8 +239,14 @@ private final long step;
         /** The partial sums waiting for their right sibling, deepest first. */
         private final Deque<DeviceVectors> pendingSums = new ArrayDeque<>();
 
-        Pass(LeafWork leafWork, long step, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener) {
-this.leafWork = leafWork;
+        Pass(
+                LeafWork leafWork,
+                long step,
+                LeafRange range,
+                IntFunction<int[]> tokens,
+                BooleanSupplier cancelled,
+                RootListener listener) {
+            this.leafWork = leafWork;
             this.step = step;
             this.range = range;
             this.tokens = tokens;
@@ -246,10 +258,10 @@ this.leafWork = leafWork;
         }
 
         LeafSums sums() {
-return new LeafSums(losses, targets, metricsByLeaf);
-}
+            return new LeafSums(losses, targets, metricsByLeaf);
+        }
 
-void leaf(int leaf) {
+        void leaf(int leaf) {
             DeviceVectors gradient = pool.takeLeaf();
             List<DeviceVectors> sums = new ArrayList<>();
             LeafTree.Node root = collectCompletedSums(leaf, sums);
@@ -266,7 +278,7 @@ void leaf(int leaf) {
             }
             compute(leaf, gradient, section -> {
                 listener.onLeafGradient(gradient, section);
-pool.move(gradient, sums.get(0), section, accumulate);
+                pool.move(gradient, sums.get(0), section, accumulate);
                 for (int i = 1; i < sums.size(); i++) {
                     sums.get(i).add(sums.get(i - 1), section);
                 }
@@ -327,7 +339,8 @@ pool.move(gradient, sums.get(0), section, accumulate);
             for (int i = 0; i < train.accumulate(); i++) {
                 int[] microBatchSamples =
                         Arrays.copyOfRange(leafTokens, i * microBatchTokens, (i + 1) * microBatchTokens);
-                MicroBatchLoss result = microBatch(leafWork, 
+                MicroBatchLoss result = microBatch(
+                        leafWork,
                         (step - 1) * train.globalBatch()
                                 + (long) leaf * train.leafSequences()
                                 + (long) i * train.microBatch(),

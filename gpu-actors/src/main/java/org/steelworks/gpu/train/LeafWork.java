@@ -1,7 +1,6 @@
 package org.steelworks.gpu.train;
 
 import java.util.Optional;
-
 import java.util.function.BooleanSupplier;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientTarget;
@@ -29,8 +28,8 @@ interface LeafWork {
             SectionListener listener,
             BooleanSupplier cancelled);
 
-/** Returns the work that audits compare instead of this one, if this one's results do not suit a comparison. */
-default Optional<LeafWork> auditSubstitute() {
-return Optional.empty();
-}
+    /** Returns the work that audits compare instead of this one, if this one's results do not suit a comparison. */
+    default Optional<LeafWork> auditSubstitute() {
+        return Optional.empty();
+    }
 }

@@ -1,8 +1,7 @@
 package org.steelworks.gpu.train;
 
-import org.steelworks.gpu.model.DeviceVectors;
-
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.gpu.model.DeviceVectors;
 
 /** Per-section hooks for the computation of leaves. Called on the device thread. */
 @FunctionalInterface
@@ -16,8 +15,8 @@ public interface RootListener {
     void onRoot(LeafTree.Node root, int section);
 
     /** Called when one section of a leaf's fp32 gradient is complete, before it is rounded or added. */
-default void onLeafGradient(DeviceVectors gradient, int section) {}
+    default void onLeafGradient(DeviceVectors gradient, int section) {}
 
-/** See {@link org.steelworks.gpu.model.SectionListener#beforeForward}. */
+    /** See {@link org.steelworks.gpu.model.SectionListener#beforeForward}. */
     default void beforeForward(int section) {}
 }

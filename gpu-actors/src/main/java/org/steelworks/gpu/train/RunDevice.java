@@ -1,30 +1,26 @@
 package org.steelworks.gpu.train;
 
-import java.util.concurrent.atomic.AtomicLong;
-
-import java.util.ArrayList;
-import org.steelworks.core.generation.AuditDigests;
-import org.steelworks.core.step.AuditTask;
-import java.util.function.Consumer;
-import org.steelworks.gpu.kernel.DeviceProgress;
-import org.steelworks.core.digest.DigestStream;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.PairSample;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
@@ -35,10 +31,12 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
@@ -281,7 +279,13 @@ public final class RunDevice implements AutoCloseable {
     private LeafWork grpoWork(RunSetup setup, Supplier<DeviceVectors> referenceWeights) {
         Rollouts rollouts = new Rollouts(decoder, setup, compute.threads());
         this.grpo = new GrpoWork(
-                decoder, setup, rollouts, rewardFunction, referenceWeights, prompt -> listener.onAnswered(prompt), new AtomicLong());
+                decoder,
+                setup,
+                rollouts,
+                rewardFunction,
+                referenceWeights,
+                prompt -> listener.onAnswered(prompt),
+                new AtomicLong());
         return grpo;
     }
 
@@ -291,11 +295,11 @@ public final class RunDevice implements AutoCloseable {
     }
 
     /** The total time that this worker has spent on scoring answers. */
-public long rewardNs() {
-return grpo == null ? 0 : grpo.rewardNs().get();
-}
+    public long rewardNs() {
+        return grpo == null ? 0 : grpo.rewardNs().get();
+    }
 
-public RunMemory memory() {
+    public RunMemory memory() {
         return memory;
     }
 
@@ -333,20 +337,26 @@ public RunMemory memory() {
         return leaves.run(step, range, tokens, cancelled, listener);
     }
 
-/** Like {@link #compute}, for an audited step. */
-public LeafSums computeAudited(AuditTask audit, LeafRange range, IntFunction<int[]> tokens, BooleanSupplier cancelled, RootListener listener, Consumer<AuditDigests> onDigests) {
-reduced.releaseAll();
-loadReference();
-List<Digest128> ranges = new ArrayList<>();
-LeafSums sums = leaves.runAudited(audit, range, tokens, cancelled, listener, ranges);
-DigestStream usedWeights = new DigestStream();
-for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
-DeviceProgress.advance();
-usedWeights.put(memory.computeWeight(bucket));
-}
-onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, optimizer.probe(updatePlan, audit.probes())));
-return sums;
-}
+    /** Like {@link #compute}, for an audited step. */
+    public LeafSums computeAudited(
+            AuditTask audit,
+            LeafRange range,
+            IntFunction<int[]> tokens,
+            BooleanSupplier cancelled,
+            RootListener listener,
+            Consumer<AuditDigests> onDigests) {
+        reduced.releaseAll();
+        loadReference();
+        List<Digest128> ranges = new ArrayList<>();
+        LeafSums sums = leaves.runAudited(audit, range, tokens, cancelled, listener, ranges);
+        DigestStream usedWeights = new DigestStream();
+        for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
+            DeviceProgress.advance();
+            usedWeights.put(memory.computeWeight(bucket));
+        }
+        onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, optimizer.probe(updatePlan, audit.probes())));
+        return sums;
+    }
 
     /**
      * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean

@@ -60,7 +60,15 @@ public final class TrainStep {
             digests[bucket] = reduced.digest();
         }
         Prepared prepared = new Prepared(
-                step, buckets, gradSquaredNormByBucket, digests, 0, leaves, new Digest128[0], ValidationLosses.NONE, null);
+                step,
+                buckets,
+                gradSquaredNormByBucket,
+                digests,
+                0,
+                leaves,
+                new Digest128[0],
+                ValidationLosses.NONE,
+                null);
         Decision decision = outcomes.decide(step, optimizerStepCount, false, List.of(prepared))
                 .decision();
         if (!device.apply(decision, buckets, bucket -> {}).isEmpty()) {

@@ -1,13 +1,12 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.step.AuditTask;
-
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.step.AuditTask;
 
 /** Stores received tokens by step and leaf. Its size is bounded by the prefetch window. */
 final class BlockMemory {
@@ -20,7 +19,7 @@ final class BlockMemory {
     private long first;
     private long last = -1;
     private LeafRange leaves = new LeafRange(0, 0);
-private AuditTask audit = AuditTask.NONE;
+    private AuditTask audit = AuditTask.NONE;
 
     BlockMemory(int leafTokens) {
         this.leafTokens = leafTokens;
@@ -28,11 +27,11 @@ private AuditTask audit = AuditTask.NONE;
 
     /** Sets the window of steps and leaves, and drops everything outside it. Agent thread only. */
     void setWindow(long firstStep, long lastStep, LeafRange range) {
-setWindow(firstStep, lastStep, range, AuditTask.NONE);
-}
+        setWindow(firstStep, lastStep, range, AuditTask.NONE);
+    }
 
-void setWindow(long firstStep, long lastStep, LeafRange range, AuditTask nextAudit) {
-audit = nextAudit;
+    void setWindow(long firstStep, long lastStep, LeafRange range, AuditTask nextAudit) {
+        audit = nextAudit;
         first = firstStep;
         last = lastStep;
         leaves = range;

@@ -1,11 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.generation.LeafEffort;
-
-import org.steelworks.core.step.AuditTask;
-import java.util.function.BooleanSupplier;
-import java.util.function.IntFunction;
-
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
@@ -18,12 +12,15 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Activity;
@@ -32,6 +29,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.gpu.kernel.DeviceProgress;
@@ -168,16 +166,24 @@ final class DeviceTasks {
                 () -> {
                     try {
                         EffortMeter meter = new EffortMeter(device.progress(), setup);
-long rewardsBeforeNs = runDevice.rewardNs();
-IntFunction<int[]> tokens = leaf -> meter.count(tokens(computeId, step, leaf));
-BooleanSupplier cancelled = () -> currentComputeId.get() != computeId;
-LeafSums computed = audit.step() == step
-? runDevice.computeAudited(audit, leaves, tokens, cancelled, listener, digests -> agentExecutor.accept(() -> machine.onAuditComputed(generation, step, digests)))
-: runDevice.compute(step, leaves, tokens, cancelled, listener);
+                        long rewardsBeforeNs = runDevice.rewardNs();
+                        IntFunction<int[]> tokens = leaf -> meter.count(tokens(computeId, step, leaf));
+                        BooleanSupplier cancelled = () -> currentComputeId.get() != computeId;
+                        LeafSums computed = audit.step() == step
+                                ? runDevice.computeAudited(
+                                        audit,
+                                        leaves,
+                                        tokens,
+                                        cancelled,
+                                        listener,
+                                        digests -> agentExecutor.accept(
+                                                () -> machine.onAuditComputed(generation, step, digests)))
+                                : runDevice.compute(step, leaves, tokens, cancelled, listener);
                         LeafSums leafSums = nonFinite.get() ? computed.markedNonFinite() : computed;
                         long rewardNs = runDevice.rewardNs() - rewardsBeforeNs;
-LeafEffort effort = meter.finish(gate.waitedNs() + rewardNs);
-                        agentExecutor.accept(() -> machine.onLeavesDone(generation, step, leafSums, effort, rewardNs, System.nanoTime()));
+                        LeafEffort effort = meter.finish(gate.waitedNs() + rewardNs);
+                        agentExecutor.accept(() ->
+                                machine.onLeavesDone(generation, step, leafSums, effort, rewardNs, System.nanoTime()));
                         return leafSums;
                     } finally {
                         sumWindow.close();

@@ -1,15 +1,14 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.generation.AuditDigests;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-
-import java.util.Arrays;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.PreparedFrame;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.ItemKind;
@@ -65,7 +64,8 @@ final class FrameItems {
                 prepared.validation().losses().stream()
                         .mapToDouble(loss -> loss)
                         .toArray(),
-                prepared.leaves().metrics(), auditWords(prepared.audit()));
+                prepared.leaves().metrics(),
+                auditWords(prepared.audit()));
     }
 
     static Prepared prepared(long step, PreparedFrame frame) {
@@ -79,28 +79,34 @@ final class FrameItems {
                 digests(frame.weightsDigests()),
                 new ValidationLosses(
                         frame.firstValidationBatch(),
-                        Arrays.stream(frame.validationLosses()).boxed().toList()), audit(frame.audit()));
+                        Arrays.stream(frame.validationLosses()).boxed().toList()),
+                audit(frame.audit()));
     }
 
     private static long[] auditWords(Prepared.Audit audit) {
-if (audit == null) {
-return new long[0];
-}
-AuditDigests digests = audit.digests();
-Digest128[] all = Stream.of(List.of(digests.weights()), digests.ranges(), digests.probes()).flatMap(List::stream).toArray(Digest128[]::new);
-return LongStream.concat(LongStream.of(audit.autoSteps(), digests.ranges().size()), Arrays.stream(halves(all))).toArray();
-}
+        if (audit == null) {
+            return new long[0];
+        }
+        AuditDigests digests = audit.digests();
+        Digest128[] all = Stream.of(List.of(digests.weights()), digests.ranges(), digests.probes())
+                .flatMap(List::stream)
+                .toArray(Digest128[]::new);
+        return LongStream.concat(
+                        LongStream.of(audit.autoSteps(), digests.ranges().size()), Arrays.stream(halves(all)))
+                .toArray();
+    }
 
-private static Prepared.Audit audit(long[] words) {
-if (words.length == 0) {
-return null;
-}
-List<Digest128> all = List.of(digests(Arrays.copyOfRange(words, 2, words.length)));
-int rangesEnd = 1 + (int) words[1];
-return new Prepared.Audit(new AuditDigests(all.get(0), all.subList(1, rangesEnd), all.subList(rangesEnd, all.size())), words[0]);
-}
+    private static Prepared.Audit audit(long[] words) {
+        if (words.length == 0) {
+            return null;
+        }
+        List<Digest128> all = List.of(digests(Arrays.copyOfRange(words, 2, words.length)));
+        int rangesEnd = 1 + (int) words[1];
+        return new Prepared.Audit(
+                new AuditDigests(all.get(0), all.subList(1, rangesEnd), all.subList(rangesEnd, all.size())), words[0]);
+    }
 
-private static long[] halves(Digest128[] digests) {
+    private static long[] halves(Digest128[] digests) {
         long[] halves = new long[2 * digests.length];
         for (int i = 0; i < digests.length; i++) {
             halves[2 * i] = digests[i].high();

@@ -1,9 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.generation.WorkerMemory;
-
-import org.steelworks.core.step.AuditTask;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -22,6 +18,7 @@ import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Progress;
@@ -29,6 +26,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.Prepared;
 import org.steelworks.core.step.StepMachine;
@@ -54,7 +52,7 @@ final class StepEngine implements StepPort {
     private final SnapshotWriter snapshots;
     private final CoordinatorLink coordinator;
     private final double peakFlops;
-private final WorkerMemory memory;
+    private final WorkerMemory memory;
     private final StepMachine machine;
     private final BlockMemory blocks;
     private final LeafTree tree;
@@ -80,7 +78,8 @@ private final WorkerMemory memory;
             Consumer<Runnable> agentExecutor,
             CoordinatorLink coordinator,
             Consumer<Throwable> onFatalError,
-            double peakFlops, WorkerMemory memory) {
+            double peakFlops,
+            WorkerMemory memory) {
         this.setup = setup;
         this.self = self;
         this.dataPlane = dataPlane;
@@ -89,7 +88,7 @@ private final WorkerMemory memory;
         this.snapshots = snapshots;
         this.coordinator = coordinator;
         this.peakFlops = peakFlops;
-this.memory = memory;
+        this.memory = memory;
         this.tree = new LeafTree(setup.train().leaves());
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine =
@@ -114,7 +113,8 @@ this.memory = memory;
                 runDevice.fingerprint(),
                 dataPlane.endpoint(),
                 idle ? 0 : machine.generation(),
-                peakFlops, memory);
+                peakFlops,
+                memory);
     }
 
     // ---- from the coordinator
@@ -297,28 +297,28 @@ this.memory = memory;
 
     @Override
     public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
-blocks.setWindow(first, last, leaves, audit);
-for (long step = first; step <= last; step++) {
-requestMissingBlocks(generation, step, leaves);
-if (step == audit.step()) {
-audit.ranges().forEach(range -> requestMissingBlocks(generation, audit.step(), range));
-}
-}
-}
+        blocks.setWindow(first, last, leaves, audit);
+        for (long step = first; step <= last; step++) {
+            requestMissingBlocks(generation, step, leaves);
+            if (step == audit.step()) {
+                audit.ranges().forEach(range -> requestMissingBlocks(generation, audit.step(), range));
+            }
+        }
+    }
 
-private void requestMissingBlocks(long generation, long step, LeafRange leaves) {
-boolean allPresent = true;
-for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
-if (blocks.has(step, leaf)) {
-machine.onBlock(step, leaf, System.nanoTime());
-} else {
-allPresent = false;
-}
-}
-if (!allPresent) {
-peers.requestBlocks(generation, leaves, step);
-}
-}
+    private void requestMissingBlocks(long generation, long step, LeafRange leaves) {
+        boolean allPresent = true;
+        for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
+            if (blocks.has(step, leaf)) {
+                machine.onBlock(step, leaf, System.nanoTime());
+            } else {
+                allPresent = false;
+            }
+        }
+        if (!allPresent) {
+            peers.requestBlocks(generation, leaves, step);
+        }
+    }
 
     @Override
     public void report(StepNotice notice) {

@@ -14,7 +14,7 @@ final class WeightGate {
     private final BitSet pendingBuckets;
     private boolean cancelled;
     private boolean waiting;
-private long waitedNs;
+    private long waitedNs;
 
     /**
      * @param bucketsBySection buckets of each section
@@ -46,7 +46,7 @@ private long waitedNs;
     synchronized void await(int section) {
         while (!cancelled && !isComplete(section)) {
             long startNs = System.nanoTime();
-try {
+            try {
                 waiting = true;
                 wait();
             } catch (InterruptedException e) {
@@ -54,7 +54,7 @@ try {
                 throw new ComputeCancelled("section " + section + ": the device thread was interrupted");
             } finally {
                 waiting = false;
-waitedNs += System.nanoTime() - startNs;
+                waitedNs += System.nanoTime() - startNs;
             }
         }
         if (cancelled) {
@@ -68,10 +68,10 @@ waitedNs += System.nanoTime() - startNs;
     }
 
     synchronized long waitedNs() {
-return waitedNs;
-}
+        return waitedNs;
+    }
 
-private boolean isComplete(int section) {
+    private boolean isComplete(int section) {
         if (!pendingBuckets.isEmpty()) {
             for (Bucket bucket : bucketsBySection.get(section)) {
                 if (pendingBuckets.get(bucket.ordinal())) {

@@ -1,7 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.generation.WorkerMemory;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,6 +19,7 @@ import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.SystemMemory;
 import org.steelworks.core.model.ParameterTable;
@@ -223,7 +222,18 @@ public final class WorkerEngine implements AutoCloseable {
         try {
             double peakFlops = runDevice.peakFlops();
             runDevice.reserve();
-            return new Opened(runDevice, peakFlops, MemoryRule.workerMemory(runDevice.memory().table(), setup.train(), setup.sequenceLength(), setup.objective(), SteelDecoder.headChunkRows(setup.model().vocabSize(), setup.train().device()), SystemMemory.limit(), runDevice.initialFreeBytes()));
+            return new Opened(
+                    runDevice,
+                    peakFlops,
+                    MemoryRule.workerMemory(
+                            runDevice.memory().table(),
+                            setup.train(),
+                            setup.sequenceLength(),
+                            setup.objective(),
+                            SteelDecoder.headChunkRows(
+                                    setup.model().vocabSize(), setup.train().device()),
+                            SystemMemory.limit(),
+                            runDevice.initialFreeBytes()));
         } catch (RuntimeException e) {
             runDevice.close();
             throw e;
@@ -270,7 +280,8 @@ public final class WorkerEngine implements AutoCloseable {
                 loop::execute,
                 coordinator,
                 onFatalError,
-                opened.peakFlops, opened.memory);
+                opened.peakFlops,
+                opened.memory);
         lastOfferNs = System.nanoTime();
         coordinator.send(engine.offer());
     }

@@ -8,11 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -81,6 +83,31 @@ class MuonTest {
                     .as(matrix.name())
                     .isTrue();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"dense", "large", "experts", "lora"})
+    void shouldShowAChangedIterationInTheAuditsProbe(String name) {
+        ParameterTable table = ParameterTable.of(model(name));
+        OnDevice.run(library -> {
+            List<List<Digest128>> probes = Stream.of(1, 1, 2)
+                    .map(iterations -> {
+                        TrainSpec train = MuonSetups.train(
+                                new MuonSpec(0.8, false, iterations, MuonSpec.RateAdjustment.ORIGINAL),
+                                TrainSpec.Precision.FP32,
+                                TrainSpec.Device.CPU);
+                        return Optimizer.of(library, library, train)
+                                .probe(
+                                        UpdatePlan.of(
+                                                table,
+                                                BucketPlan.of(
+                                                        table, train.optimizer().name()),
+                                                train.optimizer()),
+                                        1);
+                    })
+                    .toList();
+            assertThat(probes.get(0)).isEqualTo(probes.get(1)).isNotEqualTo(probes.get(2));
+        });
     }
 
     private static ModelSpec model(String name) {

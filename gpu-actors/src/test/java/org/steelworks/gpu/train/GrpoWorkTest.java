@@ -1,8 +1,5 @@
 package org.steelworks.gpu.train;
 
-import java.util.concurrent.atomic.AtomicLong;
-import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
@@ -12,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +19,7 @@ import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.RewardFunction.ScoredAnswer;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -95,7 +94,8 @@ class GrpoWorkTest {
                 DeviceVectors weights = decoder.bind(FlatVectors.initial(table, 5));
                 DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient);
                 Rollouts rollouts = new Rollouts(decoder, setup, 1)) {
-            MicroBatchLoss loss = new GrpoWork(decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE, new AtomicLong())
+            MicroBatchLoss loss = new GrpoWork(
+                            decoder, setup, rollouts, new StubReward(), null, AnswerListener.NONE, new AtomicLong())
                     .run(
                             new long[] {0, 1, 2},
                             samples,

@@ -1,8 +1,5 @@
 package org.steelworks.gpu.worker;
 
-import org.steelworks.core.run.machine.AuditRecord;
-import org.steelworks.core.run.machine.AuditSettings;
-
 import static org.awaitility.Awaitility.await;
 
 import com.typesafe.config.ConfigFactory;
@@ -44,6 +41,8 @@ import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.AuditSettings;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
@@ -148,7 +147,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         false,
                         step -> step == last,
                         0,
-                        parts -> Digest128.combine(Arrays.asList(parts)), new AuditSettings(3, false, true)),
+                        parts -> Digest128.combine(Arrays.asList(parts)),
+                        new AuditSettings(3, false, true)),
                 this,
                 0,
                 0);
@@ -387,9 +387,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
-public void storeAudits(AuditRecord record) {}
+    public void storeAudits(AuditRecord record) {}
 
-@Override
+    @Override
     public void findBase() {
         coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), coordinatorNs()));
     }

@@ -1,7 +1,5 @@
 package org.steelworks.ops.architecture;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
@@ -20,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
@@ -109,7 +108,8 @@ class WrongMessageTest implements Fuzzed {
                 0,
                 null,
                 "",
-                0, AuditPlan.NONE);
+                0,
+                AuditPlan.NONE);
         SavedBucket bucket = new SavedBucket(
                 1, List.of(88L, 4088L, 8088L), List.of(new Digest128(1, 2), new Digest128(3, 4), new Digest128(5, 6)));
         return List.of(

@@ -3,15 +3,10 @@ package org.steelworks.ops.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,19 +28,14 @@ class FaultyDeviceSystemTest {
     Path dir;
 
     private NodeProcesses nodes;
+    private FaultyDevices devices;
 
     @BeforeEach
     void startNode() throws Exception {
-        String library = dir.resolve("faulty-device.so").toString();
-        Process compiler = new ProcessBuilder(
-                        "g++", "-shared", "-fPIC", "-o", library, "src/test/native/faulty-device.cpp", "-ldl")
-                .redirectErrorStream(true)
-                .start();
-        assertThat(compiler.getInputStream()).hasContent("");
-        assertThat(compiler.waitFor()).isZero();
-        nodes = new NodeProcesses(dir.resolve("nodes"), Map.of("LD_PRELOAD", library, "FAULT_FOLDER", dir.toString()));
+        devices = FaultyDevices.build(dir.resolve("devices"));
+        nodes = new NodeProcesses(dir.resolve("nodes"), devices.environment());
         nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 3");
-        awaitStates("idle", "idle", "idle");
+        nodes.awaitWorkers("idle", "idle", "idle");
     }
 
     @AfterEach
@@ -62,10 +52,10 @@ class FaultyDeviceSystemTest {
         run.awaitStep(5);
 
         breakDevice(1);
-        awaitStates("running", "excluded", "running");
+        nodes.awaitWorkers("running", "excluded", "running");
         // Three workers allow one automatic exclusion, so the second faulty worker only leaves this run.
         breakDevice(0);
-        awaitStates("idle", "excluded", "running");
+        nodes.awaitWorkers("idle", "excluded", "running");
         run.awaitStep(run.steps() + 5);
         nodes.ok("stop", job);
         nodes.awaitJob(job, "stopped", ".*");
@@ -73,7 +63,7 @@ class FaultyDeviceSystemTest {
 
         nodes.ok("drain", "control/w0", "--reason", "ticket 7");
         nodes.ok("drain", "control/w1", "--undo");
-        awaitStates("excluded", "idle", "idle");
+        nodes.awaitWorkers("excluded", "idle", "idle");
         awaitAlerts();
         assertThat(nodes.ok("status")).containsPattern("control/w0 .*ticket 7");
         assertThat(nodes.steel("drain", "control/w0", "--reason", "two\nlines").err())
@@ -96,9 +86,9 @@ class FaultyDeviceSystemTest {
                 "cluster.workers.min=3",
                 "--set",
                 "train.optimizer.lr=1e38");
-        nodes.awaitJob(job, "succeeded", ".*");
+        nodes.awaitJob(job, "succeeded", "the run has skipped . of 6 steps.*");
 
-        awaitStates("idle", "idle", "idle");
+        nodes.awaitWorkers("idle", "idle", "idle");
         awaitAlerts("steps_skipped");
         long skipped = Files.readAllLines(run.resolve("events.jsonl")).stream()
                 .filter(line -> line.contains("\"type\":\"skipped\""))
@@ -118,21 +108,8 @@ class FaultyDeviceSystemTest {
                         .replace("max: 1}, replicas: all", "max: 3}, replicas: 2"));
     }
 
-    private List<JsonNode> workers() {
-        List<JsonNode> workers = new ArrayList<>();
-        nodes.json("status", "--json").path("workers").forEach(workers::add);
-        workers.sort(Comparator.comparing(worker -> worker.path("id").asText()));
-        return workers;
-    }
-
     private void breakDevice(int slot) throws IOException {
-        Files.createFile(dir.resolve(workers().get(slot).path("pid").asText()));
-    }
-
-    private void awaitStates(String... states) {
-        eventually(() -> assertThat(workers())
-                .map(worker -> worker.path("state").asText())
-                .containsExactly(states));
+        devices.set("control/w" + slot, Double.POSITIVE_INFINITY, 0);
     }
 
     /** Ignores other alerts, which may concern this machine's disk or load. */

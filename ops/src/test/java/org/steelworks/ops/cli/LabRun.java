@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.steelworks.core.job.PostgresServer;
 import org.steelworks.ops.admin.join.JobStorage;
 import org.steelworks.ops.lab.LabCluster;
@@ -38,13 +39,21 @@ final class LabRun implements AutoCloseable {
      * @param flags additional JVM flags for the nodes
      */
     LabRun(Path dir, String... flags) throws IOException {
-        this(dir, 1, 1, flags);
+        this(dir, 1, 1, Map.of(), flags);
     }
 
-    private LabRun(Path dir, int controlNodeCount, int workers, String... flags) throws IOException {
+    LabRun(Path dir, Map<String, String> environment) throws IOException {
+        this(dir, 1, 1, environment);
+    }
+
+    private LabRun(Path dir, int controlNodeCount, int workers, Map<String, String> environment, String... flags)
+            throws IOException {
         List<String> all = new ArrayList<>(SMALL_JVM_FLAGS);
         all.addAll(List.of(flags));
-        this.lab = new LabCluster(dir, SteelProcess.builder(all, List.of()).command(), workers);
+        List<String> launcher = new ArrayList<>(List.of("env"));
+        environment.forEach((name, value) -> launcher.add(name + "=" + value));
+        launcher.addAll(SteelProcess.builder(all, List.of()).command());
+        this.lab = new LabCluster(dir, launcher, workers);
         this.controlNodeCount = controlNodeCount;
     }
 
@@ -53,7 +62,7 @@ final class LabRun implements AutoCloseable {
      * disk and the given number of workers.
      */
     static LabRun withSharedDatabase(Path dir, int workers, String... flags) throws IOException, InterruptedException {
-        LabRun run = new LabRun(dir, 3, workers, flags);
+        LabRun run = new LabRun(dir, 3, workers, Map.of(), flags);
         try {
             run.database =
                     PostgresServer.start(run.lab.lab().bridge(), run.lab.lab().bridgeCommandPrefix());

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.remote.mlflow.MlflowRun;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.transfer.track.MlflowSync;
 import org.steelworks.ops.transfer.track.TrackedRun;
 import org.steelworks.ops.transfer.track.TrackedState;
@@ -209,12 +210,19 @@ class MlflowSystemTest {
                         + lines(701, 710, 2, "")
                         + lines(690, 720, 3, ",\"chapter\":2"),
                 StandardOpenOption.APPEND);
+        Files.writeString(
+                metrics.resolveSibling(AuditFile.FILE),
+                """
+                {"unchecked": [], "unverified": [], "disputed": [], "faulty": [],
+                 "superseded": [{"worker": "gpu-2/w3", "from": 690, "to": 710}]}
+                """);
         new MlflowSync(Map.of()).update(run, step -> {});
 
         assertThat(server.runs("rewritten").findValuesAsText("status")).containsExactly("FAILED");
         JsonNode logged = server.runs("rewritten").get(0);
         assertThat(MlflowServer.pairs(logged, "tags"))
                 .containsEntry("steelworks.reason", "disk full")
+                .containsEntry("steelworks.superseded_steps", "690-710 (gpu-2/w3)")
                 .containsEntry("mlflow.runName", run.name())
                 .doesNotContainKeys("current.data.system", "current.empty");
         assertThat(server.history(logged, "seconds"))

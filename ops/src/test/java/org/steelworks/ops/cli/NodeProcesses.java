@@ -181,6 +181,25 @@ final class NodeProcesses implements AutoCloseable {
                 });
     }
 
+    /** Waits until the workers, in the order of their names, have these states. */
+    void awaitWorkers(String... states) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(500))
+                .until(
+                        () -> json("status", "--json").path("workers").findValuesAsText("state"),
+                        List.of(states)::equals);
+    }
+
+    void awaitAlert(String kind) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(500))
+                .until(
+                        () -> json("status", "--json").path("attention").findValuesAsText("kind"),
+                        kinds -> kinds.contains(kind));
+    }
+
     /** Returns the number of members with status "up". */
     long countUpMembers() {
         long count = 0;

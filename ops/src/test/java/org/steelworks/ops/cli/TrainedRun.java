@@ -6,10 +6,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointHash;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.ops.run.files.AuditFile;
 
 /** Reads and compares the output folder of a training run. */
 record TrainedRun(Path dir) {
@@ -52,5 +56,22 @@ record TrainedRun(Path dir) {
         assertThat(hash(steps)).isEqualTo(other.hash(steps));
         assertThat(dir.resolve("ledger.jsonl")).hasSameBinaryContentAs(other.dir.resolve("ledger.jsonl"));
         assertThat(steps()).isEqualTo(steps);
+    }
+
+    AuditRecord awaitAudits(Predicate<AuditRecord> condition) {
+        return Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> AuditFile.read(dir), condition);
+    }
+
+    /** Checks the final state and the ledger entries in force against a run without faults, which it trains. */
+    void assertHealthy(Path recipe, Path referenceDir) throws IOException {
+        int steps = (int) StepLedgerReader.lastStep(new DirectoryStore(dir), "");
+        TrainedRun healthy = reference(recipe, referenceDir, steps);
+        assertThat(hash(steps)).isEqualTo(healthy.hash(steps));
+        try (StepLedgerReader actual = StepLedgerReader.open(new DirectoryStore(dir), "");
+                StepLedgerReader expected = StepLedgerReader.open(new DirectoryStore(referenceDir), "")) {
+            for (int step = 1; step <= steps; step++) {
+                assertThat(actual.read(step)).usingRecursiveComparison().isEqualTo(expected.read(step));
+            }
+        }
     }
 }

@@ -96,13 +96,12 @@ public enum ReasonCode {
     SLOW("the worker needs {0} s for its share of a step and the others {1} s: steps take up to {2} times"
             + " as long as without it"),
     STEADY("the worker is as fast as the others again"),
-SLOW_LEAVES("the worker takes {0} times as long per leaf as the others"),
-WORK_MOVED("the leaves are divided by the speed of the workers"),
-WORK_RETURNED("no worker is slow any more, so the leaves are divided evenly again"),
-STRAGGLER_REMOVED("the run is faster without the slow worker, and will try it again later"),
-STRAGGLER_REPLACED("a spare replaces the slow worker"),
-RANGES_TOO_LARGE("by estimate, {0} needs {1} MiB of memory for these ranges, but has {2} MiB"),
-
+    SLOW_LEAVES("the worker takes {0} times as long per leaf as the others"),
+    WORK_MOVED("the leaves are divided by the speed of the workers"),
+    WORK_RETURNED("no worker is slow any more, so the leaves are divided evenly again"),
+    STRAGGLER_REMOVED("the run is faster without the slow worker, and will try it again later"),
+    STRAGGLER_REPLACED("a spare replaces the slow worker"),
+    RANGES_TOO_LARGE("by estimate, {0} needs {1} MiB of memory for these ranges, but has {2} MiB"),
 
     // Worker processes
     PROCESS_NOT_STARTED("the worker process cannot be started: {0}"),
@@ -142,20 +141,20 @@ RANGES_TOO_LARGE("by estimate, {0} needs {1} MiB of memory for these ranges, but
             + " them was corrupted after step {4}"),
 
     // Audits
-AUDIT_DUE("the workers audit a step"),
-AUDIT_CLEAN("all {0} workers agree on step {1}"),
-AUDIT_REPEATED("the results of step {0} differ between workers, so three workers compute each leaf"),
-AUDIT_FAULTY("{0} repeatedly computed wrong results in the audit of step {1}, where other workers agreed:" 
-+ " the steps after {2} may be wrong"),
-AUDIT_DISPUTED("an audit found different results on {0}: the steps after {1} may be wrong, and the last"
-+ " checkpoint before them is kept"),
-AUDIT_MISSED("steps {0} to {1} are unverified, because no clean audit covers the work of {2}"),
-AUDIT_WEIGHTS_DIFFER("an audit found that the weights of {0} differ from the others after step {1}"),
-AUDIT_REPLAY_DIFFERS("{0}; no audit covers the steps after {1}, so they are superseded"),
-FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, stop the run and remove the"
-+ " worker from the faulty list in audits.json"),
+    AUDIT_DUE("the workers audit a step"),
+    AUDIT_CLEAN("all {0} workers agree on step {1}"),
+    AUDIT_REPEATED("the results of step {0} differ between workers, so three workers compute each leaf"),
+    AUDIT_FAULTY("{0} repeatedly computed wrong results in the audit of step {1}, where other workers agreed:"
+            + " the steps after {2} may be wrong"),
+    AUDIT_DISPUTED("an audit found different results on {0}: the steps after {1} may be wrong, and the last"
+            + " checkpoint before them is kept"),
+    AUDIT_MISSED("steps {0} to {1} are unverified, because no clean audit covers the work of {2}"),
+    AUDIT_WEIGHTS_DIFFER("an audit found that the weights of {0} differ from the others after step {1}"),
+    AUDIT_REPLAY_DIFFERS("{0}; no audit covers the steps after {1}, so they are superseded"),
+    FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, stop the run and remove the"
+            + " worker from the faulty list in audits.json"),
 
-// What workers are doing
+    // What workers are doing
     ACTIVITY_IDLE("waiting for other workers"),
     ACTIVITY_WAITING_FOR_DATA("waiting for data"),
     ACTIVITY_SAVING("writing a checkpoint"),

@@ -190,8 +190,12 @@ final class JobKeys {
                 TRAINING,
                 "What to do when no available worker reproduces the run's results bit for bit: wait, or start"
                         + " a new chapter on the available workers.");
-key("cluster.audit_every", new ScalarTypes.AuditInterval(), builtIn(ClusterSpec.AUDIT_AUTO), TRAINING,
-"Steps between audits, in which workers check each other's gradients. auto limits their cost to 1 % of"
-+ " the time. Unless this is off, the last step is audited too.");
+        key(
+                "cluster.audit_every",
+                new ScalarTypes.AuditInterval(),
+                builtIn(ClusterSpec.AUDIT_AUTO),
+                TRAINING,
+                "Steps between audits, in which workers check each other's gradients. auto limits their cost to 1 % of"
+                        + " the time. Unless this is off, the last step is audited too.");
     }
 }

@@ -41,7 +41,12 @@ final class JobSpecs {
         return new RunSpec.Verification(
                 new VerificationSpec(values.text("verify.run"), values.text("verify.checkpoints"), from, to),
                 new ClusterSpec(
-                        1, values.getInt("cluster.workers.max"), 1, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO));
+                        1,
+                        values.getInt("cluster.workers.max"),
+                        1,
+                        1,
+                        ClusterSpec.FingerprintMismatchPolicy.WAIT,
+                        ClusterSpec.AUDIT_AUTO));
     }
 
     static RunSpec evalSpec(RecipeValues values) {
@@ -105,6 +110,11 @@ final class JobSpecs {
             values.throwIfInvalid();
         }
         return new ClusterSpec(
-                (int) min, (int) max, (int) replicas, values.getInt("cluster.threads_per_worker"), otherMachines, ClusterSpec.AUDIT_AUTO);
+                (int) min,
+                (int) max,
+                (int) replicas,
+                values.getInt("cluster.threads_per_worker"),
+                otherMachines,
+                ClusterSpec.AUDIT_AUTO);
     }
 }

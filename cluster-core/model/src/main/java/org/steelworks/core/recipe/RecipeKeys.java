@@ -58,7 +58,7 @@ final class RecipeKeys {
      */
     private static final Set<String> WRITTEN_ONLY_IF_SET = Set.of(
             "cluster.other_machines",
-"cluster.audit_every",
+            "cluster.audit_every",
             "data.system",
             "data.thinking",
             "checkpoint.every_minutes",

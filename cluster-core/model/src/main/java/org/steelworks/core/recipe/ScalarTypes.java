@@ -1,7 +1,5 @@
 package org.steelworks.core.recipe;
 
-import org.steelworks.core.recipe.ValueType.InvalidValueException;
-
 import static org.steelworks.core.recipe.ValueType.anyOf;
 import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
@@ -13,6 +11,7 @@ import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.steelworks.core.recipe.ValueType.InvalidValueException;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 import org.steelworks.core.spec.ClusterSpec;
 
@@ -194,34 +193,39 @@ final class ScalarTypes {
         }
     }
 
-/** A number of steps, {@code auto} or {@code off}. */
-record AuditInterval() implements ValueType {
-private static final IntegerType STEPS = new IntegerType(1, Integer.MAX_VALUE);
+    /** A number of steps, {@code auto} or {@code off}. */
+    record AuditInterval() implements ValueType {
+        private static final IntegerType STEPS = new IntegerType(1, Integer.MAX_VALUE);
 
-@Override
-public Object read(YamlValue value, Path folder) throws InvalidValueException {
-return switch (scalar(value)) {
-case "auto" -> ClusterSpec.AUDIT_AUTO;
-// YAML 1.1 tools rewrite off as false.
-case "off", "false" -> ClusterSpec.AUDIT_OFF;
-default -> STEPS.read(value, folder);
-};
-}
+        @Override
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            return switch (scalar(value)) {
+                case "auto" -> ClusterSpec.AUDIT_AUTO;
+                // YAML 1.1 tools rewrite off as false.
+                case "off", "false" -> ClusterSpec.AUDIT_OFF;
+                default -> STEPS.read(value, folder);
+            };
+        }
 
-@Override
-public String describeAllowed() {
-return "auto, off or a whole number of at least 1";
-}
+        @Override
+        public String describeAllowed() {
+            return "auto, off or a whole number of at least 1";
+        }
 
-@Override
-public String write(Object value) {
-long steps = (long) value;
-return steps == ClusterSpec.AUDIT_AUTO ? "auto" : steps == ClusterSpec.AUDIT_OFF ? "off" : String.valueOf(steps);
-}
+        @Override
+        public String write(Object value) {
+            long steps = (long) value;
+            return steps == ClusterSpec.AUDIT_AUTO
+                    ? "auto"
+                    : steps == ClusterSpec.AUDIT_OFF ? "off" : String.valueOf(steps);
+        }
 
-@Override
-public ObjectNode schema() {
-return anyOf(JSON.objectNode().set("enum", JSON.arrayNode().add("auto").add("off").add(false)), STEPS.schema());
-}
-}
+        @Override
+        public ObjectNode schema() {
+            return anyOf(
+                    JSON.objectNode()
+                            .set("enum", JSON.arrayNode().add("auto").add("off").add(false)),
+                    STEPS.schema());
+        }
+    }
 }

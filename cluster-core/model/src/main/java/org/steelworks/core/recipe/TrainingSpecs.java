@@ -55,9 +55,10 @@ final class TrainingSpecs {
         }
         checkRetentionAndFork(values);
         ClusterSpec cluster = JobSpecs.cluster(
-                values,
-                values.getLong("cluster.replicas"),
-                values.choice("cluster.other_machines", ClusterSpec.FingerprintMismatchPolicy.class)).withAuditEvery(values.getLong("cluster.audit_every"));
+                        values,
+                        values.getLong("cluster.replicas"),
+                        values.choice("cluster.other_machines", ClusterSpec.FingerprintMismatchPolicy.class))
+                .withAuditEvery(values.getLong("cluster.audit_every"));
         if (cluster.minWorkers() > globalBatch / leafSize) {
             values.addContradiction(
                     "cluster.workers.min",

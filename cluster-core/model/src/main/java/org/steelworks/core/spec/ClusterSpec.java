@@ -11,7 +11,12 @@ package org.steelworks.core.spec;
  * @param auditEvery the steps between audits, {@link #AUDIT_AUTO} or {@link #AUDIT_OFF}
  */
 public record ClusterSpec(
-        int minWorkers, int maxWorkers, int replicas, int threadsPerWorker, FingerprintMismatchPolicy otherMachines, long auditEvery) {
+        int minWorkers,
+        int maxWorkers,
+        int replicas,
+        int threadsPerWorker,
+        FingerprintMismatchPolicy otherMachines,
+        long auditEvery) {
     /** The policy when no available worker has the run's fingerprint. */
     public enum FingerprintMismatchPolicy implements Keyed {
         /** Wait for matching workers. */
@@ -23,10 +28,10 @@ public record ClusterSpec(
     /** Every member holds every bucket. */
     public static final int ALL = Integer.MAX_VALUE;
 
-/** The measured cost of an audit determines the steps between audits. */
-public static final long AUDIT_AUTO = 0;
+    /** The measured cost of an audit determines the steps between audits. */
+    public static final long AUDIT_AUTO = 0;
 
-public static final long AUDIT_OFF = -1;
+    public static final long AUDIT_OFF = -1;
 
     /**
      * The default replica count on GPUs. Each replica costs an optimizer update on the host, and two is the minimum
@@ -50,7 +55,7 @@ public static final long AUDIT_OFF = -1;
         }
     }
 
-public ClusterSpec withAuditEvery(long steps) {
-return new ClusterSpec(minWorkers, maxWorkers, replicas, threadsPerWorker, otherMachines, steps);
-}
+    public ClusterSpec withAuditEvery(long steps) {
+        return new ClusterSpec(minWorkers, maxWorkers, replicas, threadsPerWorker, otherMachines, steps);
+    }
 }

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.recipe.RecipeProblem.Code;
@@ -105,7 +106,8 @@ class RecipeReaderTest {
         assertThat(spec.train().precision()).isEqualTo(TrainSpec.Precision.BF16_MIXED);
         assertThat(spec.train().leaves()).isEqualTo(8);
         assertThat(spec.cluster())
-                .isEqualTo(new ClusterSpec(1, 8, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO));
+                .isEqualTo(new ClusterSpec(
+                        1, 8, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO));
     }
 
     @ParameterizedTest
@@ -465,5 +467,14 @@ class RecipeReaderTest {
         assertThat(problems("kind: eval\neval: {model: run, data: exams, tasks: " + tasks + "}\n"))
                 .singleElement()
                 .satisfies(problem -> assertThat(problem.hint()).contains("cmmlu, ceval, mmlu, gsm8k, humaneval, ppl"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"auto, 0, auto", "off, -1, off", "false, -1, off", "100, 100, 100"})
+    void shouldReadTheAuditInterval(String text, long steps, String written) throws Exception {
+        String recipe = MINIMAL + "cluster: {audit_every: " + text + "}\n";
+        assertThat(read(recipe).spec().cluster().auditEvery()).isEqualTo(steps);
+        assertThat(read(recipe).resolvedYaml()).contains("  audit_every: " + written + "\n");
+        assertThat(read(MINIMAL).resolvedYaml()).doesNotContain("audit_every");
     }
 }

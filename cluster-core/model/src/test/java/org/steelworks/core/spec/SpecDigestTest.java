@@ -56,8 +56,8 @@ public class SpecDigestTest {
                 cluster);
     }
 
-    private static final ClusterSpec ONE_WORKER =
-            new ClusterSpec(1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO);
+    private static final ClusterSpec ONE_WORKER = new ClusterSpec(
+            1, 1, ClusterSpec.ALL, 1, ClusterSpec.FingerprintMismatchPolicy.WAIT, ClusterSpec.AUDIT_AUTO);
 
     @Test
     void shouldMatchTheDigestOfTheDocumentedCanonicalJson() {
@@ -120,7 +120,7 @@ public class SpecDigestTest {
                                 "/b",
                                 99,
                                 3407,
-                                new ClusterSpec(2, 8, 1, 4, ClusterSpec.FingerprintMismatchPolicy.CHAPTER, ClusterSpec.AUDIT_AUTO),
+                                new ClusterSpec(2, 8, 1, 4, ClusterSpec.FingerprintMismatchPolicy.CHAPTER, 7),
                                 9),
                         Map.of("/b/shards", "ab12")))
                 .isEqualTo(digest);

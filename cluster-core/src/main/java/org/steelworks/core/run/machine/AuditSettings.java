@@ -13,14 +13,17 @@ import org.steelworks.core.spec.RunSpec;
  * @param repeatable whether only a faulty device can make a replayed step differ from the ledger
  */
 public record AuditSettings(long every, boolean coversOwnStep, boolean repeatable) {
-public static final AuditSettings OFF = new AuditSettings(ClusterSpec.AUDIT_OFF, true, true);
+    public static final AuditSettings OFF = new AuditSettings(ClusterSpec.AUDIT_OFF, true, true);
 
-public static AuditSettings of(RunSpec.Training spec) {
-boolean isGrpo = spec.objective() != null && spec.objective().kind() == RunKind.GRPO;
-return new AuditSettings(spec.cluster().auditEvery(), !isGrpo && spec.train().optimizer().muon() == null, !isGrpo || spec.objective().grpo().command().isEmpty());
-}
+    public static AuditSettings of(RunSpec.Training spec) {
+        boolean isGrpo = spec.objective() != null && spec.objective().kind() == RunKind.GRPO;
+        return new AuditSettings(
+                spec.cluster().auditEvery(),
+                !isGrpo && spec.train().optimizer().muon() == null,
+                !isGrpo || spec.objective().grpo().command().isEmpty());
+    }
 
-boolean enabled() {
-return every != ClusterSpec.AUDIT_OFF;
-}
+    boolean enabled() {
+        return every != ClusterSpec.AUDIT_OFF;
+    }
 }

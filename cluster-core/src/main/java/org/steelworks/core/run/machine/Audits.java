@@ -1,22 +1,20 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.generation.AuditPlan;
-import org.steelworks.core.generation.AuditResult;
-
 import java.util.ArrayList;
-import org.steelworks.core.generation.Base;
-import java.util.stream.Collectors;
-import org.steelworks.core.generation.GenerationPlan;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.steelworks.core.generation.AuditPlan;
+import org.steelworks.core.generation.AuditPlan.Mode;
+import org.steelworks.core.generation.AuditResult;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.core.protocol.StepNotice;
-import java.util.TreeMap;
-import org.steelworks.core.id.WorkerId;
-
-import org.steelworks.core.generation.AuditPlan.Mode;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /**
@@ -24,283 +22,317 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * {@link AuditRule}, and keeps the {@link AuditRecord}. The {@link CoordinatorMachine} carries out the returned actions.
  */
 final class Audits {
-sealed interface Action {}
+    sealed interface Action {}
 
-/** @param leaving the workers that have waited for this audit, each with its reason to leave */
-record Regroup(Reason reason, Map<Member, Reason> leaving) implements Action {}
+    /** @param leaving the workers that have waited for this audit, each with its reason to leave */
+    record Regroup(Reason reason, Map<Member, Reason> leaving) implements Action {}
 
-record RollBack(PendingRollback rollback) implements Action {}
+    record RollBack(PendingRollback rollback) implements Action {}
 
-private static final int MAX_NAMES = 8;
+    private static final int MAX_NAMES = 8;
 
-private final RunPlanSettings run;
-private final AuditSettings settings;
-private final CoordinatorPort port;
-private final Generations generations;
-private final Notices notices;
-private final List<AuditRule.Attempt> attempts = new ArrayList<>();
-private final Map<Member, Reason> leaving = new TreeMap<>();
-private AuditRecord stored = AuditRecord.EMPTY;
-private AuditCoverage coverage = new AuditCoverage(stored, 0);
-private long dueStep;
+    private final RunPlanSettings run;
+    private final AuditSettings settings;
+    private final CoordinatorPort port;
+    private final Generations generations;
+    private final Notices notices;
+    private final List<AuditRule.Attempt> attempts = new ArrayList<>();
+    private final Map<Member, Reason> leaving = new TreeMap<>();
+    private AuditRecord stored = AuditRecord.EMPTY;
+    private AuditCoverage coverage = new AuditCoverage(stored, 0);
+    private long dueStep;
 
-/** The newest step whose result was handled in this generation. Every member reports it. */
-private long reportedStep;
+    /** The newest step whose result was handled in this generation. Every member reports it. */
+    private long reportedStep;
 
-/** A step whose audit blamed nobody, and which is therefore decided without one. */
-private long waivedStep;
+    /** A step whose audit blamed nobody, and which is therefore decided without one. */
+    private long waivedStep;
 
-/** Whether a vote is due as soon as there are enough members. */
-private boolean voteDue;
+    /** Whether a vote is due as soon as there are enough members. */
+    private boolean voteDue;
 
-/** The rollback for differing replicas, while a vote looks for their cause. */
-private PendingRollback deferredRollback;
+    /** The rollback for differing replicas, while a vote looks for their cause. */
+    private PendingRollback deferredRollback;
 
-Audits(RunPlanSettings run, CoordinatorPort port, Generations generations, Notices notices) {
-this.run = run;
-this.settings = run.audit();
-this.port = port;
-this.generations = generations;
-this.notices = notices;
-this.dueStep = firstDueAfter(0);
-}
+    Audits(RunPlanSettings run, CoordinatorPort port, Generations generations, Notices notices) {
+        this.run = run;
+        this.settings = run.audit();
+        this.port = port;
+        this.generations = generations;
+        this.notices = notices;
+        this.dueStep = firstDueAfter(0);
+    }
 
-private long firstDueAfter(long step) {
-return settings.enabled() ? AuditPlan.stepAfter(step, settings.every(), 0) : Long.MAX_VALUE;
-}
+    private long firstDueAfter(long step) {
+        return settings.enabled() ? AuditPlan.stepAfter(step, settings.every(), 0) : Long.MAX_VALUE;
+    }
 
-void recover(AuditRecord record, long lastRecordedStep) {
-stored = record;
-coverage = new AuditCoverage(record, generations.number());
-generations.closeChapterAt(coverage.toRecord().supersededGeneration());
-dueStep = firstDueAfter(record.lastCleanStep());
-voteDue = !record.disputed().isEmpty();
-if (!settings.enabled()) {
-reportUnverified(coverage.closeUnchecked(lastRecordedStep));
-} else if (generations.plan() != null) {
-coverage.addMembers(workers(), Math.min(lastRecordedStep, generations.plan().base().step()));
-}
-if (voteDue && record.rollback() == null) {
-reportDispute(lastRecordedStep);
-}
-store();
-}
+    void recover(AuditRecord record, long lastRecordedStep) {
+        stored = record;
+        coverage = new AuditCoverage(record, generations.number());
+        generations.closeChapterAt(coverage.toRecord().supersededGeneration());
+        dueStep = firstDueAfter(record.lastCleanStep());
+        voteDue = !record.disputed().isEmpty();
+        if (!settings.enabled()) {
+            reportUnverified(coverage.closeUnchecked(lastRecordedStep));
+        } else if (generations.plan() != null) {
+            coverage.addMembers(
+                    workers(),
+                    Math.min(lastRecordedStep, generations.plan().base().step()));
+        }
+        if (voteDue && record.rollback() == null) {
+            reportDispute(lastRecordedStep);
+        }
+        store();
+    }
 
-private List<WorkerId> workers() {
-return generations.members().stream().map(Member::worker).toList();
-}
+    private List<WorkerId> workers() {
+        return generations.members().stream().map(Member::worker).toList();
+    }
 
-private void store() {
-AuditRecord record = coverage.toRecord();
-if (!record.equals(stored)) {
-stored = record;
-port.storeAudits(record);
-}
-}
+    private void store() {
+        AuditRecord record = coverage.toRecord();
+        if (!record.equals(stored)) {
+            stored = record;
+            port.storeAudits(record);
+        }
+    }
 
-// ---- planning
+    // ---- planning
 
-AuditPlan plan(List<Member> members, long baseStep, long lastStep) {
-Mode mode = mode(members.size(), baseStep, lastStep);
-return mode == Mode.NONE ? AuditPlan.NONE : new AuditPlan(mode, mode.pausesTraining() ? baseStep + 1 : Math.max(baseStep + 1, dueStep), settings.every());
-}
+    AuditPlan plan(List<Member> members, long baseStep, long lastStep) {
+        Mode mode = mode(members.size(), baseStep, lastStep);
+        return mode == Mode.NONE
+                ? AuditPlan.NONE
+                : new AuditPlan(
+                        mode, mode.pausesTraining() ? baseStep + 1 : Math.max(baseStep + 1, dueStep), settings.every());
+    }
 
-private Mode mode(int members, long baseStep, long lastStep) {
-if (!settings.enabled() || members < 2 || baseStep >= lastStep) {
-return Mode.NONE;
-} else if (voteDue && members >= AuditRule.QUORUM) {
-return Mode.VOTE;
-} else if (!leaving.isEmpty()) {
-return Mode.CHECK;
-}
-return waivedStep == lastStep && baseStep == lastStep - 1 ? Mode.NONE : Mode.PERIODIC;
-}
+    private Mode mode(int members, long baseStep, long lastStep) {
+        if (!settings.enabled() || members < 2 || baseStep >= lastStep) {
+            return Mode.NONE;
+        } else if (voteDue && members >= AuditRule.QUORUM) {
+            return Mode.VOTE;
+        } else if (!leaving.isEmpty()) {
+            return Mode.CHECK;
+        }
+        return waivedStep == lastStep && baseStep == lastStep - 1 ? Mode.NONE : Mode.PERIODIC;
+    }
 
-/** Whether the running generation must give way to one that audits at once. */
-boolean needsGeneration(long decidedStep) {
-GenerationPlan plan = generations.plan();
-return !plan.audit().mode().pausesTraining() && mode(generations.size(), decidedStep, plan.lastStep()).pausesTraining();
-}
+    /** Whether the running generation must give way to one that audits at once. */
+    boolean needsGeneration(long decidedStep) {
+        GenerationPlan plan = generations.plan();
+        return !plan.audit().mode().pausesTraining()
+                && mode(generations.size(), decidedStep, plan.lastStep()).pausesTraining();
+    }
 
-void onGeneration() {
-Base base = generations.plan().base();
-reportedStep = 0;
-if (base.source() != Base.Source.MEMBERS) {
-dueStep = Math.min(dueStep, firstDueAfter(base.step()));
-}
-if (settings.enabled()) {
-coverage.onMembers(workers(), base.step());
-store();
-}
-}
+    void onGeneration() {
+        Base base = generations.plan().base();
+        reportedStep = 0;
+        if (base.source() != Base.Source.MEMBERS) {
+            dueStep = Math.min(dueStep, firstDueAfter(base.step()));
+        }
+        if (settings.enabled()) {
+            coverage.onMembers(workers(), base.step());
+            store();
+        }
+    }
 
-void onChapter(long step) {
-coverage.onChapter(step, generations.number());
-attempts.clear();
-leaving.clear();
-deferredRollback = null;
-voteDue = false;
-waivedStep = 0;
-dueStep = firstDueAfter(step);
-store();
-}
+    void onChapter(long step) {
+        coverage.onChapter(step, generations.number());
+        attempts.clear();
+        leaving.clear();
+        deferredRollback = null;
+        voteDue = false;
+        waivedStep = 0;
+        dueStep = firstDueAfter(step);
+        store();
+    }
 
-/** Called when the run has completed its last step. */
-void onCompleted(long step) {
-if (!attempts.isEmpty()) {
-reportDispute(step);
-}
-reportUnverified(coverage.closeUnchecked(step));
-store();
-}
+    /** Called when the run has completed its last step. */
+    void onCompleted(long step) {
+        if (!attempts.isEmpty()) {
+            reportDispute(step);
+        }
+        reportUnverified(coverage.closeUnchecked(step));
+        store();
+    }
 
-// ---- workers that leave
+    // ---- workers that leave
 
-/** Whether the current members can still audit a step. */
-boolean isPossible(long decidedStep) {
-return settings.enabled() && generations.plan() != null && generations.size() > 1 && decidedStep < run.lastStep();
-}
+    /** Whether the current members can still audit a step. */
+    boolean isPossible(long decidedStep) {
+        return settings.enabled()
+                && generations.plan() != null
+                && generations.size() > 1
+                && decidedStep < run.lastStep();
+    }
 
-void holdUntilAudited(Member member, Reason reason) {
-leaving.put(member, reason);
-}
+    void holdUntilAudited(Member member, Reason reason) {
+        leaving.put(member, reason);
+    }
 
-Map<Member, Reason> takeLeaving() {
-Map<Member, Reason> taken = new TreeMap<>(leaving);
-leaving.clear();
-return taken;
-}
+    Map<Member, Reason> takeLeaving() {
+        Map<Member, Reason> taken = new TreeMap<>(leaving);
+        leaving.clear();
+        return taken;
+    }
 
-boolean isFaulty(WorkerId worker) {
-return coverage.isFaulty(worker);
-}
+    boolean isFaulty(WorkerId worker) {
+        return coverage.isFaulty(worker);
+    }
 
-int faultyCount() {
-return stored.faulty().size();
-}
+    int faultyCount() {
+        return stored.faulty().size();
+    }
 
-void refuse(WorkerId worker) {
-coverage.refuse(worker);
-store();
-}
+    void refuse(WorkerId worker) {
+        coverage.refuse(worker);
+        store();
+    }
 
-void admit(WorkerId worker) {
-coverage.admit(worker);
-store();
-}
+    void admit(WorkerId worker) {
+        coverage.admit(worker);
+        store();
+    }
 
-// ---- results
+    // ---- results
 
-/** Handles a clean periodic audit, which counts even if its generation is being stopped. */
-void onPeriodicClean(StepNotice.Audited notice) {
-if (notice.step() > reportedStep && deferredRollback == null) {
-reportedStep = notice.step();
-if (!attempts.isEmpty()) {
-reportDispute(notice.step());
-attempts.clear();
-}
-dueStep = notice.nextStep();
-boolean covered = settings.coversOwnStep() || notice.step() == run.lastStep();
-vouch(notice.step(), covered ? notice.step() : notice.step() - 1);
-}
-}
+    /** Handles a clean periodic audit, which counts even if its generation is being stopped. */
+    void onPeriodicClean(StepNotice.Audited notice) {
+        if (notice.step() > reportedStep && deferredRollback == null) {
+            reportedStep = notice.step();
+            if (!attempts.isEmpty()) {
+                reportDispute(notice.step());
+                attempts.clear();
+            }
+            dueStep = notice.nextStep();
+            boolean covered = settings.coversOwnStep() || notice.step() == run.lastStep();
+            vouch(notice.step(), covered ? notice.step() : notice.step() - 1);
+        }
+    }
 
-private void vouch(long auditStep, long vouchedStep) {
-reportUnverified(coverage.onClean(workers(), auditStep, vouchedStep));
-store();
-notices.emit(Type.AUDITED, auditStep, ReasonCode.AUDIT_CLEAN.of(generations.size(), auditStep));
-}
+    private void vouch(long auditStep, long vouchedStep) {
+        reportUnverified(coverage.onClean(workers(), auditStep, vouchedStep));
+        store();
+        notices.emit(Type.AUDITED, auditStep, ReasonCode.AUDIT_CLEAN.of(generations.size(), auditStep));
+    }
 
-/** Handles an audit after which the members wait. */
-Action onPaused(StepNotice.Audited notice) {
-long step = notice.step();
-AuditResult result = notice.result();
-List<WorkerId> workers = workers();
-attempts.add(new AuditRule.Attempt(workers, result));
-result.involved().forEach(member -> coverage.dispute(workers.get(member), step));
-if (!result.otherWeights().isEmpty() && deferredRollback == null) {
-deferRollback(differingWeights(step - 1, result.otherWeights()));
-}
-AuditRule.Verdict verdict = AuditRule.decide(attempts);
-if (verdict instanceof AuditRule.FaultyDevice faulty) {
-return new RollBack(blame(faulty.worker(), step));
-}
-store();
-if (verdict instanceof AuditRule.Repeat) {
-voteDue = true;
-return new Regroup(ReasonCode.AUDIT_REPEATED.of(step), Map.of());
-}
-attempts.clear();
-if (verdict instanceof AuditRule.Unexplained) {
-waivedStep = step;
-voteDue = true;
-reportDispute(step);
-} else if (deferredRollback == null) {
-vouch(step, step - 1);
-}
-voteDue &= workers.size() < AuditRule.QUORUM;
-dueStep = notice.nextStep();
-return deferredRollback != null ? new RollBack(deferredRollback) : new Regroup(ReasonCode.TRAINING_RESUMES.of(step - 1), takeLeaving());
-}
+    /** Handles an audit after which the members wait. */
+    Action onPaused(StepNotice.Audited notice) {
+        long step = notice.step();
+        AuditResult result = notice.result();
+        List<WorkerId> workers = workers();
+        attempts.add(new AuditRule.Attempt(workers, result));
+        result.involved().forEach(member -> coverage.dispute(workers.get(member), step));
+        if (!result.otherWeights().isEmpty() && deferredRollback == null) {
+            deferRollback(differingWeights(step - 1, result.otherWeights()));
+        }
+        AuditRule.Verdict verdict = AuditRule.decide(attempts);
+        if (verdict instanceof AuditRule.FaultyDevice faulty) {
+            return new RollBack(blame(faulty.worker(), step));
+        }
+        store();
+        if (verdict instanceof AuditRule.Repeat) {
+            voteDue = true;
+            return new Regroup(ReasonCode.AUDIT_REPEATED.of(step), Map.of());
+        }
+        attempts.clear();
+        if (verdict instanceof AuditRule.Unexplained) {
+            waivedStep = step;
+            voteDue = true;
+            reportDispute(step);
+        } else if (deferredRollback == null) {
+            vouch(step, step - 1);
+        }
+        voteDue &= workers.size() < AuditRule.QUORUM;
+        dueStep = notice.nextStep();
+        return deferredRollback != null
+                ? new RollBack(deferredRollback)
+                : new Regroup(ReasonCode.TRAINING_RESUMES.of(step - 1), takeLeaving());
+    }
 
-private PendingRollback differingWeights(long step, List<Integer> members) {
-List<Member> suspects = members.stream().map(generations.members()::get).toList();
-Reason reason = ReasonCode.AUDIT_WEIGHTS_DIFFER.of(names(suspects.stream().map(Member::worker).toList()), step);
-notices.emitForMember(Type.DIFFERS, suspects.get(0), reason);
-return new PendingRollback(Math.max(0, step - run.weightsDigestEvery() - 1), reason, suspects);
-}
+    private PendingRollback differingWeights(long step, List<Integer> members) {
+        List<Member> suspects = members.stream().map(generations.members()::get).toList();
+        Reason reason = ReasonCode.AUDIT_WEIGHTS_DIFFER.of(
+                names(suspects.stream().map(Member::worker).toList()), step);
+        notices.emitForMember(Type.DIFFERS, suspects.get(0), reason);
+        return new PendingRollback(Math.max(0, step - run.weightsDigestEvery() - 1), reason, suspects);
+    }
 
-private PendingRollback blame(WorkerId worker, long step) {
-long lastGoodStep = Math.min(coverage.lastGoodStep(worker, step), deferredRollback == null ? step : deferredRollback.lastGoodStep());
-PendingRollback rollback = new PendingRollback(lastGoodStep, ReasonCode.AUDIT_FAULTY.of(worker, step, lastGoodStep), List.of());
-coverage.blame(worker, lastGoodStep, step - 1);
-return storeRollback(rollback);
-}
+    private PendingRollback blame(WorkerId worker, long step) {
+        long lastGoodStep = Math.min(
+                coverage.lastGoodStep(worker, step), deferredRollback == null ? step : deferredRollback.lastGoodStep());
+        PendingRollback rollback =
+                new PendingRollback(lastGoodStep, ReasonCode.AUDIT_FAULTY.of(worker, step, lastGoodStep), List.of());
+        coverage.blame(worker, lastGoodStep, step - 1);
+        return storeRollback(rollback);
+    }
 
-private PendingRollback storeRollback(PendingRollback rollback) {
-coverage.beginRollback(rollback);
-store();
-return rollback;
-}
+    private PendingRollback storeRollback(PendingRollback rollback) {
+        coverage.beginRollback(rollback);
+        store();
+        return rollback;
+    }
 
-/** Keeps a rollback for differing replicas until a vote has ended, and returns whether a vote is possible. */
-boolean deferRollback(PendingRollback rollback) {
-deferredRollback = storeRollback(rollback);
-voteDue = true;
-return settings.enabled() && generations.size() >= AuditRule.QUORUM;
-}
+    /** Keeps a rollback for differing replicas until a vote has ended, and returns whether a vote is possible. */
+    boolean deferRollback(PendingRollback rollback) {
+        deferredRollback = storeRollback(rollback);
+        voteDue = true;
+        return settings.enabled() && generations.size() >= AuditRule.QUORUM;
+    }
 
-/** Null unless a rollback waits for a vote. */
-PendingRollback deferredRollback() {
-return deferredRollback;
-}
+    /** Null unless a rollback waits for a vote. */
+    PendingRollback deferredRollback() {
+        return deferredRollback;
+    }
 
-/**
- * Handles a replayed step that differs from the ledger. A device may have recorded it wrongly before an audit could
- * find that, and then no replay will ever match. Returns the rollback that supersedes the unaudited steps, or null if
- * audits do not cover this run.
- */
-PendingRollback onReplayMismatch(Reason mismatch) {
-if (!settings.enabled() || !settings.repeatable() || !stored.hadQuorum()) {
-return null;
-}
-long lastGoodStep = Math.min(AuditRecord.stepBefore(stored.unchecked()).orElse(0), deferredRollback == null ? Long.MAX_VALUE : deferredRollback.lastGoodStep());
-Reason reason = ReasonCode.AUDIT_REPLAY_DIFFERS.of(mismatch, lastGoodStep);
-notices.emit(Type.DISPUTED, lastGoodStep, reason);
-return storeRollback(new PendingRollback(lastGoodStep, reason, List.of()));
-}
+    /**
+     * Handles a replayed step that differs from the ledger. A device may have recorded it wrongly before an audit could
+     * find that, and then no replay will ever match. Returns the rollback that supersedes the unaudited steps, or null if
+     * audits do not cover this run.
+     */
+    PendingRollback onReplayMismatch(Reason mismatch) {
+        if (!settings.enabled() || !settings.repeatable() || !stored.hadQuorum()) {
+            return null;
+        }
+        long lastGoodStep = Math.min(
+                AuditRecord.stepBefore(stored.unchecked()).orElse(0),
+                deferredRollback == null ? Long.MAX_VALUE : deferredRollback.lastGoodStep());
+        Reason reason = ReasonCode.AUDIT_REPLAY_DIFFERS.of(mismatch, lastGoodStep);
+        notices.emit(Type.DISPUTED, lastGoodStep, reason);
+        return storeRollback(new PendingRollback(lastGoodStep, reason, List.of()));
+    }
 
-private void reportDispute(long step) {
-notices.emit(Type.DISPUTED, step, ReasonCode.AUDIT_DISPUTED.of(names(stored.disputed().stream().map(AuditRecord.Span::worker).toList()), AuditRecord.stepBefore(stored.disputed()).orElse(0)));
-}
+    private void reportDispute(long step) {
+        notices.emit(Type.DISPUTED, step, dispute());
+    }
 
-private void reportUnverified(List<AuditRecord.Span> spans) {
-for (AuditRecord.Span span : spans) {
-notices.emitForWorker(Type.UNVERIFIED, span.worker(), span.to(), ReasonCode.AUDIT_MISSED.of(span.from(), span.to(), span.worker()));
-}
-}
+    /** Empty unless results have differed without a device to blame. */
+    Reason dispute() {
+        return stored.disputed().isEmpty()
+                ? Reason.NONE
+                : ReasonCode.AUDIT_DISPUTED.of(
+                        names(stored.disputed().stream()
+                                .map(AuditRecord.Span::worker)
+                                .toList()),
+                        AuditRecord.stepBefore(stored.disputed()).orElseThrow());
+    }
 
-private static String names(List<?> workers) {
-return workers.stream().limit(MAX_NAMES).map(Object::toString).collect(Collectors.joining(", ", "", workers.size() > MAX_NAMES ? ", …" : ""));
-}
+    private void reportUnverified(List<AuditRecord.Span> spans) {
+        for (AuditRecord.Span span : spans) {
+            notices.emitForWorker(
+                    Type.UNVERIFIED,
+                    span.worker(),
+                    span.to(),
+                    ReasonCode.AUDIT_MISSED.of(span.from(), span.to(), span.worker()));
+        }
+    }
+
+    private static String names(List<?> workers) {
+        return workers.stream()
+                .limit(MAX_NAMES)
+                .map(Object::toString)
+                .collect(Collectors.joining(", ", "", workers.size() > MAX_NAMES ? ", …" : ""));
+    }
 }

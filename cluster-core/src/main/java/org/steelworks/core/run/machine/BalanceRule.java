@@ -7,29 +7,35 @@ package org.steelworks.core.run.machine;
  * @param wantsSpare whether a healthy worker in a straggler's place would be faster still
  */
 record BalanceRule(Change change, boolean wantsSpare) {
-enum Change { NONE, NEW_RANGES, REMOVE }
+    enum Change {
+        NONE,
+        NEW_RANGES,
+        REMOVE
+    }
 
-/** A new generation interrupts a step, so it must shorten steps at least to this fraction. */
-private static final double WORTH_A_GENERATION = 0.9;
+    /** A new generation interrupts a step, so it must shorten steps at least to this fraction. */
+    private static final double WORTH_A_GENERATION = 0.9;
 
-/** Changing workers also moves optimizer state, so it must beat the best ranges by a margin. */
-private static final double WORTH_A_TRANSFER = 0.95;
+    /** Changing workers also moves optimizer state, so it must beat the best ranges by a margin. */
+    private static final double WORTH_A_TRANSFER = 0.95;
 
-/** Smaller gains per step are within the noise of busy machines. */
-private static final double MIN_GAIN_SECONDS = 0.05;
+    /** Smaller gains per step are within the noise of busy machines. */
+    private static final double MIN_GAIN_SECONDS = 0.05;
 
-/** Each argument is an estimate of a step's seconds. It is infinite for a plan that does not fit into memory. */
-static BalanceRule decide(double current, double withNewRanges, double withoutStragglers, double withSpares) {
-boolean removes = gains(withoutStragglers, Math.min(current, withNewRanges), WORTH_A_TRANSFER);
-if (removes && gains(withoutStragglers, current, WORTH_A_GENERATION)) {
-// The run claims a free worker for every vacancy anyway.
-return new BalanceRule(Change.REMOVE, false);
-}
-boolean replans = gains(withNewRanges, current, WORTH_A_GENERATION);
-return new BalanceRule(replans ? Change.NEW_RANGES : Change.NONE, gains(withSpares, replans ? withNewRanges : current, WORTH_A_TRANSFER));
-}
+    /** Each argument is an estimate of a step's seconds. It is infinite for a plan that does not fit into memory. */
+    static BalanceRule decide(double current, double withNewRanges, double withoutStragglers, double withSpares) {
+        boolean removes = gains(withoutStragglers, Math.min(current, withNewRanges), WORTH_A_TRANSFER);
+        if (removes && gains(withoutStragglers, current, WORTH_A_GENERATION)) {
+            // The run claims a free worker for every vacancy anyway.
+            return new BalanceRule(Change.REMOVE, false);
+        }
+        boolean replans = gains(withNewRanges, current, WORTH_A_GENERATION);
+        return new BalanceRule(
+                replans ? Change.NEW_RANGES : Change.NONE,
+                gains(withSpares, replans ? withNewRanges : current, WORTH_A_TRANSFER));
+    }
 
-private static boolean gains(double seconds, double before, double fraction) {
-return seconds <= Math.min(before * fraction, before - MIN_GAIN_SECONDS);
-}
+    private static boolean gains(double seconds, double before, double fraction) {
+        return seconds <= Math.min(before * fraction, before - MIN_GAIN_SECONDS);
+    }
 }

@@ -47,13 +47,13 @@ final class CheckpointPartQueue {
     }
 
     /** Drops all parts, and accepts none until the next generation. */
-void close() {
-oldestValidGeneration = Long.MAX_VALUE;
-reportsByStep.clear();
-openStep = -1;
-}
+    void close() {
+        oldestValidGeneration = Long.MAX_VALUE;
+        reportsByStep.clear();
+        openStep = -1;
+    }
 
-/** Returns whether the in-flight saves can complete in a generation that resumes from step {@code baseStep}. */
+    /** Returns whether the in-flight saves can complete in a generation that resumes from step {@code baseStep}. */
     boolean canContinueAt(long baseStep) {
         return abandonedSteps.isEmpty() && reportsByStep.higherKey(baseStep) == null;
     }

@@ -91,11 +91,11 @@ public final class CheckpointScheduler {
     }
 
     /** Stops collecting checkpoints, because the state is suspect. */
-void onRollback() {
-parts.close();
-}
+    void onRollback() {
+        parts.close();
+    }
 
-void onStepsDecided(long count) {
+    void onStepsDecided(long count) {
         timer.onStepsDecided(count);
     }
 

@@ -1,9 +1,8 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import java.util.Optional;
 import java.util.Set;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
@@ -68,8 +67,8 @@ public final class CoordinatorMachine {
     private final Notices notices;
     private final StopIntent stopIntent;
     private final Audits audits;
-private final WorkBalance balance;
-private final Membership workers;
+    private final WorkBalance balance;
+    private final Membership workers;
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
     private final ProgressWatch progressWatch;
@@ -99,11 +98,21 @@ private final Membership workers;
         this.notices = new Notices(port, generations, history);
         this.stopIntent = new StopIntent(saves);
         this.audits = new Audits(settings, port, generations, notices);
-this.balance = new WorkBalance(settings, generations, notices);
-this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits);
+        this.balance = new WorkBalance(settings, generations, notices);
+        this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits);
         this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         this.planner = new GenerationPlanner(
-                settings, port, generations, history, saves, recorder, workers, pendingData, stopIntent, audits, balance);
+                settings,
+                port,
+                generations,
+                history,
+                saves,
+                recorder,
+                workers,
+                pendingData,
+                stopIntent,
+                audits,
+                balance);
         this.progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);
         this.takeover = new CoordinatorRecovery(
                 settings,
@@ -114,7 +123,9 @@ this.workers = new Membership(settings, port, generations, history, stopRound, l
                 stopIntent,
                 workers,
                 recorder,
-                planner, progressWatch, audits);
+                planner,
+                progressWatch,
+                audits);
     }
 
     public Phase phase() {
@@ -152,16 +163,16 @@ this.workers = new Membership(settings, port, generations, history, stopRound, l
     }
 
     /** Returns the component that knows the workers' speed and memory. */
-public WorkBalance balance() {
-return balance;
-}
+    public WorkBalance balance() {
+        return balance;
+    }
 
-/** Keeps generations from growing beyond {@code limit} members, so that a spare joins only in another's place. */
-public void limitMembers(int limit) {
-workers.limitMembers(limit);
-}
+    /** Keeps generations from growing beyond {@code limit} members, so that a spare joins only in another's place. */
+    public void limitMembers(int limit) {
+        workers.limitMembers(limit);
+    }
 
-/** The only place where the phase changes. */
+    /** The only place where the phase changes. */
     private void enter(Phase next, long nowNs) {
         if (next != Phase.WAITING) {
             takeover.complete();
@@ -244,7 +255,7 @@ workers.limitMembers(limit);
         if (workers.areAllReattached()) {
             workers.clearReattached();
             balance.recover();
-progressWatch.start(nowNs);
+            progressWatch.start(nowNs);
             progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
             takeover.outdatedReason().ifPresent(reason -> changeGeneration(reason, nowNs));
@@ -311,19 +322,19 @@ progressWatch.start(nowNs);
     }
 
     /** Handles a registered worker that is being drained or is surplus. A member is audited before it leaves. */
-public void onLeaving(Member member, Reason reason, long nowNs) {
-if (generations.includes(member) && !workers.isDraining(member) && canAudit()) {
-audits.holdUntilAudited(member, reason);
-} else {
-letLeave(member, reason, nowNs);
-}
-}
+    public void onLeaving(Member member, Reason reason, long nowNs) {
+        if (generations.includes(member) && !workers.isDraining(member) && canAudit()) {
+            audits.holdUntilAudited(member, reason);
+        } else {
+            letLeave(member, reason, nowNs);
+        }
+    }
 
-/** Releases a worker at once if other workers hold all state, otherwise after a checkpoint. */
-private void letLeave(Member member, Reason reason, long nowNs) {
-if (!workers.contains(member) || phase == Phase.ENDED) {
-return;
-}
+    /** Releases a worker at once if other workers hold all state, otherwise after a checkpoint. */
+    private void letLeave(Member member, Reason reason, long nowNs) {
+        if (!workers.contains(member) || phase == Phase.ENDED) {
+            return;
+        }
         workers.drain(member, reason);
         if (stopIntent.isEnding()) {
             return;
@@ -501,17 +512,17 @@ return;
             return;
         }
         Reason reason = generations.commit();
-if (audits.deferredRollback() != null && plan().audit().mode() != AuditPlan.Mode.VOTE) {
-rollBack(audits.deferredRollback(), nowNs);
-return;
-}
+        if (audits.deferredRollback() != null && plan().audit().mode() != AuditPlan.Mode.VOTE) {
+            rollBack(audits.deferredRollback(), nowNs);
+            return;
+        }
         lastStepReports.reset();
         enter(Phase.FORMING, nowNs);
         saves.onGeneration(plan());
-audits.onGeneration();
+        audits.onGeneration();
         notices.emit(Type.GENERATION, plan().base().step(), reason);
         progressWatch.onGeneration(reason, nowNs);
-balance.onGeneration();
+        balance.onGeneration();
         generations.sendPlan(port);
     }
 
@@ -524,9 +535,9 @@ balance.onGeneration();
                 && (phase == Phase.FORMING || phase == Phase.RUNNING || phase == Phase.ENDING);
         progressWatch.onNotice(member, notice, current, nowNs);
         if (notice instanceof StepNotice.Audited audited) {
-onAudited(audited, current, nowNs);
-}
-if (!current) {
+            onAudited(audited, current, nowNs);
+        }
+        if (!current) {
             return;
         }
         if (notice instanceof StepNotice.Ready) {
@@ -544,8 +555,10 @@ if (!current) {
         } else if (notice instanceof StepNotice.Differs differs) {
             onReplicaMismatch(member, differs, nowNs);
         } else if (notice instanceof StepNotice.Computed computed) {
-balance.onComputed(member, computed).filter(change -> phase == Phase.RUNNING && computed.step() < plan().lastStep()).ifPresent(change -> rebalance(change, nowNs));
-} else if (notice instanceof StepNotice.Settled) {
+            balance.onComputed(member, computed)
+                    .filter(change -> phase == Phase.RUNNING && computed.step() < plan().lastStep())
+                    .ifPresent(change -> rebalance(change, nowNs));
+        } else if (notice instanceof StepNotice.Settled) {
             onStateReceived(member, nowNs);
         } else if (notice instanceof StepNotice.Failed failed) {
             onFailure(Reason.plain(failed.reason()), nowNs);
@@ -553,13 +566,13 @@ balance.onComputed(member, computed).filter(change -> phase == Phase.RUNNING && 
     }
 
     private void rebalance(WorkBalance.Rebalance change, long nowNs) {
-if (change.removed().isEmpty()) {
-changeGeneration(change.reason(), nowNs);
-}
-change.removed().forEach(member -> onLeaving(member, change.reason(), nowNs));
-}
+        if (change.removed().isEmpty()) {
+            changeGeneration(change.reason(), nowNs);
+        }
+        change.removed().forEach(member -> onLeaving(member, change.reason(), nowNs));
+    }
 
-private void onReady(Member member, long nowNs) {
+    private void onReady(Member member, long nowNs) {
         generations.onReady(member);
         // A member that missed the last acknowledgement may have no room for another step.
         port.acknowledge(member, history.acknowledgedStep());
@@ -644,9 +657,9 @@ private void onReady(Member member, long nowNs) {
     }
 
     private void end(long step, boolean completed) {
-if (audits.deferredRollback() != null) {
-rollBack(audits.deferredRollback(), phaseStartNs);
-} else if (!completed && stopIntent.isFailing()) {
+        if (audits.deferredRollback() != null) {
+            rollBack(audits.deferredRollback(), phaseStartNs);
+        } else if (!completed && stopIntent.isFailing()) {
             fail(stopIntent.failure());
         } else if (!completed && stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
             // This checkpoint was only for draining workers. Release them and resume training.
@@ -655,18 +668,18 @@ rollBack(audits.deferredRollback(), phaseStartNs);
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
         } else {
             if (completed) {
-audits.onCompleted(step);
-}
-close(Type.ENDED, step, completed ? completionReason(step) : stopIntent.reason());
+                audits.onCompleted(step);
+            }
+            close(Type.ENDED, step, completed ? ReasonCode.COMPLETED.of().withDetail(caveat()) : stopIntent.reason());
             port.ended(step, completed);
         }
     }
 
-    private Reason completionReason(long step) {
+    /** Returns the skipped and the disputed steps of a completed run, or an empty reason. */
+    public Reason caveat() {
         long skipped = plan().countSkippedSteps();
-        return ReasonCode.COMPLETED
-                .of()
-                .withDetail(skipped == 0 ? Reason.NONE : ReasonCode.NON_FINITE_COUNT.of(skipped, step));
+        return audits.dispute()
+                .and(skipped == 0 ? Reason.NONE : ReasonCode.NON_FINITE_COUNT.of(skipped, settings.lastStep()));
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
@@ -715,63 +728,70 @@ close(Type.ENDED, step, completed ? completionReason(step) : stopIntent.reason()
             return;
         }
         PendingRollback rollback = workers.onReplicaMismatch(member, notice);
-if (audits.deferRollback(rollback) && canAudit()) {
-changeGeneration(rollback.reason(), nowNs);
-} else {
-rollBack(rollback, nowNs);
-}
-}
+        if (audits.deferRollback(rollback) && canAudit()) {
+            changeGeneration(rollback.reason(), nowNs);
+        } else {
+            rollBack(rollback, nowNs);
+        }
+    }
 
-private void rollBack(PendingRollback rollback, long nowNs) {
-workers.setPendingRollback(rollback);
-planner.setReason(rollback.reason());
-saves.onRollback();
-generations.dropPending();
-enter(Phase.WAITING, nowNs);
-}
+    private void rollBack(PendingRollback rollback, long nowNs) {
+        workers.setPendingRollback(rollback);
+        planner.setReason(rollback.reason());
+        saves.onRollback();
+        generations.dropPending();
+        enter(Phase.WAITING, nowNs);
+    }
 
-/** Handles a replayed step that differs from the ledger. Returns false if no rollback can repair that. */
-public boolean onReplayMismatch(Reason mismatch, long nowNs) {
-if (pendingRollback() == null && phase != Phase.ENDED) {
-Optional.ofNullable(audits.onReplayMismatch(mismatch)).ifPresent(rollback -> rollBack(rollback, nowNs));
-}
-return pendingRollback() != null;
-}
+    /** Handles a replayed step that differs from the ledger. Returns false if no rollback can repair that. */
+    public boolean onReplayMismatch(Reason mismatch, long nowNs) {
+        if (pendingRollback() == null && phase != Phase.ENDED) {
+            Optional.ofNullable(audits.onReplayMismatch(mismatch)).ifPresent(rollback -> rollBack(rollback, nowNs));
+        }
+        return pendingRollback() != null;
+    }
 
-/** Called when the cluster has excluded a faulty worker. The run accepts it again once an operator lifts that. */
-public void onExcluded(WorkerId worker) {
-audits.admit(worker);
-}
+    /** Called when the cluster has excluded a faulty worker. The run accepts it again once an operator lifts that. */
+    public void onExcluded(WorkerId worker) {
+        audits.admit(worker);
+    }
 
-private void onAudited(StepNotice.Audited audited, boolean current, long nowNs) {
-if (!generations.isNewest(audited.generation()) || generations.isForeign(audited.generation()) || pendingRollback() != null || phase == Phase.ENDED) {
-return;
-}
-if (audited.result().isClean() && !plan().audit().mode().pausesTraining()) {
-audits.onPeriodicClean(audited);
-} else if (current) {
-Audits.Action action = audits.onPaused(audited);
-if (action instanceof Audits.Regroup regroup) {
-changeGeneration(regroup.reason(), nowNs);
-regroup.leaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
-} else {
-rollBack(((Audits.RollBack) action).rollback(), nowNs);
-}
-}
-}
+    private void onAudited(StepNotice.Audited audited, boolean current, long nowNs) {
+        if (!generations.isNewest(audited.generation())
+                || generations.isForeign(audited.generation())
+                || pendingRollback() != null
+                || phase == Phase.ENDED) {
+            return;
+        }
+        if (audited.result().isClean() && !plan().audit().mode().pausesTraining()) {
+            audits.onPeriodicClean(audited);
+        } else if (current) {
+            Audits.Action action = audits.onPaused(audited);
+            if (action instanceof Audits.Regroup regroup) {
+                changeGeneration(regroup.reason(), nowNs);
+                regroup.leaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
+            } else {
+                rollBack(((Audits.RollBack) action).rollback(), nowNs);
+            }
+        }
+    }
 
-private boolean canAudit() {
-return phase != Phase.WAITING && phase != Phase.ENDED && !stopIntent.isEnding() && !history.isWaitingForDisk() && audits.isPossible(progressWatch.lastDecidedStep());
-}
+    private boolean canAudit() {
+        return phase != Phase.WAITING
+                && phase != Phase.ENDED
+                && !stopIntent.isEnding()
+                && !history.isWaitingForDisk()
+                && audits.isPossible(progressWatch.lastDecidedStep());
+    }
 
-/** Starts an audit that is due at once, or releases what waits for one that has become impossible. */
-private void tickAudits(long nowNs) {
-if (!canAudit()) {
-audits.takeLeaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
-} else if (phase == Phase.RUNNING && audits.needsGeneration(progressWatch.lastDecidedStep())) {
-changeGeneration(ReasonCode.AUDIT_DUE.of(), nowNs);
-}
-}
+    /** Starts an audit that is due at once, or releases what waits for one that has become impossible. */
+    private void tickAudits(long nowNs) {
+        if (!canAudit()) {
+            audits.takeLeaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
+        } else if (phase == Phase.RUNNING && audits.needsGeneration(progressWatch.lastDecidedStep())) {
+            changeGeneration(ReasonCode.AUDIT_DUE.of(), nowNs);
+        }
+    }
 
     /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
     public PendingRollback pendingRollback() {
@@ -803,7 +823,7 @@ changeGeneration(ReasonCode.AUDIT_DUE.of(), nowNs);
             fail(stopIntent.failure().and(saves.failureReason()));
         }
         tickAudits(nowNs);
-switch (phase) {
+        switch (phase) {
             case WAITING -> tryLeaveWaiting(nowNs);
             case STOPPING -> tickStopping(nowNs);
             case FORMING -> tickForming(nowNs);

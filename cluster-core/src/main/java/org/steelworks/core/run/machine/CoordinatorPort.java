@@ -44,9 +44,9 @@ public interface CoordinatorPort {
     void excludeFaulty(Member member, Reason reason);
 
     /** Stores the record before any step that is recorded later, and before a later rollback. There is no reply. */
-void storeAudits(AuditRecord record);
+    void storeAudits(AuditRecord record);
 
-/** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
+    /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
     void journal(GenerationPlan sendPlan);
 
     /**

@@ -24,7 +24,7 @@ public final class CoordinatorRecovery {
     private final StepRecorder recorder;
     private final GenerationPlanner planner;
     private final ProgressWatch watch;
-private final Audits audits;
+    private final Audits audits;
     private boolean recovering;
 
     CoordinatorRecovery(
@@ -37,7 +37,8 @@ private final Audits audits;
             Membership workers,
             StepRecorder recorder,
             GenerationPlanner planner,
-            ProgressWatch watch, Audits audits) {
+            ProgressWatch watch,
+            Audits audits) {
         this.settings = settings;
         this.generations = generations;
         this.history = history;
@@ -48,7 +49,7 @@ private final Audits audits;
         this.recorder = recorder;
         this.planner = planner;
         this.watch = watch;
-this.audits = audits;
+        this.audits = audits;
     }
 
     /**
@@ -91,16 +92,16 @@ this.audits = audits;
     }
 
     /** Restores what audits have established. Must be called after {@link #recover}, and before any worker registers. */
-public void audits(AuditRecord record) {
-audits.recover(record, history.highestAccepted());
-}
+    public void audits(AuditRecord record) {
+        audits.recover(record, history.highestAccepted());
+    }
 
-/** Forgets everything after {@code step}, where a new chapter begins. */
+    /** Forgets everything after {@code step}, where a new chapter begins. */
     void beginChapter(long step) {
         history.truncateAfter(step);
         workers.missing().clear();
         generations.closeChapterAt(generations.number());
-audits.onChapter(step);
+        audits.onChapter(step);
         recorder.markValidationMissing(-1);
         planner.beginChapter();
         watch.resetCrashCount();

@@ -1,7 +1,5 @@
 package org.steelworks.core.run.machine;
 
-
-
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -49,8 +47,8 @@ final class GenerationPlanner {
     private final Membership workers;
     private final PendingData pendingData;
     private final StopIntent stopIntent;
-private final Audits audits;
-private final WorkBalance balance;
+    private final Audits audits;
+    private final WorkBalance balance;
     private final NonFiniteAttempts nonFinite = new NonFiniteAttempts();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
@@ -73,7 +71,9 @@ private final WorkBalance balance;
             StepRecorder recorder,
             Membership workers,
             PendingData pendingData,
-            StopIntent stopIntent, Audits audits, WorkBalance balance) {
+            StopIntent stopIntent,
+            Audits audits,
+            WorkBalance balance) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -83,8 +83,8 @@ private final WorkBalance balance;
         this.workers = workers;
         this.pendingData = pendingData;
         this.stopIntent = stopIntent;
-this.audits = audits;
-this.balance = balance;
+        this.audits = audits;
+        this.balance = balance;
     }
 
     Reason reason() {
@@ -227,7 +227,8 @@ this.balance = balance;
                 savePlan.oldestValidGeneration(),
                 validation,
                 planReason.english(),
-                inspectStep, audits.plan(selectedMembers, base.step(), lastStep));
+                inspectStep,
+                audits.plan(selectedMembers, base.step(), lastStep));
         generations.propose(pending, planReason);
         if (appliesDataChange) {
             port.persistDataChangePoint(pendingData.position());
@@ -236,12 +237,17 @@ this.balance = balance;
     }
 
     private Reason memoryShortage(RankPlan ranks, Machines machines) {
-RankPlan.MachineMemory fullest = ranks.fullestMachine();
-String node = selectedMembers.get(machines.members(fullest.machine())[0]).worker().node();
-return ranks.fits() ? Reason.NONE : ReasonCode.RANGES_TOO_LARGE.of(node, fullest.neededBytes() >> 20, fullest.limitBytes() >> 20);
-}
+        RankPlan.MachineMemory fullest = ranks.fullestMachine();
+        String node = selectedMembers
+                .get(machines.members(fullest.machine())[0])
+                .worker()
+                .node();
+        return ranks.fits()
+                ? Reason.NONE
+                : ReasonCode.RANGES_TOO_LARGE.of(node, fullest.neededBytes() >> 20, fullest.limitBytes() >> 20);
+    }
 
-private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
+    private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
         if (stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
             return HolderPlan.forCheckpointOnly(settings.units(), settings.bucketElements(), heldBuckets);
         }

@@ -69,7 +69,7 @@ final class Generations {
     }
 
     void closeChapterAt(long generation) {
-previousChapterLastGeneration = generation;
+        previousChapterLastGeneration = generation;
     }
 
     long nextNumber() {

@@ -28,7 +28,7 @@ final class Membership {
     private final StopRound stopRound;
     private final Liveness liveness;
     private final Notices notices;
-private final Audits audits;
+    private final Audits audits;
     private final Set<Member> registered = new TreeSet<>();
     /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
     private final Set<Member> reattachedMembers = new HashSet<>();
@@ -41,7 +41,7 @@ private final Audits audits;
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
     private boolean awaitsHolders;
 
-private int memberLimit = Integer.MAX_VALUE;
+    private int memberLimit = Integer.MAX_VALUE;
 
     private PendingRollback pendingRollback;
 
@@ -52,7 +52,8 @@ private int memberLimit = Integer.MAX_VALUE;
             RunHistory history,
             StopRound stopRound,
             Liveness liveness,
-            Notices notices, Audits audits) {
+            Notices notices,
+            Audits audits) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -60,7 +61,7 @@ private int memberLimit = Integer.MAX_VALUE;
         this.stopRound = stopRound;
         this.liveness = liveness;
         this.notices = notices;
-this.audits = audits;
+        this.audits = audits;
     }
 
     boolean contains(Member member) {
@@ -82,12 +83,12 @@ this.audits = audits;
     /** Returns the maximum number of members in a generation. */
     int maxMembers() {
         int limit = generations.plan() == null ? memberLimit : Math.max(memberLimit, generations.size());
-return Math.min(limit, Math.min(settings.maxWorkers(), settings.leaves()));
-}
+        return Math.min(limit, Math.min(settings.maxWorkers(), settings.leaves()));
+    }
 
-void limitMembers(int limit) {
-memberLimit = limit;
-}
+    void limitMembers(int limit) {
+        memberLimit = limit;
+    }
 
     /** Whether the generation is below its maximum size and a spare worker is registered. */
     boolean canGrow() {
@@ -97,7 +98,9 @@ memberLimit = limit;
     /** Whether enough workers have registered to form a generation. Only the first generation needs more than one. */
     boolean hasEnoughWorkers() {
         return registered.size()
-                >= (generations.plan() == null ? Math.max(1, Math.min(settings.minWorkers(), settings.leaves()) - audits.faultyCount()) : 1);
+                >= (generations.plan() == null
+                        ? Math.max(1, Math.min(settings.minWorkers(), settings.leaves()) - audits.faultyCount())
+                        : 1);
     }
 
     boolean isAnyWorking() {
@@ -115,11 +118,11 @@ memberLimit = limit;
 
     /** Registers a worker. Returns false if it was already registered, or is refused as faulty. */
     boolean register(Member member) {
-if (audits.isFaulty(member.worker()) && !registered.contains(member)) {
-missing.resolve(member);
-excludeFaulty(member, ReasonCode.FOUND_FAULTY.of(member.worker()));
-return false;
-}
+        if (audits.isFaulty(member.worker()) && !registered.contains(member)) {
+            missing.resolve(member);
+            excludeFaulty(member, ReasonCode.FOUND_FAULTY.of(member.worker()));
+            return false;
+        }
         if (missing.resolve(member)) {
             awaitsHolders = false;
         }
@@ -163,15 +166,17 @@ return false;
 
     /** Removes a worker whose device computes wrong results. The run does not wait for the state that it holds. */
     void removeFaulty(WorkerId worker, Reason reason) {
-audits.refuse(worker);
-all().stream().filter(member -> member.worker().equals(worker)).forEach(member -> excludeFaulty(member, reason));
-}
+        audits.refuse(worker);
+        all().stream()
+                .filter(member -> member.worker().equals(worker))
+                .forEach(member -> excludeFaulty(member, reason));
+    }
 
-private void excludeFaulty(Member member, Reason reason) {
-remove(member);
-notices.emitForMember(Type.FAULTY, member, reason);
-port.excludeFaulty(member, reason);
-}
+    private void excludeFaulty(Member member, Reason reason) {
+        remove(member);
+        notices.emitForMember(Type.FAULTY, member, reason);
+        port.excludeFaulty(member, reason);
+    }
 
     private void remove(Member member) {
         registered.remove(member);
@@ -240,10 +245,10 @@ port.excludeFaulty(member, reason);
     }
 
     boolean isDraining(Member member) {
-return draining.containsKey(member);
-}
+        return draining.containsKey(member);
+    }
 
-void releaseDrained(Member member) {
+    void releaseDrained(Member member) {
         port.release(member, draining.remove(member).english());
     }
 
@@ -333,11 +338,11 @@ void releaseDrained(Member member) {
     }
 
     void setPendingRollback(PendingRollback rollback) {
-pendingRollback = rollback;
-}
+        pendingRollback = rollback;
+    }
 
-/** Reports that a member's replica differs from the primary's, and returns the rollback that repairs it. */
-PendingRollback onReplicaMismatch(Member member, StepNotice.Differs notice) {
+    /** Reports that a member's replica differs from the primary's, and returns the rollback that repairs it. */
+    PendingRollback onReplicaMismatch(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
         long lastMatchingStep = Math.max(0, notice.step() - settings.weightsDigestEvery());
         Reason reason = ReasonCode.WEIGHTS_DIFFER.of(
@@ -354,15 +359,15 @@ PendingRollback onReplicaMismatch(Member member, StepNotice.Differs notice) {
     void discardState() {
         for (Member member : List.copyOf(registered)) {
             if (audits.isFaulty(member.worker())) {
-excludeFaulty(member, pendingRollback.reason());
-} else if (pendingRollback.suspects().contains(member)) {
+                excludeFaulty(member, pendingRollback.reason());
+            } else if (pendingRollback.suspects().contains(member)) {
                 expel(member, pendingRollback.reason());
             } else {
                 remove(member);
                 port.release(member, pendingRollback.reason().english());
             }
-}
-draining.clear();
-pendingRollback = null;
+        }
+        draining.clear();
+        pendingRollback = null;
     }
 }

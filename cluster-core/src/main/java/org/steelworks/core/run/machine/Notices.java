@@ -17,8 +17,7 @@ record Notices(CoordinatorPort port, Generations generations, RunHistory history
     }
 
     void emitForWorker(Type type, String worker, long step, Reason reason) {
-        port.publishEvent(
-                RunNotice.of(type, generations.number(), worker, step, reason));
+        port.publishEvent(RunNotice.of(type, generations.number(), worker, step, reason));
     }
 
     void emitRecovered(long step, double seconds) {

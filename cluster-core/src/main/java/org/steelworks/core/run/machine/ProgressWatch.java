@@ -44,7 +44,6 @@ final class ProgressWatch {
     /** The nodes already reported as unreachable over TCP, so that each is reported only once. */
     private final Set<String> nodesWithoutTcp = new HashSet<>();
 
-    
     /** Last step that the newest generation is known to have decided. */
     private long lastDecidedStep;
     /** When the newest generation began or last decided a step. */
@@ -85,7 +84,7 @@ final class ProgressWatch {
 
     /** Resets the detector for a new generation. */
     void onGeneration(Reason reason, long nowNs) {
-        
+
         lastDecidedStep = generations.plan().base().step();
         start(nowNs);
         Reason repeating = repeats.onGenerationFormed(reason);
@@ -135,7 +134,7 @@ final class ProgressWatch {
         markAlive(member);
         if (notice instanceof StepNotice.Heartbeat heartbeat) {
             onHeartbeat(member, heartbeat, current, nowNs);
-        
+
         } else if (current && notice instanceof StepNotice.WithoutTcp blocked) {
             Member peer = generations.members().get(blocked.peer());
             if (nodesWithoutTcp.add(peer.worker().node())) {
@@ -158,8 +157,6 @@ final class ProgressWatch {
             saves.onSavedThrough(member, heartbeat.savedThrough(), nowNs);
         }
     }
-
-    
 
     /** Handles a decided step, which resolves earlier faults and complaints. */
     void onStable(long step, long nowNs) {

@@ -48,7 +48,10 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         DATA_SLOW,
         DATA_STEADY,
         FAULTY,
-        SKIPPED, AUDITED, DISPUTED, UNVERIFIED;
+        SKIPPED,
+        AUDITED,
+        DISPUTED,
+        UNVERIFIED;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

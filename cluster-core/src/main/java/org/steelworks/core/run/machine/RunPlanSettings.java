@@ -34,7 +34,8 @@ public record RunPlanSettings(
         boolean skipNonFinite,
         LongPredicate snapshotDue,
         long saveEveryNs,
-        Function<Digest128[], Digest128> digestFold, AuditSettings audit) {
+        Function<Digest128[], Digest128> digestFold,
+        AuditSettings audit) {
     /**
      * The steps between weight digests. It is the same for all runs, so that a ledger does not depend on what wrote it.
      */
@@ -45,7 +46,20 @@ public record RunPlanSettings(
         return 3L * Float.BYTES * Arrays.stream(bucketElements).asLongStream().sum();
     }
 
-public RunPlanSettings withoutAudits() {
-return new RunPlanSettings(leaves, bucketElements, units, minWorkers, maxWorkers, replicas, lastStep, weightsDigestEvery, skipNonFinite, snapshotDue, saveEveryNs, digestFold, AuditSettings.OFF);
-}
+    public RunPlanSettings withoutAudits() {
+        return new RunPlanSettings(
+                leaves,
+                bucketElements,
+                units,
+                minWorkers,
+                maxWorkers,
+                replicas,
+                lastStep,
+                weightsDigestEvery,
+                skipNonFinite,
+                snapshotDue,
+                saveEveryNs,
+                digestFold,
+                AuditSettings.OFF);
+    }
 }

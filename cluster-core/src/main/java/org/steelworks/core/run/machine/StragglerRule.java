@@ -1,16 +1,15 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.generation.LeafEffort;
-
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import java.util.TreeMap;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.id.WorkerId;
 
 /**
@@ -21,80 +20,83 @@ import org.steelworks.core.id.WorkerId;
  * therefore uses the measure that is most favourable to the worker.
  */
 final class StragglerRule {
-private static final double SLOW_FACTOR = 1.25;
-private static final double STEADY_FACTOR = 1.15;
-private static final int REQUIRED_REPORTS = 3;
+    private static final double SLOW_FACTOR = 1.25;
+    private static final double STEADY_FACTOR = 1.15;
+    private static final int REQUIRED_REPORTS = 3;
 
-/** A smaller delay per step is scheduling noise. */
-private static final long MIN_DELAY_NS = 15_000_000;
+    /** A smaller delay per step is scheduling noise. */
+    private static final long MIN_DELAY_NS = 15_000_000;
 
-private static final List<ToLongFunction<LeafEffort>> MEASURES = List.of(LeafEffort::leaves, LeafEffort::tokens, LeafEffort::squaredLengths, LeafEffort::targets, LeafEffort::calls);
+    private static final List<ToLongFunction<LeafEffort>> MEASURES = List.of(
+            LeafEffort::leaves, LeafEffort::tokens, LeafEffort::squaredLengths, LeafEffort::targets, LeafEffort::calls);
 
-private final Map<WorkerId, List<Double>> recent = new HashMap<>();
-private final Map<WorkerId, Double> slowdowns = new TreeMap<>();
+    private final Map<WorkerId, List<Double>> recent = new HashMap<>();
+    private final Map<WorkerId, Double> slowdowns = new TreeMap<>();
 
-/** Takes all members' efforts for the same steps, and returns the workers that became slow or steady. */
-List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
-List<WorkerId> changed = new ArrayList<>();
-double[] ratios = ratiosToOthers(efforts);
-for (int member = 0; member < ratios.length; member++) {
-double delayNs = efforts.get(member).busyNs() * (1 - 1 / ratios[member]) / steps;
-if (update(workers.get(member), delayNs >= MIN_DELAY_NS ? ratios[member] : 1)) {
-changed.add(workers.get(member));
-}
-}
-return changed;
-}
+    /** Takes all members' efforts for the same steps, and returns the workers that became slow or steady. */
+    List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
+        List<WorkerId> changed = new ArrayList<>();
+        double[] ratios = ratiosToOthers(efforts);
+        for (int member = 0; member < ratios.length; member++) {
+            double delayNs = efforts.get(member).busyNs() * (1 - 1 / ratios[member]) / steps;
+            if (update(workers.get(member), delayNs >= MIN_DELAY_NS ? ratios[member] : 1)) {
+                changed.add(workers.get(member));
+            }
+        }
+        return changed;
+    }
 
-private boolean update(WorkerId worker, double ratio) {
-List<Double> ratios = recent.computeIfAbsent(worker, key -> new ArrayList<>());
-if (isMeasured(worker)) {
-ratios.remove(0);
-}
-ratios.add(ratio);
-if (!isMeasured(worker)) {
-return false;
-}
-boolean wasSlow = slowdowns.containsKey(worker);
-if (Collections.max(ratios) < STEADY_FACTOR) {
-slowdowns.remove(worker);
-} else if (wasSlow || Collections.min(ratios) >= SLOW_FACTOR) {
-slowdowns.put(worker, ratios.stream().sorted().toList().get(REQUIRED_REPORTS / 2));
-}
-return wasSlow != slowdowns.containsKey(worker);
-}
+    private boolean update(WorkerId worker, double ratio) {
+        List<Double> ratios = recent.computeIfAbsent(worker, key -> new ArrayList<>());
+        if (isMeasured(worker)) {
+            ratios.remove(0);
+        }
+        ratios.add(ratio);
+        if (!isMeasured(worker)) {
+            return false;
+        }
+        boolean wasSlow = slowdowns.containsKey(worker);
+        if (Collections.max(ratios) < STEADY_FACTOR) {
+            slowdowns.remove(worker);
+        } else if (wasSlow || Collections.min(ratios) >= SLOW_FACTOR) {
+            slowdowns.put(worker, ratios.stream().sorted().toList().get(REQUIRED_REPORTS / 2));
+        }
+        return wasSlow != slowdowns.containsKey(worker);
+    }
 
-private static double[] ratiosToOthers(List<LeafEffort> efforts) {
-double[] ratios = new double[efforts.size()];
-Arrays.fill(ratios, Double.MAX_VALUE);
-for (ToLongFunction<LeafEffort> measure : MEASURES) {
-if (efforts.stream().mapToLong(measure).sum() == 0) {
-continue;
-}
-double[] unitNs = efforts.stream().mapToDouble(effort -> (double) effort.busyNs() / Math.max(1, measure.applyAsLong(effort))).toArray();
-// For a member above it, the lower median of all is the upper median of the others.
-double median = Arrays.stream(unitNs).sorted().toArray()[(unitNs.length - 1) / 2];
-Arrays.setAll(ratios, member -> Math.min(ratios[member], unitNs[member] / median));
-}
-return ratios;
-}
+    private static double[] ratiosToOthers(List<LeafEffort> efforts) {
+        double[] ratios = new double[efforts.size()];
+        Arrays.fill(ratios, Double.MAX_VALUE);
+        for (ToLongFunction<LeafEffort> measure : MEASURES) {
+            if (efforts.stream().mapToLong(measure).sum() == 0) {
+                continue;
+            }
+            double[] unitNs = efforts.stream()
+                    .mapToDouble(effort -> (double) effort.busyNs() / Math.max(1, measure.applyAsLong(effort)))
+                    .toArray();
+            // For a member above it, the lower median of all is the upper median of the others.
+            double median = Arrays.stream(unitNs).sorted().toArray()[(unitNs.length - 1) / 2];
+            Arrays.setAll(ratios, member -> Math.min(ratios[member], unitNs[member] / median));
+        }
+        return ratios;
+    }
 
-/** Whether enough reports have arrived since {@link #measureAgain}. */
-boolean isMeasured(WorkerId worker) {
-return recent.getOrDefault(worker, List.of()).size() == REQUIRED_REPORTS;
-}
+    /** Whether enough reports have arrived since {@link #measureAgain}. */
+    boolean isMeasured(WorkerId worker) {
+        return recent.getOrDefault(worker, List.of()).size() == REQUIRED_REPORTS;
+    }
 
-void measureAgain(WorkerId worker) {
-recent.remove(worker);
-}
+    void measureAgain(WorkerId worker) {
+        recent.remove(worker);
+    }
 
-void retain(Predicate<WorkerId> kept) {
-recent.keySet().removeIf(kept.negate());
-slowdowns.keySet().removeIf(kept.negate());
-}
+    void retain(Predicate<WorkerId> kept) {
+        recent.keySet().removeIf(kept.negate());
+        slowdowns.keySet().removeIf(kept.negate());
+    }
 
-/** For each straggler, how many times as long as the others it takes. */
-Map<WorkerId, Double> slowdowns() {
-return Collections.unmodifiableMap(slowdowns);
-}
+    /** For each straggler, how many times as long as the others it takes. */
+    Map<WorkerId, Double> slowdowns() {
+        return Collections.unmodifiableMap(slowdowns);
+    }
 }

@@ -83,9 +83,9 @@ class CoordinatorMachineTest {
         }
 
         @Override
-public void storeAudits(AuditRecord record) {}
+        public void storeAudits(AuditRecord record) {}
 
-@Override
+        @Override
         public void findBase() {
             calls.add("find base");
         }
@@ -150,7 +150,8 @@ public void storeAudits(AuditRecord record) {}
                 false,
                 step -> false,
                 3600 * SECOND,
-                parts -> new Digest128(1, 1), AuditSettings.OFF);
+                parts -> new Digest128(1, 1),
+                AuditSettings.OFF);
     }
 
     private Member member(int slot, long incarnation) {

@@ -29,7 +29,7 @@ public final class SupportBundle implements Closeable {
             "chapters.json",
             "data.json",
             "shard-checks.json",
-"audits.json",
+            "audits.json",
             "evaluation.log");
 
     private final ZipOutputStream out;

@@ -15,6 +15,7 @@ import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelException;
@@ -345,7 +346,10 @@ public final class PlanCommand implements Callable<Integer> {
         double minutes = throughput == null ? Double.POSITIVE_INFINITY : throughput.totalSeconds() / 60;
         long keepEvery = run.checkpoint().keepEvery();
         long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
+        boolean audited = run.cluster().auditEvery() != ClusterSpec.AUDIT_OFF
+                && run.cluster().maxWorkers() > 1;
         return permanent
+                + (audited ? 1 : 0)
                 + run.checkpoint().keep()
                 + 1L
                 + run.checkpoint().maxTimedCheckpoints(minutes)

@@ -49,8 +49,8 @@ final class StatusReporter {
         } else if (update instanceof RunObservation.StepRecorded stepped) {
             recordStepTime(stepped.run().value(), stepped.progress().step());
         } else if (update instanceof RunObservation.WorkersTimed timed) {
-board.accept(StatusBoard.RunTimed.ofBusiest(timed.run().value(), timed.times()));
-}
+            board.accept(StatusBoard.RunTimed.ofBusiest(timed.run().value(), timed.times()));
+        }
     }
 
     private void notice(RunObservation.EventLogged noticed) {

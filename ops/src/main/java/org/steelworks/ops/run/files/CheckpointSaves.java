@@ -1,12 +1,11 @@
 package org.steelworks.ops.run.files;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
@@ -63,14 +62,14 @@ final class CheckpointSaves {
     }
 
     /** Ends all saves, so that no suspect checkpoint appears after a rollback has set the others aside. */
-CompletionStage<Void> settle() {
-CompletableFuture<Void> done = new CompletableFuture<>();
-keeper.tell(new CheckpointKeeper.Settle(done));
-step = -1;
-return done;
-}
+    CompletionStage<Void> settle() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        keeper.tell(new CheckpointKeeper.Settle(done));
+        step = -1;
+        return done;
+    }
 
-void part(WorkerProtocol.PartReport part, boolean timeTriggered) {
+    void part(WorkerProtocol.PartReport part, boolean timeTriggered) {
         if (part instanceof WorkerProtocol.Saved saved) {
             saved(saved, timeTriggered);
         } else {

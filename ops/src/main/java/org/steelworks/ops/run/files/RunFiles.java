@@ -1,16 +1,11 @@
 package org.steelworks.ops.run.files;
 
-import org.steelworks.core.run.machine.WorkerTime;
-
-import org.steelworks.core.run.machine.AuditRecord;
-import java.util.Comparator;
-import java.util.stream.Stream;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -25,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -53,8 +49,10 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.reward.AnsweredPrompt;
 import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
@@ -105,7 +103,7 @@ public final class RunFiles implements RunStorage {
     private final VerificationCache checkpointCheckCache = new VerificationCache();
     private final ReplicationBarrier gate;
     private final ShardIntegrityTracker shardIntegrity;
-private final AuditFile audits;
+    private final AuditFile audits;
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
@@ -164,8 +162,8 @@ private final AuditFile audits;
                         || chapterStarts.contains(step)
                         || shardIntegrity.protects(step));
         this.audits = new AuditFile(folder.dir(), shardSetup.steps());
-publisher.keepForRollback(audits::rollbackSteps);
-this.catalog = publisher.catalog();
+        publisher.keepForRollback(audits::rollbackSteps);
+        this.catalog = publisher.catalog();
         this.completions = new CompletionFiles(folder.dir(), folder.feed().globalBatch());
         this.executor = Executors.newSingleThreadScheduledExecutor(Daemons.named("run-files-" + folder.run()));
     }
@@ -201,7 +199,7 @@ this.catalog = publisher.catalog();
             chapterStarts = files.chapterStarts();
             publisher.chapter(files.chapter());
             folder.data().begin();
-AuditRecord audited = audits.open(lock);
+            AuditRecord audited = audits.open(lock);
             shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.ensureCopied(folder);
@@ -212,7 +210,8 @@ AuditRecord audited = audits.open(lock);
             if (replayedChapter != null) {
                 long saved = newest == null ? 0 : newest.step();
                 files.rewindTo(saved);
-                return new History(saved, saved, DataPlace.NONE, false, replayedChapter, false, null, AuditRecord.EMPTY);
+                return new History(
+                        saved, saved, DataPlace.NONE, false, replayedChapter, false, null, AuditRecord.EMPTY);
             }
             return new History(
                     files.lastRecordedStep(),
@@ -221,15 +220,19 @@ AuditRecord audited = audits.open(lock);
                     folder.data().record().hasPending(),
                     chapter(newest),
                     files.validationMissing(),
-                    requiredRollback(audited), audited);
-});
-}
+                    requiredRollback(audited),
+                    audited);
+        });
+    }
 
-/** Returns the unfinished rollback that goes furthest back, or null. */
-private PendingRollback requiredRollback(AuditRecord audited) {
-return Stream.concat(Stream.ofNullable(shardIntegrity.pendingRollback()), Stream.ofNullable(audited.rollback()).map(AuditRecord.Rollback::toPending))
-.min(Comparator.comparingLong(PendingRollback::lastGoodStep)).orElse(null);
-}
+    /** Returns the unfinished rollback that goes furthest back, or null. */
+    private PendingRollback requiredRollback(AuditRecord audited) {
+        return Stream.concat(
+                        Stream.ofNullable(shardIntegrity.pendingRollback()),
+                        Stream.ofNullable(audited.rollback()).map(AuditRecord.Rollback::toPending))
+                .min(Comparator.comparingLong(PendingRollback::lastGoodStep))
+                .orElse(null);
+    }
 
     /** Returns the current chapter, with the newest checkpoint's fingerprint if the ledger records none. */
     private Chapter chapter(CheckpointMetadata newest) {
@@ -316,13 +319,13 @@ return Stream.concat(Stream.ofNullable(shardIntegrity.pendingRollback()), Stream
     }
 
     /** A rollback may have set the checkpoint aside while it was being replicated. */
-private void announce(CheckpointKeeper.Published published) {
-if (published.step() <= files.lastLedgerStep()) {
-host.published(published.step());
-}
-}
+    private void announce(CheckpointKeeper.Published published) {
+        if (published.step() <= files.lastLedgerStep()) {
+            host.published(published.step());
+        }
+    }
 
-// ---- steps and events
+    // ---- steps and events
 
     @Override
     public void onNewGeneration(GenerationPlan plan, Fingerprint fingerprint, double peak) {
@@ -435,18 +438,18 @@ host.published(published.step());
     }
 
     @Override
-public void showTimes(List<WorkerTime> times) {
-run(() -> eventListener.accept(new RunObservation.WorkersTimed(folder.run(), times)));
-}
+    public void showTimes(List<WorkerTime> times) {
+        run(() -> eventListener.accept(new RunObservation.WorkersTimed(folder.run(), times)));
+    }
 
-@Override
-public void storeAudits(AuditRecord record) {
-if (replayedChapter == null) {
-run(() -> audits.store(record));
-}
-}
+    @Override
+    public void storeAudits(AuditRecord record) {
+        if (replayedChapter == null) {
+            run(() -> audits.store(record));
+        }
+    }
 
-private void add(RunNotice notice) {
+    private void add(RunNotice notice) {
         runFailed |= notice.type() == RunNotice.Type.FAILED;
         eventListener.accept(new RunObservation.EventLogged(folder.run(), clock.instant(), notice));
         if (files == null) {
@@ -478,7 +481,7 @@ private void add(RunNotice notice) {
     private void flushNow() throws IOException {
         files.flush();
         shardIntegrity.reached(files.lastDurableStep());
-audits.onDurable(files.lastDurableStep());
+        audits.onDurable(files.lastDurableStep());
         reportWriteError();
         Outcome last = null;
         for (Iterator<Waiter> iterator = waiters.iterator(); iterator.hasNext(); ) {
@@ -540,13 +543,14 @@ audits.onDurable(files.lastDurableStep());
 
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason) {
-return saves.settle().thenCompose(settled -> supersedeAfter(current, trustedStep, reason));
-}
+        CompletionStage<Void> settled = saves == null ? CompletableFuture.completedFuture(null) : saves.settle();
+        return settled.thenCompose(done -> supersedeAfter(current, trustedStep, reason));
+    }
 
-private CompletionStage<Chapter> supersedeAfter(Chapter current, long trustedStep, String reason) {
-return submitReplicated(() -> {
-endChapter();
-audits.write();
+    private CompletionStage<Chapter> supersedeAfter(Chapter current, long trustedStep, String reason) {
+        return submitReplicated(() -> {
+            endChapter();
+            audits.write();
             if (replayedChapter != null) {
                 catalog.quarantineAfter(Math.max(trustedStep, replayedChapter.step()));
                 throw new IOException("the replay starts again from a checkpoint: " + reason);

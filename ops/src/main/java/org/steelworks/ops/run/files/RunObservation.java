@@ -1,13 +1,12 @@
 package org.steelworks.ops.run.files;
 
-import java.util.List;
-import org.steelworks.core.run.machine.WorkerTime;
-
 import java.time.Instant;
+import java.util.List;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunProgress;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 
 /** An event delivered to the observers of a run. */
 public sealed interface RunObservation {
@@ -31,5 +30,5 @@ public sealed interface RunObservation {
         public static final String PROGRESS = "progress";
     }
 
-record WorkersTimed(RunId run, List<WorkerTime> times) implements RunObservation {}
+    record WorkersTimed(RunId run, List<WorkerTime> times) implements RunObservation {}
 }

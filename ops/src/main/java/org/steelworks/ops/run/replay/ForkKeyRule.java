@@ -35,8 +35,13 @@ public final class ForkKeyRule {
             "grpo.scale_rewards",
             "grpo.mean");
 
-    private static final List<String> OPERATIONAL_SECTIONS =
-            List.of("checkpoint", "track", "cluster.workers", "cluster.replicas", "cluster.other_machines", "cluster.audit_every");
+    private static final List<String> OPERATIONAL_SECTIONS = List.of(
+            "checkpoint",
+            "track",
+            "cluster.workers",
+            "cluster.replicas",
+            "cluster.other_machines",
+            "cluster.audit_every");
 
     private ForkKeyRule() {}
 

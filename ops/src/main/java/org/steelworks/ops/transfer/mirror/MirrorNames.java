@@ -1,13 +1,12 @@
 package org.steelworks.ops.transfer.mirror;
 
-import org.steelworks.ops.run.files.AuditFile;
-
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
@@ -38,7 +37,8 @@ final class MirrorNames {
     static final List<String> MUTABLE_FILES = List.of(
             RunFolder.RECIPE,
             RunDataFile.FILE,
-            ShardIntegrityTracker.FILE, AuditFile.FILE,
+            ShardIntegrityTracker.FILE,
+            AuditFile.FILE,
             RunInputCopies.CONFIG,
             InitialModelOrigin.FILE,
             "model.json",

@@ -1,7 +1,5 @@
 package org.steelworks.ops.transfer.mirror;
 
-import org.steelworks.ops.run.files.AuditFile;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -27,6 +25,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.FolderLock;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
@@ -209,7 +208,7 @@ public final class MirrorRestore implements AutoCloseable {
         long newest = 0;
         Chapter chapter = StepLedgerReader.chapter(new DirectoryStore(staged), "");
         NavigableSet<Long> rollbackTargets = new TreeSet<>(ShardIntegrityTracker.rollbackSteps(staged));
-rollbackTargets.addAll(AuditFile.read(staged).rollbackSteps(false));
+        rollbackTargets.addAll(AuditFile.read(staged).rollbackSteps(false));
         rollbackTargets.add(Long.MAX_VALUE);
         for (int i = index.checkpoints().size() - 1; i >= 0; i--) {
             StoredCheckpoint checkpoint = index.checkpoints().get(i);

@@ -1,7 +1,5 @@
 package org.steelworks.ops.transfer.mirror;
 
-import org.steelworks.ops.run.files.AuditFile;
-
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -32,6 +30,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredCheckpoint;
@@ -244,7 +243,11 @@ public final class MirrorWriter implements AutoCloseable {
             verified = Math.max(verified, step);
         }
 
-        List<Long> pinned = Stream.of(chapters, ShardIntegrityTracker.rollbackSteps(mirror.dir()), AuditFile.read(mirror.dir()).rollbackSteps(false)).flatMap(List::stream)
+        List<Long> pinned = Stream.of(
+                        chapters,
+                        ShardIntegrityTracker.rollbackSteps(mirror.dir()),
+                        AuditFile.read(mirror.dir()).rollbackSteps(false))
+                .flatMap(List::stream)
                 .toList();
         MirrorIndex next = index.next(
                 self,

@@ -1,19 +1,18 @@
 package org.steelworks.ops.transfer.track;
 
-import org.steelworks.ops.run.files.AuditFile;
-import org.steelworks.core.run.machine.AuditRecord;
-import java.util.stream.Collectors;
-import java.util.List;
-
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import org.steelworks.core.recipe.TrackKeys;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.remote.mlflow.MlflowClient;
 import org.steelworks.ops.remote.mlflow.MlflowRun;
+import org.steelworks.ops.run.files.AuditFile;
 
 /** Compares a run folder with its MLflow run, and sends the difference. Blocks. Not thread-safe. */
 public final class MlflowSync {
@@ -83,10 +82,10 @@ public final class MlflowSync {
         tags.put("steelworks.dir", run.dir().toString());
         tags.put("steelworks.reason", shortened(run.state().reason()));
         AuditRecord audits = AuditFile.read(run.dir());
-tags.put("steelworks.superseded_steps", describeSteps(audits.superseded()));
-tags.put("steelworks.disputed_steps", describeSteps(audits.disputed()));
-tags.put("steelworks.unverified_steps", describeSteps(audits.unverified()));
-run.settings().forEach((key, text) -> {
+        tags.put("steelworks.superseded_steps", describeSteps(audits.superseded()));
+        tags.put("steelworks.disputed_steps", describeSteps(audits.disputed()));
+        tags.put("steelworks.unverified_steps", describeSteps(audits.unverified()));
+        run.settings().forEach((key, text) -> {
             String value = shortened(text);
             String tag = "current." + key;
             if (!remote.params().containsKey(key)) {
@@ -101,10 +100,12 @@ run.settings().forEach((key, text) -> {
     }
 
     private static String describeSteps(List<AuditRecord.Span> spans) {
-return shortened(spans.stream().map(span -> span.from() + "-" + span.to() + " (" + span.worker() + ")").collect(Collectors.joining(", ")));
-}
+        return shortened(spans.stream()
+                .map(span -> span.from() + "-" + span.to() + " (" + span.worker() + ")")
+                .collect(Collectors.joining(", ")));
+    }
 
-private void linkParent(TrackedRun run, MlflowRun remote) throws IOException {
+    private void linkParent(TrackedRun run, MlflowRun remote) throws IOException {
         String folder = run.settings().get("fork.run");
         if (folder == null || remote.tags().containsKey(PARENT_TAG)) {
             return;

@@ -71,7 +71,8 @@ class MonitoringKitTest {
                 null,
                 0,
                 null);
-        RunFacts saved = new RunFacts(1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new ProgressSignals(0, 0, Reason.NONE), List.of());
+        RunFacts saved = new RunFacts(
+                1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new ProgressSignals(0, 0, Reason.NONE), List.of());
         NodeFigures node = new NodeFigures(
                 "n1",
                 1,

@@ -1,7 +1,5 @@
 package org.steelworks.ops.node.process;
 
-import org.steelworks.core.generation.WorkerMemory;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Member;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
@@ -172,7 +171,13 @@ class WorkerActorTest {
         Member member = new Member(WORKER, first.incarnation());
         assertThat(process.receiveMessage(DEADLINE)).isEqualTo(new WorkerProtocol.EnterRun(setup("run-1"), member));
         WorkerProtocol.Offered offered = new WorkerProtocol.Offered(
-                new RunId("run-1"), member, new Fingerprint(Map.of()), new Endpoint("m", 5, ""), 0, Double.NaN, WorkerMemory.UNKNOWN);
+                new RunId("run-1"),
+                member,
+                new Fingerprint(Map.of()),
+                new Endpoint("m", 5, ""),
+                0,
+                Double.NaN,
+                WorkerMemory.UNKNOWN);
         inbox(first.incarnation()).tell(offered);
         assertThat(((SlotProtocol.Heard) coordinator.receiveMessage(DEADLINE)).message())
                 .isEqualTo(offered);

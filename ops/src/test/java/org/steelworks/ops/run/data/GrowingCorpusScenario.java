@@ -1,7 +1,5 @@
 package org.steelworks.ops.run.data;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +29,7 @@ import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
@@ -285,7 +284,8 @@ final class GrowingCorpusScenario implements AutoCloseable {
                         0,
                         null,
                         "test",
-                        0, AuditPlan.NONE),
+                        0,
+                        AuditPlan.NONE),
                 FINGERPRINT,
                 1e9);
     }

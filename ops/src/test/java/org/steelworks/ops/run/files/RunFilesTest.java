@@ -1,8 +1,5 @@
 package org.steelworks.ops.run.files;
 
-import org.steelworks.core.generation.AuditPlan;
-import org.steelworks.core.run.machine.AuditRecord;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -45,6 +42,7 @@ import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.bucket.SavedBucket;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
@@ -62,6 +60,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
@@ -222,7 +221,8 @@ class RunFilesTest {
                 0,
                 null,
                 "test",
-                0, AuditPlan.NONE);
+                0,
+                AuditPlan.NONE);
     }
 
     private static Decision decision(long step) {
@@ -315,7 +315,8 @@ class RunFilesTest {
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunStorage.History(1, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
+                .isEqualTo(new RunStorage.History(
+                        1, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
         startGeneration(reopened, plan(2, Base.initial()));
         assertThat(get(reopened.record(List.of(step(2), step(3))))).isInstanceOf(RunStorage.Durable.class);
         get(reopened.close());
@@ -491,8 +492,8 @@ class RunFilesTest {
         get(files.close());
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(
-                        new RunStorage.History(2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null, AuditRecord.EMPTY));
+                .isEqualTo(new RunStorage.History(
+                        2, 2, DataPlace.NONE, false, Chapter.first(FINGERPRINT), false, null, AuditRecord.EMPTY));
     }
 
     @Test
@@ -516,7 +517,8 @@ class RunFilesTest {
 
         RunFiles reopened = files(1, new FlushSchedule(1, SECOND));
         assertThat(get(reopened.open()))
-                .isEqualTo(new RunStorage.History(3, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
+                .isEqualTo(new RunStorage.History(
+                        3, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
         startGeneration(reopened, plan(3, Base.checkpoint(2, 2, baseCheckpoint)));
         assertThat(get(reopened.record(List.of(withDuration(1, divergentDecision(3)), step(4)))))
                 .isInstanceOf(RunStorage.Durable.class);
@@ -646,6 +648,43 @@ class RunFilesTest {
     }
 
     @Test
+    void shouldKeepTheAuditedCheckpointAndResumeAnUnfinishedRollback() throws Exception {
+        RunFiles files = open(1);
+        List<AuditRecord.Span> unchecked = List.of(new AuditRecord.Span("n/w0", 6, null));
+        files.storeAudits(new AuditRecord(5, unchecked, List.of(), List.of(), List.of(), List.of(), null, 0, true));
+        for (int step = 2; step <= 10; step += 2) {
+            get(files.record(List.of(step(step - 1), step(step))));
+            publish(files, step);
+        }
+        assertThat(retainedCheckpoints()).containsExactly("4", "8", "10");
+
+        AuditRecord blamed = new AuditRecord(
+                5,
+                unchecked,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of("n/w0"),
+                new AuditRecord.Rollback(5, "wrong"),
+                0,
+                true);
+        files.storeAudits(blamed);
+        get(files.close());
+        RunStorage.History history = get(files(1, FlushSchedule.DEFAULT).open());
+        assertThat(history.audits()).isEqualTo(blamed);
+        assertThat(history.requiredRollback().lastGoodStep()).isEqualTo(5);
+    }
+
+    @Test
+    void shouldNameADamagedAuditFile() throws Exception {
+        for (String text : List.of("", "null", "{}", "[1]", "{\"unchecked\": [{")) {
+            Files.writeString(folder.resolve(AuditFile.FILE), text);
+            assertThatThrownBy(() -> AuditFile.read(folder))
+                    .hasMessageContainingAll("audits.json is damaged", "restore it");
+        }
+    }
+
+    @Test
     void shouldQuarantineCheckpointsAfterTheLastTrustedStep() throws Exception {
         RunFiles files = open(1);
         get(files.record(List.of(step(1), step(2))));
@@ -661,7 +700,8 @@ class RunFilesTest {
         assertThat(folder.resolve("D/checkpoints/step-00000004.doubtful")).isDirectory();
         get(files.close());
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunStorage.History(2, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
+                .isEqualTo(new RunStorage.History(
+                        2, 2, DataPlace.NONE, false, secondChapter, false, null, AuditRecord.EMPTY));
     }
 
     @Test
@@ -786,7 +826,8 @@ class RunFilesTest {
         Files.write(bucket, bytes);
 
         assertThat(get(files(1, FlushSchedule.DEFAULT).open()))
-                .isEqualTo(new RunStorage.History(2, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
+                .isEqualTo(new RunStorage.History(
+                        2, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY));
     }
 
     @Test

@@ -1,7 +1,5 @@
 package org.steelworks.ops.transfer.copy;
 
-import org.steelworks.core.generation.AuditPlan;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,6 +31,7 @@ import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Generation;
@@ -163,7 +162,8 @@ class RunCopiesTest {
                 0,
                 null,
                 "",
-                0, AuditPlan.NONE);
+                0,
+                AuditPlan.NONE);
     }
 
     private void publish(int seed) throws IOException {

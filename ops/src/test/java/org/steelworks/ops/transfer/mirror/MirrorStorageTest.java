@@ -40,6 +40,7 @@ import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Object;
 import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.remote.s3.S3Storage;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.files.UploadId;
@@ -288,10 +289,17 @@ class MirrorStorageTest {
     }
 
     @Test
-    void shouldRestoreRollbackCheckpointsForShardCorruption() throws IOException {
+    void shouldRestoreRollbackCheckpointsForShardCorruptionAndAudits() throws IOException {
         for (long step = 110; step <= 140; step += 10) {
             save(run, step);
         }
+        append(
+                run,
+                AuditFile.FILE,
+                """
+                {"unchecked": [{"worker": "n/w0", "from": 116}],
+                 "unverified": [], "disputed": [], "faulty": [], "superseded": []}
+                """);
         append(
                 run,
                 ShardIntegrityTracker.FILE,
@@ -305,7 +313,10 @@ class MirrorStorageTest {
         Path restoredRun = dir.resolve("second");
         assertThat(Disk.list(restoredRun.resolve("checkpoints")))
                 .containsExactly(
-                        checkpoint(restoredRun, 100), checkpoint(restoredRun, 120), checkpoint(restoredRun, 140));
+                        checkpoint(restoredRun, 100),
+                        checkpoint(restoredRun, 110),
+                        checkpoint(restoredRun, 120),
+                        checkpoint(restoredRun, 140));
     }
 
     @Test

@@ -1,0 +1,61 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Map;
+import org.steelworks.core.run.machine.AuditRecord;
+
+/** Makes the workers of real nodes wrong or slow from outside, through a preloaded library. */
+record FaultyDevices(Path folder) {
+    static FaultyDevices build(Path folder) throws IOException, InterruptedException {
+        Files.createDirectories(folder);
+        Process compiler = new ProcessBuilder(
+                        "g++",
+                        "-shared",
+                        "-fPIC",
+                        "-o",
+                        folder.resolve("faulty-device.so").toString(),
+                        "src/test/native/faulty-device.cpp",
+                        "-ldl")
+                .redirectErrorStream(true)
+                .start();
+        assertThat(compiler.getInputStream()).hasContent("");
+        assertThat(compiler.waitFor()).isZero();
+        return new FaultyDevices(folder);
+    }
+
+    /** The variables for a node. They keep the stand-in for a GPU, if this process has it. */
+    Map<String, String> environment() {
+        return Map.of(
+                "LD_PRELOAD",
+                (System.getenv().getOrDefault("LD_PRELOAD", "") + " " + folder.resolve("faulty-device.so")).strip(),
+                "FAULT_FOLDER",
+                folder.toString());
+    }
+
+    void set(String worker, double error, int millisPerProduct) throws IOException {
+        Files.createDirectories(folder.resolve(worker).getParent());
+        Files.move(
+                Files.writeString(folder.resolve("next"), error + " " + 1000 * millisPerProduct),
+                folder.resolve(worker),
+                StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    /** Makes a worker wrong after a clean audit, and waits until the run has repeated the wrong steps. */
+    void breakAndAwaitRepair(TrainedRun run, String worker) throws IOException {
+        run.awaitAudits(audits -> audits.lastCleanStep() > 0);
+        long from = run.steps();
+        set(worker, 0.01, 0);
+        AuditRecord repaired = run.awaitAudits(audits -> !audits.superseded().isEmpty()
+                && audits.lastCleanStep() > audits.superseded().get(0).to());
+        assertThat(repaired.superseded())
+                .singleElement()
+                .matches(span -> span.worker().equals(worker) && span.from() > 1 && span.to() >= from);
+        assertThat(repaired.disputed()).isEmpty();
+        assertThat(repaired.unverified()).isEmpty();
+    }
+}
