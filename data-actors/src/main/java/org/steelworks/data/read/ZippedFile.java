@@ -3,12 +3,17 @@ package org.steelworks.data.read;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Set;
 import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
 import org.apache.commons.compress.archivers.zip.ZipArchiveInputStream;
+import org.apache.commons.compress.archivers.zip.ZipMethod;
 import org.steelworks.data.read.record.DamagedInput;
 
 /** Reads the single file in a zip archive. Directories and macOS metadata are ignored. A second file is an error. */
 final class ZippedFile extends BlockStream {
+    private static final Set<Integer> METHODS_WITHOUT_SIZE =
+            Set.of(ZipMethod.STORED.getCode(), ZipMethod.DEFLATED.getCode(), ZipMethod.ENHANCED_DEFLATED.getCode());
+
     private final ZipArchiveInputStream zip;
     private String name;
 
@@ -45,7 +50,9 @@ final class ZippedFile extends BlockStream {
             if (entry.isDirectory() || isMetadata) {
                 continue;
             }
-            if (!zip.canReadEntryData(entry)) {
+            // Without a size, the library accepts more methods than it can read.
+            boolean hasKnownEnd = entry.getCompressedSize() >= 0 || METHODS_WITHOUT_SIZE.contains(entry.getMethod());
+            if (!hasKnownEnd || !zip.canReadEntryData(entry)) {
                 throw new DamagedInput("the archive's " + entryName
                         + " is password-protected or uses an unknown compression method; create the archive again "
                         + "without it");
