@@ -384,8 +384,8 @@ class RecipeCommandsTest {
 
         assertThat(plan.path("checkpoints_bytes").asLong()
                         / plan.path("checkpoint_bytes").asLong())
-                .as("keep_every, keep, timed ones, the one being written, and the shard check's")
-                .isEqualTo(54 + 3 + 3 + 1 + 2);
+                .as("keep_every, keep, timed ones, the one being written, the shard check's and the audited one")
+                .isEqualTo(54 + 3 + 3 + 1 + 2 + 1);
     }
 
     @Test
