@@ -75,6 +75,8 @@ public final class Fuzzer {
             command.add("--add-opens=java.base/" + packageName + "=ALL-UNNAMED");
         }
         command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=" + (seconds > 0 ? 4 : 1)));
+        // Optimized code otherwise throws a frequent exception without its message and its stack trace.
+        command.add("-XX:-OmitStackTraceInFastThrow");
         command.addAll(List.of("-Djdk.attach.allowAttachSelf=true", "-D" + TEST_CLASS_PROPERTY + "=" + test.getName()));
         command.add("-D" + READER_FILTER_PROPERTY + "=" + System.getProperty(READER_FILTER_PROPERTY, ".*"));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), Jazzer.class.getName()));
