@@ -417,15 +417,10 @@ final class SimWorker implements StepPort {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
         long startNs = world.now();
-        // Without timed leaves, a range takes about the same time whatever its size is, as if it were one leaf.
-        int timedLeaves = world.leafNs == 0
-                ? 1
-                : leaves.size()
-                        + (audit.step() == step
-                                ? audit.ranges().stream()
-                                        .mapToInt(LeafRange::size)
-                                        .sum()
-                                : 0);
+        int timedLeaves = leaves.size()
+                + (audit.step() == step
+                        ? audit.ranges().stream().mapToInt(LeafRange::size).sum()
+                        : 0);
         long leavesNs = world.durations.of(Operation.COMPUTE)
                 + world.random.nextInt(50) * MS
                 + Math.round(timedLeaves * world.leafNs * (slot == 0 ? world.slowdown : 1));
@@ -478,11 +473,16 @@ final class SimWorker implements StepPort {
                     generation,
                     step,
                     new LeafSums(losses, new long[losses.length]),
-                    new LeafEffort(world.now() - startNs, timedLeaves, 0, 0, 0, 0),
+                    effort(world.now() - startNs, timedLeaves),
                     0,
                     world.now());
             finishOverlappedSums();
         });
+    }
+
+    /** Unless leaves are timed, their duration varies because their completions do, which the decoding steps show. */
+    private LeafEffort effort(long busyNs, int leaves) {
+        return new LeafEffort(busyNs, leaves, 0, 0, 0, world.leafNs == 0 ? busyNs / MS : 0);
     }
 
     private void scheduleSum(Runnable sum) {
