@@ -87,7 +87,8 @@ final class AuditCoverage {
 
     /** Gives up the unchecked steps through {@code step}, and returns them. A run that had one worker has none. */
     List<Span> closeUnchecked(long step) {
-        List<Span> missed = lastCleanStep == 0 && unchecked.size() < 2 ? List.of() : through(step, unchecked.values());
+        boolean alwaysAlone = lastCleanStep == 0 && unchecked.size() < 2 && !hadQuorum;
+        List<Span> missed = alwaysAlone ? List.of() : through(step, unchecked.values());
         missed.forEach(span -> append(unverified, span));
         unchecked.clear();
         return missed;
