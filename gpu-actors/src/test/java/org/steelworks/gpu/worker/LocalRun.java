@@ -148,7 +148,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                         step -> step == last,
                         0,
                         parts -> Digest128.combine(Arrays.asList(parts)),
-                        new AuditSettings(3, false, true)),
+                        // An audit would find the flipped bit before the comparison of replicas does.
+                        corruptSlot >= 0 ? AuditSettings.OFF : new AuditSettings(3, false, true)),
                 this,
                 0,
                 0);
