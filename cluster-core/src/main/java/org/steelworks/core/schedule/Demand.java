@@ -1,0 +1,66 @@
+package org.steelworks.core.schedule;
+
+import java.util.Comparator;
+import java.util.Set;
+import org.steelworks.core.id.JobId;
+
+/**
+ * An unfinished job, as the scheduler's rules see it.
+ *
+ * @param order the submission number
+ * @param exempt whether the job is never paused, and therefore never overtakes
+ * @param place orders the waiting jobs that have been first in the queue; {@link #NO_PLACE} for all others
+ * @param run null while the job waits
+ */
+public record Demand(JobId job, Owner owner, int priority, long order, Size size, boolean exempt, long place, Run run) {
+    public static final long NO_PLACE = Long.MAX_VALUE;
+
+    static final Comparator<Demand> BY_PRIORITY_AND_AGE =
+            Comparator.comparingInt(Demand::priority).reversed().thenComparingLong(Demand::order);
+
+    /** @param quota the most workers that all its jobs may have, or 0 for no limit */
+    public record Owner(String name, int quota) {}
+
+    /**
+     * The workers that a job can use.
+     *
+     * @param gpu whether they must have GPUs
+     * @param countsAsRun whether the job counts towards {@link Capacity#maxRunning}
+     */
+    public record Size(int min, int max, boolean gpu, boolean countsAsRun) {}
+
+    /**
+     * A job that has started.
+     *
+     * @param held at least {@code granted}; more until the run has released the workers that it must give up
+     * @param overtaken the jobs that were ahead of it when it started, and still wait
+     */
+    public record Run(int granted, int held, Phase phase, Set<JobId> overtaken) {}
+
+    public enum Phase {
+        /** The grant may change. */
+        ELASTIC,
+        /** The grant changes only if another job needs its minimum. See {@link GrantHold}. */
+        HOLDING,
+        /** The run cannot save, so it keeps its workers. */
+        PINNED,
+        /** The run is stopping or pausing. */
+        LEAVING
+    }
+
+    boolean waits() {
+        return run == null;
+    }
+
+    boolean is(Phase phase) {
+        return run != null && run.phase() == phase;
+    }
+
+    int granted() {
+        return run == null ? 0 : run.granted();
+    }
+
+    boolean hasOwnerOf(Demand other) {
+        return owner.name().equals(other.owner.name());
+    }
+}
