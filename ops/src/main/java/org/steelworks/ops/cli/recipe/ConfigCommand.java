@@ -8,6 +8,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeSchema;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.wiring.RecipeFiles;
+import org.steelworks.ops.run.data.ShardCheck;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -69,6 +70,7 @@ public final class ConfigCommand implements Runnable {
             try {
                 Recipe resolved =
                         RecipeOptions.read(spec, recipe, overrides == null ? new ArrayList<>() : overrides, null);
+                ShardCheck.require(resolved);
                 spec.commandLine().getOut().println(recipe + ": ok");
                 RecipeFiles.missing(resolved)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));

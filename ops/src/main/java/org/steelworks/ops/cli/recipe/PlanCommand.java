@@ -6,9 +6,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.generation.RankPlan;
@@ -33,6 +36,7 @@ import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.lab.bench.ExchangeSettings;
 import org.steelworks.ops.node.wiring.RecipeFiles;
 import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.ExampleCount;
@@ -97,12 +101,14 @@ public final class PlanCommand implements Callable<Integer> {
 
     @Option(
             names = "--gpu-memory",
+            converter = GibConverter.class,
             paramLabel = "GiB",
-            description = "Memory of one GPU (default: that of this machine's first GPU).")
+            description = "Memory of one GPU, such as 80 or 80GiB (default: that of this machine's first GPU).")
     private Double gpuMemory;
 
     @Option(
             names = "--host-memory",
+            converter = GibConverter.class,
             paramLabel = "GiB",
             description = "Memory of one machine in the plan for one machine fewer (default: that of this machine).")
     private Double hostMemory;
@@ -125,6 +131,7 @@ public final class PlanCommand implements Callable<Integer> {
                     recipe.file() + ": a recipe of kind "
                             + resolved.spec().kind().key() + " trains nothing");
         }
+        ShardCheck.require(resolved);
         int workerCount = workers != null
                 ? workers
                 : Math.max(
@@ -253,6 +260,25 @@ public final class PlanCommand implements Callable<Integer> {
                     + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
         }
         return memoryShortages;
+    }
+
+    /** Parses a number of GiB, or a size with a unit. Vendors write GB for GiB of memory. */
+    static final class GibConverter implements ITypeConverter<Double> {
+        private static final Pattern SIZE = Pattern.compile("(?i)(.*?) ?(?:([MGT])(?:i?B)?)?");
+
+        @Override
+        public Double convert(String text) {
+            Matcher size = SIZE.matcher(text);
+            try {
+                String unit =
+                        size.matches() && size.group(2) != null ? size.group(2).toUpperCase(Locale.ROOT) : "G";
+                return Math.scalb(
+                        Double.parseDouble(size.matches() ? size.group(1) : text), 10 * ("MGT".indexOf(unit) - 1));
+            } catch (NumberFormatException e) {
+                throw new TypeConversionException(
+                        "'" + text + "' is not a size: write one such as 80, 80GiB or 512MiB");
+            }
+        }
     }
 
     /** Parses a link rate, and reports the expected format if it is invalid. */

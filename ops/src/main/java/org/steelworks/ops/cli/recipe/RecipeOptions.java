@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
@@ -38,6 +39,15 @@ public final class RecipeOptions {
 
     public Recipe read() {
         return read(null);
+    }
+
+    /** Reads the recipe with more overrides, which take precedence over {@code --set}. */
+    public Recipe readWith(List<String> more) {
+        return read(
+                command,
+                recipe,
+                Stream.concat(overrideArguments.stream(), more.stream()).toList(),
+                null);
     }
 
     /** @param dir a run folder whose pinned hub commits are kept, or null */

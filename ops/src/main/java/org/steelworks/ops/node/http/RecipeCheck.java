@@ -34,7 +34,7 @@ public interface RecipeCheck {
      * @param name the recipe's name in messages
      * @param folder the folder against which relative paths are resolved
      * @param confined whether the node's hub token must not be used
-     * @throws IOException if a file exceeds a limit of the process that reads it
+     * @throws IOException if a file contradicts the recipe, or exceeds a limit of the process that reads it
      */
     Result check(String recipe, String name, Path folder, boolean confined) throws IOException;
 }

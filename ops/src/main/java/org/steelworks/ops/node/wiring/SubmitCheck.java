@@ -14,11 +14,14 @@ import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeProblem;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.shard.ShardCopies;
 import org.steelworks.ops.node.http.RecipeCheck;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskListener;
 import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.inputs.ReadRecipe;
@@ -50,6 +53,13 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
             recipe = tasks.run(new ReadRecipe(new RecipeSource(text, name, folder.toString(), List.of())));
         } catch (RecipeException e) {
             return NO_FINDINGS;
+        }
+        List<RecipeProblem> misfits =
+                recipe.spec().kind() == RunKind.PRETRAIN || !recipe.stages().isEmpty()
+                        ? tasks.run(new ShardCheck(recipe))
+                        : List.of();
+        if (!misfits.isEmpty()) {
+            throw new IOException(new RecipeException(misfits).getMessage());
         }
         RecipeCheck.Result result = rule.decide(RecipeFiles.missing(recipe, copies::localPath));
         return result.missing().isEmpty()
