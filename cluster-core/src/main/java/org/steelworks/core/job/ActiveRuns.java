@@ -109,6 +109,7 @@ final class ActiveRuns {
         context.watch(actor);
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
+        slots.get(id).launchedWith(job.workers());
         if (job.state() == JobState.STOPPING) {
             actor.tell(new RunCommand.Stop());
         }

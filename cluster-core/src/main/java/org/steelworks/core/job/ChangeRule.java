@@ -1,7 +1,9 @@
 package org.steelworks.core.job;
 
+import java.util.Optional;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.schedule.Policy;
 
 /** Decides requests to stop, resume, reprioritize, scale or delete a job. */
 final class ChangeRule {
@@ -55,6 +57,11 @@ final class ChangeRule {
                     "job " + other.id() + " is using " + job.dir() + " now",
                     "Stop that job first");
         }
+        SubmitRule.Refuse overQuota = SubmitRule.checkQuota(table, resume.limitedBy(), job.minWorkers(), 1);
+        if (overQuota != null) {
+            return new Refuse(overQuota.answer());
+        }
+
         return new Change(
                 job, new JobEvent.Resumed(table.fence(), nowMs, job.id().value(), resume.newChapter()), null);
     }
@@ -81,7 +88,31 @@ final class ChangeRule {
                         null);
     }
 
-    static Outcome scale(JobTable table, JobScheduler.Scale scale, long nowMs) {
+    static Outcome exempt(JobTable table, JobScheduler.Exempt change, long nowMs) {
+        Job job = table.find(change.job());
+        if (job == null) {
+            return unknown(change.job());
+        }
+        if (!job.countsAsRun()) {
+            return refuse(
+                    Cause.INVALID_ARGUMENT,
+                    "job " + job.id() + " is a pipeline, which is never paused",
+                    "Name the job of a stage");
+        }
+        Optional<JobId> overtaken = job.overtaken().stream()
+                .filter(other -> table.find(other) != null && table.find(other).priority() >= job.priority())
+                .findFirst();
+        if (change.exempt() && overtaken.isPresent()) {
+            return refuse(
+                    Cause.WRONG_STATE,
+                    "job " + job.id() + " overtook job " + overtaken.get() + ", which still waits",
+                    "Raise its priority first");
+        }
+        return new Change(
+                job, new JobEvent.Exempted(table.fence(), nowMs, job.id().value(), change.exempt()), null);
+    }
+
+    static Outcome scale(JobTable table, JobScheduler.Scale scale, Policy policy, long nowMs) {
         Job job = table.find(scale.job());
         if (job == null) {
             return unknown(scale.job());
@@ -94,10 +125,21 @@ final class ChangeRule {
                             : "a job of kind " + job.kind() + " uses no workers",
                     "Scale a training job to at least 1 worker");
         }
+        JobOwner token = scale.limitedBy();
+        if (token != null && token.workers() > 0 && scale.workers() > token.workers()) {
+            return refuse(
+                    Cause.INVALID_ARGUMENT,
+                    "workers is " + scale.workers() + ", and the token '" + token.name() + "' may have "
+                            + token.workers() + " at once",
+                    "Ask for fewer workers");
+        }
+        String id = job.id().value();
         return new Change(
                 job,
-                new JobEvent.Scaled(table.fence(), nowMs, job.id().value(), scale.workers()),
-                new RunCommand.Scale(scale.workers()));
+                policy == Policy.QUEUE && token == null
+                        ? new JobEvent.Scaled(table.fence(), nowMs, id, scale.workers())
+                        : new JobEvent.Limited(table.fence(), nowMs, id, scale.workers()),
+                null);
     }
 
     static Refuse unknown(JobId job) {

@@ -1,8 +1,12 @@
 package org.steelworks.core.job;
 
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.Demand;
 import org.steelworks.core.spec.RunKind;
 
 /**
@@ -16,6 +20,9 @@ import org.steelworks.core.spec.RunKind;
  *     recorded
  * @param owner null if unknown
  * @param inputs the inputs that the job may use, or null for no restriction
+ * @param group null if the job belongs to none
+ * @param place see {@link Demand#place}
+ * @param overtaken see {@link Demand.Run#overtaken}
  */
 record Job(
         JobId id,
@@ -38,7 +45,12 @@ record Job(
         long changedMs,
         boolean newChapter,
         JobOwner owner,
-        JobInputs inputs) {
+        JobInputs inputs,
+        String group,
+        boolean exempt,
+        long place,
+        Set<JobId> overtaken,
+        JobView.Results results) {
 
     /** See {@link RunKind#trains}. */
     boolean isTraining() {
@@ -75,7 +87,12 @@ record Job(
                 event.atMs(),
                 false,
                 event.owner(),
-                event.inputs());
+                event.inputs(),
+                event.group(),
+                false,
+                Demand.NO_PLACE,
+                Set.of(),
+                JobView.Results.NONE);
     }
 
     Job withState(JobState next, Reason cause, long atMs) {
@@ -83,6 +100,8 @@ record Job(
             job.state = next;
             job.reason = cause;
             job.changedMs = atMs;
+            job.place = Demand.NO_PLACE;
+            job.overtaken = next.active() ? overtaken : Set.of();
         });
     }
 
@@ -141,7 +160,41 @@ record Job(
     }
 
     Job withPriority(int nextPriority) {
-        return copyWith(job -> job.priority = nextPriority);
+        return nextPriority == priority
+                ? this
+                : copyWith(job -> {
+                    job.priority = nextPriority;
+                    job.place = Demand.NO_PLACE;
+                });
+    }
+
+    Job limited(int maximum) {
+        return scaled(maximum).withWorkers(Math.min(workers, maximum));
+    }
+
+    Job withExempt(boolean next) {
+        return copyWith(job -> job.exempt = next);
+    }
+
+    Job withPlace(long next) {
+        return copyWith(job -> job.place = next);
+    }
+
+    Job withOvertaken(Stream<JobId> others) {
+        return copyWith(job -> job.overtaken = others.collect(Collectors.toUnmodifiableSet()));
+    }
+
+    Job withResults(JobView.Results next) {
+        return copyWith(job -> job.results = next);
+    }
+
+    boolean isPaused() {
+        return state == JobState.QUEUED && !reason.isEmpty();
+    }
+
+    /** Empty if the owner is unknown. */
+    String ownerName() {
+        return owner == null ? "" : owner.name();
     }
 
     private Job copyWith(Consumer<Builder> change) {
@@ -168,7 +221,12 @@ record Job(
                 job.changedMs,
                 job.newChapter,
                 owner,
-                inputs);
+                inputs,
+                group,
+                job.exempt,
+                job.place,
+                job.overtaken,
+                job.results);
     }
     /** A mutable copy of the values that events change. */
     private final class Builder {
@@ -186,5 +244,9 @@ record Job(
         long generation = generation();
         long changedMs = changedMs();
         boolean newChapter = newChapter();
+        boolean exempt = exempt();
+        long place = place();
+        Set<JobId> overtaken = overtaken();
+        JobView.Results results = results();
     }
 }

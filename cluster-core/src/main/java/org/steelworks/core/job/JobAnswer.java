@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
+import java.util.Map;
 import org.steelworks.core.id.JobId;
 
 /** The job scheduler's replies. A change that was answered with {@link Accepted} survives a crash. */
@@ -10,6 +11,8 @@ import org.steelworks.core.id.JobId;
 @JsonSubTypes({
     @JsonSubTypes.Type(value = JobAnswer.Accepted.class, name = "accepted"),
     @JsonSubTypes.Type(value = JobAnswer.Found.class, name = "found"),
+    @JsonSubTypes.Type(value = JobAnswer.Acceptable.class, name = "acceptable"),
+    @JsonSubTypes.Type(value = JobAnswer.Usage.class, name = "usage"),
     @JsonSubTypes.Type(value = JobAnswer.RecipeText.class, name = "recipe-text"),
     @JsonSubTypes.Type(value = JobAnswer.Listed.class, name = "listed"),
     @JsonSubTypes.Type(value = JobAnswer.DataAdded.class, name = "data-added"),
@@ -22,6 +25,12 @@ public sealed interface JobAnswer extends JobMessage {
      * The request was applied, now or earlier. {@code created} is true only for the submission that created the job.
      */
     record Accepted(JobView job, boolean created) implements JobAnswer {}
+
+    /** A trial submission passed all checks. */
+    record Acceptable() implements JobAnswer {}
+
+    /** The usage by owner. The name of an unknown owner is empty. Disk space is that of the present. */
+    record Usage(Map<String, Double> workerHours, Map<String, Long> diskBytes) implements JobAnswer {}
 
     record Found(JobView job) implements JobAnswer {}
 

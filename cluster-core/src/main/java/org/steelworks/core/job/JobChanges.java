@@ -77,10 +77,14 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return ChangeRule.resume(table, resume, now);
         } else if (change instanceof JobScheduler.Delete delete) {
             return ChangeRule.delete(table, delete, now);
+        } else if (change instanceof JobScheduler.FilesDeleted deleted) {
+            return ChangeRule.delete(table, new JobScheduler.Delete(deleted.job(), false, deleted.replyTo()), now);
+        } else if (change instanceof JobScheduler.Exempt exempt) {
+            return ChangeRule.exempt(table, exempt, now);
         } else if (change instanceof JobScheduler.SetPriority priority) {
             return ChangeRule.priority(table, priority, now);
         }
-        return ChangeRule.scale(table, (JobScheduler.Scale) change, now);
+        return ChangeRule.scale(table, (JobScheduler.Scale) change, settings.policy(), now);
     }
 
     private static ChangeRule.Outcome invalid(String message) {

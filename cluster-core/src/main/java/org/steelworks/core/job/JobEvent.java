@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import java.util.List;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -11,8 +12,17 @@ public sealed interface JobEvent {
 
     long atMs();
 
-    /** A scheduler took over with the next fencing token. Earlier schedulers may no longer act. */
-    record SchedulerStarted(long fence, long atMs, String node) implements JobEvent {}
+    /**
+     * A scheduler took over with the next fencing token. Earlier schedulers may no longer act.
+     *
+     * @param writesAlive whether it writes {@link Alive}. False if absent
+     */
+    record SchedulerStarted(long fence, long atMs, String node, boolean writesAlive) implements JobEvent {}
+
+    /** Written if jobs have run for a while without another event, so that downtime does not count as usage. */
+    record Alive(long fence, long atMs) implements JobEvent {
+        static final long INTERVAL_MS = 600_000;
+    }
 
     /**
      * A job was accepted.
@@ -22,6 +32,7 @@ public sealed interface JobEvent {
      * @param recipe the resolved recipe text
      * @param owner absent if unknown
      * @param inputs the inputs that the job may use, or absent for no restriction
+     * @param group absent if the job belongs to none
      */
     record Submitted(
             long fence,
@@ -38,7 +49,8 @@ public sealed interface JobEvent {
             int minWorkers,
             int maxWorkers,
             JobOwner owner,
-            JobInputs inputs)
+            JobInputs inputs,
+            String group)
             implements JobEvent {}
 
     /** Workers were granted and a run started, the {@code attempt}th of this job. */
@@ -113,13 +125,33 @@ public sealed interface JobEvent {
      */
     record Resumed(long fence, long atMs, String job, boolean newChapter) implements JobEvent {}
 
-    /** The job was deleted. Its folder is kept, and its ID is not reused. */
+    /** The job was deleted. Its ID is not reused. */
     record Deleted(long fence, long atMs, String job) implements JobEvent {}
 
     record PriorityChanged(long fence, long atMs, String job, int priority) implements JobEvent {}
 
     /** A run below its maximum size was granted workers that joined or became free. */
     record Widened(long fence, long atMs, String job, int workers) implements JobEvent {}
+
+    /** The scheduler took workers from a run. Its maximum is unchanged. */
+    record Narrowed(long fence, long atMs, String job, int workers) implements JobEvent {}
+
+    /** The run has saved and ended for another job, and the job is queued again. */
+    record Paused(long fence, long atMs, String job, long step, Reason cause) implements JobEvent {}
+
+    /** The job became first in the queue, and keeps that place until it starts. */
+    record Placed(long fence, long atMs, String job) implements JobEvent {}
+
+    /** The job started before these jobs, which were ahead of it. */
+    record Overtook(long fence, long atMs, String job, List<String> others) implements JobEvent {}
+
+    record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {}
+
+    /** The figures with which a run ended. */
+    record Measured(long fence, long atMs, String job, JobView.Results results) implements JobEvent {}
+
+    /** A different maximum was requested. Unlike {@link Scaled}, this grants no worker. */
+    record Limited(long fence, long atMs, String job, int workers) implements JobEvent {}
 
     /** A different number of workers was requested. */
     record Scaled(long fence, long atMs, String job, int workers) implements JobEvent {}

@@ -134,7 +134,7 @@ final class JobJournal extends EventSourcedBehavior<JobJournal.Command, JobEvent
         }
         long fence = table.fence() + 1;
         List<JobEvent> events = new ArrayList<>();
-        events.add(new JobEvent.SchedulerStarted(fence, clock.millis(), node));
+        events.add(new JobEvent.SchedulerStarted(fence, clock.millis(), node, true));
         if (options.stopUnfinishedJobs()) {
             table.all().stream()
                     .filter(job -> !job.state().ended())

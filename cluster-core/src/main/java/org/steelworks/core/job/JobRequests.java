@@ -1,11 +1,13 @@
 package org.steelworks.core.job;
 
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -23,6 +25,7 @@ final class JobRequests {
     private final JournalLink journal;
     private final ActiveRuns runs;
     private final JobWatch watch;
+    private final FolderRequests folders;
     private final Clock clock;
     private final Runnable queueChanged;
     private final ActorRef<Command> self;
@@ -50,6 +53,7 @@ final class JobRequests {
         this.journal = journal;
         this.runs = runs;
         this.watch = watch;
+        this.folders = new FolderRequests(changes.settings().dir(), self);
         this.clock = clock;
         this.queueChanged = queueChanged;
     }
@@ -128,6 +132,12 @@ final class JobRequests {
             get.replyTo().tell(table == null ? journal.refusal() : recipeText(get.job()));
         } else if (command instanceof JobScheduler.ListJobs list) {
             list.replyTo().tell(table == null ? journal.refusal() : page(list));
+        } else if (command instanceof JobScheduler.GetUsage usage) {
+            if (table == null) {
+                usage.replyTo().tell(journal.refusal());
+            } else {
+                folders.answerUsage(table, usage, clock.millis());
+            }
         } else if (command instanceof JobScheduler.AddData add) {
             changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo()));
         } else if (command instanceof JobScheduler.MixData mix) {
@@ -171,8 +181,21 @@ final class JobRequests {
             }
             change.replyTo().tell(new JobAnswer.Accepted(view(same.job().id()), false));
         } else {
-            ChangeRule.Change accepted = (ChangeRule.Change) outcome;
-            accept(change, accepted.job(), accepted.event(), accepted.commandAfterCommit());
+            carryOut(change, (ChangeRule.Change) outcome);
+        }
+    }
+
+    private void carryOut(Change request, ChangeRule.Change accepted) {
+        Change change = request instanceof JobScheduler.WithRecipe with ? with.change() : request;
+        Optional<JobAnswer> conflict = folders.conflict(accepted.job());
+        if (conflict.isPresent() && !(change instanceof JobScheduler.FilesDeleted)) {
+            change.replyTo().tell(conflict.get());
+        } else if (change instanceof JobScheduler.Submit submit && submit.trialJobs() > 0) {
+            change.replyTo().tell(new JobAnswer.Acceptable());
+        } else if (change instanceof JobScheduler.Delete delete && delete.files()) {
+            folders.delete(table, delete);
+        } else {
+            accept(request, accepted.job(), accepted.event(), accepted.commandAfterCommit());
         }
     }
 
@@ -183,7 +206,7 @@ final class JobRequests {
                 () -> {
                     queueChanged.run();
                     if (table.find(id) == null) {
-                        JobView finalView = watch.deletedView(before);
+                        JobView finalView = watch.deletedView(before, request instanceof JobScheduler.FilesDeleted);
                         watch.publishDeleted(finalView);
                         answer(request, new JobAnswer.Accepted(finalView, false));
                         return;
@@ -191,6 +214,11 @@ final class JobRequests {
                     watch.changed(id);
                     if (runCommand != null) {
                         runs.tell(id, runCommand);
+                    }
+                    if (event instanceof JobEvent.Limited && runs.find(id) != null) {
+                        runs.find(id).hold().release();
+                    } else if (event instanceof JobEvent.Stopped && before.isPaused() && before.isTraining()) {
+                        changes.launcher().stoppedWhilePaused(id, Path.of(before.dir()), table.fence());
                     }
                     restartIfScaledBelowMinimum(id);
                     answer(request, new JobAnswer.Accepted(view(id), event instanceof JobEvent.Submitted));

@@ -83,6 +83,8 @@ public final class JobScheduler {
      * @param priority higher values start first
      * @param owner the owner of the request's token, or null if there is no token
      * @param inputs the inputs that the job may use, or null for no restriction
+     * @param group the name of the job's group, or null
+     * @param trialJobs if positive, no job is created. The answer then says whether this many such jobs would be accepted
      */
     public record Submit(
             String clientKey,
@@ -94,6 +96,8 @@ public final class JobScheduler {
             int priority,
             JobOwner owner,
             JobInputs inputs,
+            String group,
+            int trialJobs,
             ActorRef<JobAnswer> replyTo)
             implements Change, JobMessage {
         /** Creates a submission with no restriction on inputs. */
@@ -107,7 +111,7 @@ public final class JobScheduler {
                 int priority,
                 JobOwner owner,
                 ActorRef<JobAnswer> replyTo) {
-            this(clientKey, recipe, recipeName, folder, dir, name, priority, owner, null, replyTo);
+            this(clientKey, recipe, recipeName, folder, dir, name, priority, owner, null, null, 0, replyTo);
         }
     }
 
@@ -144,16 +148,18 @@ public final class JobScheduler {
      * Queue a stopped or failed job again.
      *
      * @param newChapter whether it may continue on workers with a different fingerprint
+     * @param limitedBy the token whose limits apply, or null for an operator
      */
-    public record Resume(JobId job, boolean newChapter, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {
+    public record Resume(JobId job, boolean newChapter, JobOwner limitedBy, ActorRef<JobAnswer> replyTo)
+            implements Change, JobMessage {
         /** Resumes without requesting a new chapter. */
         public Resume(JobId job, ActorRef<JobAnswer> replyTo) {
-            this(job, false, replyTo);
+            this(job, false, null, replyTo);
         }
     }
 
-    /** Delete a job that has ended. Its folder is kept, and its ID is not reused. */
-    public record Delete(JobId job, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
+    /** Delete a job that has ended. Its folder is kept unless {@code files} is set, and its ID is not reused. */
+    public record Delete(JobId job, boolean files, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
     /**
      * Prepare for node shutdown. No more runs start, and active runs save their last decided step and end. Their jobs
@@ -165,8 +171,22 @@ public final class JobScheduler {
     /** Change the priority. */
     public record SetPriority(JobId job, int priority, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
-    /** Change the number of workers. */
-    public record Scale(JobId job, int workers, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
+    /** Exempt a job from being paused, or end that. */
+    public record Exempt(JobId job, boolean exempt, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
+
+    /** The end of a {@link Delete} whose files are gone. */
+    record FilesDeleted(JobId job, ActorRef<JobAnswer> replyTo) implements Change {}
+
+    /** Get each owner's {@link JobAnswer.Usage} for a period in epoch milliseconds. */
+    public record GetUsage(long fromMs, long toMs, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
+
+    /**
+     * Change the number of workers.
+     *
+     * @param limitedBy the token whose limits apply, or null for an operator
+     */
+    public record Scale(JobId job, int workers, JobOwner limitedBy, ActorRef<JobAnswer> replyTo)
+            implements Change, JobMessage {}
 
     /**
      * Add shards to a job's data, whether or not it is running. Answered once the shards have been read.
@@ -202,8 +222,8 @@ public final class JobScheduler {
     /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** Reports the cluster's current number of workers. */
-    public record WorkersCounted(int workers) implements Command, JobMessage {}
+    /** Reports the cluster's current number of workers, and how many of them have a GPU. */
+    public record WorkersCounted(int workers, int gpus) implements Command, JobMessage {}
 
     /**
      * Creates the scheduler's behaviour, which restarts with backoff after a failure.

@@ -56,6 +56,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final ActiveRuns runs;
     private final RunJournalEvents records;
     private final StartTracker startTracker;
+    private final Allocator allocator;
     private final JournalLink journal;
     private final JobRequests requests;
     private final ActorRef<NoticePublisher.Message> notices;
@@ -65,7 +66,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private final List<ActorRef<JobAnswer>> suspendRequesters = new ArrayList<>();
     private JobTable table;
-    private int clusterWorkerCount;
+
     private boolean queueChanged;
     private boolean suspending;
 
@@ -87,6 +88,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 new ActiveRuns(context, recipes, launcher, settings.database().shared());
         this.records = new RunJournalEvents(runs, clock);
         this.startTracker = new StartTracker(runs, clock);
+        this.allocator = new Allocator(settings, runs, watch, clock);
         this.journal = new JournalLink(
                 context,
                 timers,
@@ -127,6 +129,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobScheduler.Get.class, this::onRead)
                 .onMessage(JobScheduler.GetRecipe.class, this::onRead)
                 .onMessage(JobScheduler.ListJobs.class, this::onRead)
+                .onMessage(JobScheduler.GetUsage.class, this::onRead)
                 .onMessage(JobScheduler.AddData.class, this::onRead)
                 .onMessage(JobScheduler.MixData.class, this::onRead)
                 .onMessage(JobScheduler.WorkersCounted.class, this::onWorkersCounted)
@@ -223,7 +226,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         requests.refuseWaiting();
         publishNotice();
-        return this;
+        queueChanged |= allocator.waitsForTime();
+        if (journal.ready()
+                && clock.millis() - table.lastEventMs() >= JobEvent.Alive.INTERVAL_MS
+                && !runs.jobs().isEmpty()) {
+            write(List.of(new JobEvent.Alive(table.fence(), clock.millis())), () -> {});
+        }
+        return queueChanged ? reconcile() : this;
     }
 
     private void publishNotice() {
@@ -304,6 +313,13 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             } else {
                 endedJobs.add(id);
                 events.add(event);
+                if (runs.find(id).results() != null) {
+                    events.add(new JobEvent.Measured(
+                            table.fence(),
+                            clock.millis(),
+                            id.value(),
+                            runs.find(id).results()));
+                }
             }
         }
         if (events.isEmpty()) {
@@ -357,6 +373,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                         () -> {
                             watch.changed(id);
                             runs.launch(table.find(id), table.fence(), true, decision.restarts(), step);
+                            queueChanged = true;
                         });
                 return true;
             }
@@ -383,6 +400,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         for (Job job : table.active()) {
             if (runs.find(job.id()) == null && !runs.hasActor(job.id())) {
                 runs.launch(job, table.fence(), !firstLaunches.remove(job.id()), 0, job.step());
+                queueChanged = true;
             }
         }
     }
@@ -392,52 +410,18 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             return false;
         }
         queueChanged = false;
-        List<Job> active = table.active();
-        int busyWorkers = active.stream().mapToInt(Job::workers).sum();
-        List<QueueRule.Waiting> queue = new ArrayList<>();
-        for (Job job : table.inState(JobState.QUEUED)) {
-            queue.add(new QueueRule.Waiting(
-                    job.id(), job.priority(), job.order(), job.minWorkers(), job.maxWorkers(), job.owner()));
-        }
-        int running = (int) active.stream().filter(Job::countsAsRun).count();
-        QueueRule.Capacity capacity = new QueueRule.Capacity(
-                clusterWorkerCount, Math.max(0, clusterWorkerCount - busyWorkers), running, settings.maxRunning());
-        WorkerQuotaUsage usageByOwner = new WorkerQuotaUsage();
-        active.forEach(job -> usageByOwner.add(job.owner(), job.workers()));
-        QueueRule.Decision decision = QueueRule.decide(queue, capacity, usageByOwner);
-        watch.waitReasons(decision.reasons());
-        List<JobEvent> events = new ArrayList<>();
-        for (QueueRule.Grant grant : decision.grants()) {
-            int attempt = table.find(grant.job()).attempt() + 1;
-            if (attempt == 1) {
-                firstLaunches.add(grant.job());
-            }
-            events.add(new JobEvent.Launched(
-                    table.fence(), clock.millis(), grant.job().value(), attempt, grant.workers()));
-        }
-        List<QueueRule.Grant> scaleUpGrants = QueueRule.scaleUp(
-                active.stream()
-                        .filter(job -> job.state() != JobState.STOPPING)
-                        .map(job -> new QueueRule.Running(
-                                job.id(), job.priority(), job.order(), job.workers(), job.maxWorkers(), job.owner()))
-                        .toList(),
-                decision,
-                queue,
-                capacity,
-                usageByOwner);
-        for (QueueRule.Grant grant : scaleUpGrants) {
-            events.add(new JobEvent.Widened(
-                    table.fence(), clock.millis(), grant.job().value(), grant.workers()));
-        }
+        List<JobEvent> events = allocator.decide(table);
         if (events.isEmpty()) {
             return false;
         }
+        for (JobEvent event : events) {
+            if (event instanceof JobEvent.Launched launched && launched.attempt() == 1) {
+                firstLaunches.add(new JobId(launched.job()));
+            }
+        }
         write(events, () -> {
-            decision.grants().forEach(grant -> watch.changed(grant.job()));
-            scaleUpGrants.forEach(grant -> {
-                watch.changed(grant.job());
-                runs.tell(grant.job(), new RunCommand.Scale(grant.workers()));
-            });
+            table.active().forEach(job -> watch.changed(job.id()));
+            queueChanged = true;
         });
         return true;
     }
@@ -455,10 +439,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     }
 
     private Behavior<Command> onWorkersCounted(JobScheduler.WorkersCounted counted) {
-        if (counted.workers() != clusterWorkerCount) {
-            clusterWorkerCount = counted.workers();
-            queueChanged = true;
-        }
+        allocator.onCounted(counted);
+        queueChanged = true;
         return reconcile();
     }
 
@@ -491,8 +473,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     // ---- runs
 
     private Behavior<Command> onUpdated(ActiveRuns.Updated updated) {
-        if (runs.updated(updated) != null) {
+        RunSlot slot = runs.updated(updated);
+        if (slot != null) {
             watch.changed(updated.job());
+            if (updated.update() instanceof RunUpdate.Progress progress) {
+                slot.hold().onProgress(progress.step(), progress.generation(), progress.workers(), clock.millis());
+            }
+            queueChanged |=
+                    updated.update() instanceof RunUpdate.Regrouped || updated.update() instanceof RunUpdate.Limits;
         }
         return reconcile();
     }

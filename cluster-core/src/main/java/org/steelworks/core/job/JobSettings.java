@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import org.steelworks.core.schedule.Policy;
+import org.steelworks.core.spec.Keyed;
 
 /**
  * The job scheduler's deployment settings ({@code steel.jobs}).
@@ -16,6 +18,7 @@ import java.util.Map;
  * @param database the journal's database
  * @param dir the parent folder for jobs that do not specify their own
  * @param replicated whether that folder is local to each control node and holds copies of the other nodes' files
+ * @param policy how workers are granted
  * @param maxQueued the maximum number of queued jobs
  * @param maxRunning the maximum number of concurrent runs
  * @param maxRunRestarts the maximum restarts without progress of a run that ends without a result
@@ -25,10 +28,12 @@ public record JobSettings(
         Database database,
         Path dir,
         boolean replicated,
+        Policy policy,
         int maxQueued,
         int maxRunning,
         int maxRunRestarts,
         Duration restartBackoff) {
+    public static final String POLICY = "steel.jobs.policy";
 
     /**
      * A JDBC database.
@@ -96,10 +101,17 @@ public record JobSettings(
                 database,
                 dir(jobs, nodeDir),
                 replicated,
+                policy(root.getString(POLICY)),
                 atLeastOne(jobs, "max-queued"),
                 atLeastOne(jobs, "max-running"),
                 jobs.getInt("run-restarts"),
                 jobs.getDuration("restart-backoff"));
+    }
+
+    private static Policy policy(String name) {
+        return Keyed.find(Policy.class, name)
+                .orElseThrow(
+                        () -> new IllegalArgumentException(POLICY + " is '" + name + "', it must be share or queue"));
     }
 
     private static Path dir(Config jobs, Path nodeDir) {

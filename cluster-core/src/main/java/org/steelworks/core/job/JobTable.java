@@ -3,14 +3,18 @@ package org.steelworks.core.job;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.WorkerHours;
 
 /**
  * All jobs, rebuilt from the journal. An event with a fencing number below the highest one seen comes from a superseded
@@ -26,6 +30,12 @@ final class JobTable {
     private final Map<String, Submission> submissions = new HashMap<>();
     private final Map<JobId, JobEvent.Regrouped> latestGenerations = new HashMap<>();
     private final Map<JobId, Integer> unfinishedStarts = new HashMap<>();
+    private final Map<String, String> ownersOfDeletedJobs = new HashMap<>();
+    private final Set<JobId> overtakers = new HashSet<>();
+    private final WorkerHours workerHours = new WorkerHours();
+    private long placeCount;
+    private long lastEventMs;
+    private boolean expectsAlive;
     private long submissionCount;
     private long fence;
     private long fencedEvents;
@@ -42,6 +52,21 @@ final class JobTable {
 
     long fencedEvents() {
         return fencedEvents;
+    }
+
+    long lastEventMs() {
+        return lastEventMs;
+    }
+
+    WorkerHours workerHours() {
+        return workerHours;
+    }
+
+    /** The owner's name for the folder of every job, including deleted jobs. */
+    Map<String, String> ownersByFolder() {
+        Map<String, String> owners = new HashMap<>(ownersOfDeletedJobs);
+        jobs.values().forEach(job -> owners.put(job.dir(), job.ownerName()));
+        return owners;
     }
 
     /** The job, or null. */
@@ -102,7 +127,13 @@ final class JobTable {
             return this;
         }
         fence = event.fence();
+        long aliveUntilMs = lastEventMs + JobEvent.Alive.INTERVAL_MS;
+        lastEventMs = event.atMs();
         if (event instanceof JobEvent.SchedulerStarted started) {
+            if (expectsAlive && aliveUntilMs < started.atMs()) {
+                workerHours.skip(aliveUntilMs, started.atMs());
+            }
+            expectsAlive = started.writesAlive();
             schedulerAddress = started.node() == null ? "" : started.node();
             return this;
         }
@@ -115,7 +146,9 @@ final class JobTable {
             }
         } else if (event instanceof JobEvent.Deleted deleted) {
             JobId deletedId = new JobId(deleted.job());
-            jobs.remove(deletedId);
+            Optional.ofNullable(jobs.remove(deletedId))
+                    .ifPresent(job -> ownersOfDeletedJobs.put(job.dir(), job.ownerName()));
+            overtakers.remove(deletedId);
             latestGenerations.remove(deletedId);
             unfinishedStarts.remove(deletedId);
             submissions.values().removeIf(submission -> submission.job().equals(deletedId));
@@ -127,6 +160,9 @@ final class JobTable {
             replace(running.job(), job -> job.running(running));
         } else if (event instanceof JobEvent.Regrouped latestGeneration) {
             latestGenerations.put(new JobId(latestGeneration.job()), latestGeneration);
+            Optional.ofNullable(find(new JobId(latestGeneration.job())))
+                    .filter(job -> job.state().active() && latestGeneration.workers() > 0)
+                    .ifPresent(job -> countWorkers(job, latestGeneration.workers()));
         } else if (event instanceof JobEvent.StopAsked stopRequest) {
             replace(
                     stopRequest.job(),
@@ -147,9 +183,34 @@ final class JobTable {
         } else if (event instanceof JobEvent.Widened widened) {
             replace(widened.job(), job -> job.withWorkers(widened.workers()));
         } else {
-            applyTerminalEvent(event);
+            applySharingEvent(event);
         }
         return this;
+    }
+
+    private void applySharingEvent(JobEvent event) {
+        if (event instanceof JobEvent.Narrowed narrowed) {
+            replace(narrowed.job(), job -> job.withWorkers(narrowed.workers()));
+        } else if (event instanceof JobEvent.Limited limited) {
+            replace(limited.job(), job -> job.limited(limited.workers()));
+        } else if (event instanceof JobEvent.Paused paused) {
+            unfinishedStarts.remove(new JobId(paused.job()));
+            replace(paused.job(), job -> job.withProgress(paused.step(), job.generation())
+                    .withState(JobState.QUEUED, paused.cause(), paused.atMs()));
+        } else if (event instanceof JobEvent.Placed placed) {
+            replace(placed.job(), job -> job.withPlace(++placeCount));
+        } else if (event instanceof JobEvent.Overtook overtook) {
+            overtakers.add(new JobId(overtook.job()));
+            replace(
+                    overtook.job(),
+                    job -> job.withOvertaken(overtook.others().stream().map(JobId::new)));
+        } else if (event instanceof JobEvent.Exempted exempted) {
+            replace(exempted.job(), job -> job.withExempt(exempted.exempt()));
+        } else if (event instanceof JobEvent.Measured measured) {
+            replace(measured.job(), job -> job.withResults(measured.results()));
+        } else {
+            applyTerminalEvent(event);
+        }
     }
 
     private static Reason stoppingReason(Job job) {
@@ -170,6 +231,32 @@ final class JobTable {
     }
 
     private void replace(String id, java.util.function.UnaryOperator<Job> change) {
-        jobs.computeIfPresent(new JobId(id), (key, job) -> change.apply(job));
+        Job before = find(new JobId(id));
+        if (before == null) {
+            return;
+        }
+        Job job = change.apply(before);
+        jobs.put(job.id(), job);
+        // Each generation of a training run reports the workers that it really has.
+        boolean followsGrant = !job.isTraining() || job.state() == JobState.STARTING;
+        if (job.state().active() != before.state().active() || (followsGrant && job.workers() != before.workers())) {
+            countWorkers(job, job.state().active() ? job.workers() : 0);
+        }
+        if (before.state() == JobState.QUEUED && job.state() != JobState.QUEUED) {
+            forgetOvertaking(job.id());
+        }
+    }
+
+    private void countWorkers(Job job, int workers) {
+        workerHours.set(job.id(), job.ownerName(), workers, lastEventMs);
+    }
+
+    private void forgetOvertaking(JobId overtaken) {
+        overtakers.removeIf(id -> find(id).overtaken().isEmpty());
+        for (JobId id : overtakers) {
+            jobs.put(
+                    id,
+                    find(id).withOvertaken(find(id).overtaken().stream().filter(other -> !other.equals(overtaken))));
+        }
     }
 }

@@ -25,6 +25,8 @@ import org.steelworks.core.spec.RunKind;
  * @param owner the owner of the token used to submit the job, or null if unknown
  * @param lostSteps the total steps lost in rollbacks
  * @param training the members of a running training job, otherwise null
+ * @param group the name of the sweep or other group that the job belongs to, or null
+ * @param exempt whether the scheduler never pauses the job
  */
 public record JobView(
         JobId id,
@@ -45,7 +47,10 @@ public record JobView(
         Cleaning cleaning,
         JobOwner owner,
         long lostSteps,
-        Training training)
+        Training training,
+        String group,
+        boolean exempt,
+        Results results)
         implements JobMessage {
 
     /** The cause in English. */
@@ -55,7 +60,7 @@ public record JobView(
 
     /** The figure to show instead of the loss, or null. */
     public LeadingMetric leading() {
-        return training == null ? null : training.leading();
+        return training == null || training.leading() == null ? results.leading() : training.leading();
     }
 
     /** See {@link RunKind#trains}. */
@@ -88,4 +93,13 @@ public record JobView(
      * @param leading null before the first step, and if the run leads with its loss
      */
     public record Training(List<String> members, String device, long stepGeneration, LeadingMetric leading) {}
+
+    /**
+     * A run's latest figures, which outlast the run. Each is null if the run has none.
+     *
+     * @param validation the validation loss, or the validation reward of GRPO
+     */
+    public record Results(Double loss, LeadingMetric leading, LeadingMetric validation) {
+        public static final Results NONE = new Results(null, null, null);
+    }
 }

@@ -41,18 +41,19 @@ final class JobWatch {
                 changed(job);
             }
         });
+        waitReasons.keySet().stream().filter(job -> !reasons.containsKey(job)).forEach(this::changed);
         waitReasons.clear();
         waitReasons.putAll(reasons);
     }
 
     /** Returns the final view of a job that is being deleted. */
-    JobView deletedView(Job job) {
+    JobView deletedView(Job job, boolean withFiles) {
         return new JobView(
                 job.id(),
                 job.name(),
                 job.kind(),
                 job.state(),
-                Reason.plain("deleted"),
+                withFiles ? ReasonCode.FILES_DELETED.of() : Reason.plain("deleted"),
                 job.priority(),
                 job.step(),
                 job.steps(),
@@ -66,7 +67,10 @@ final class JobWatch {
                 null,
                 job.owner(),
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     /** Sends a deleted job's final view to all watchers. */
@@ -125,14 +129,20 @@ final class JobWatch {
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {
-            reason = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
+            Reason wait = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
+            reason = job.isPaused() ? reason.withDetail(wait) : wait;
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
+        } else if (slot != null && slot.isPausing() && job.state() != JobState.STOPPING) {
+            reason = slot.pauseReason().withDetail(ReasonCode.STOP_SAVES.of());
         } else if (job.state().active() && !waitReason.isEmpty()) {
             reason = waitReason;
         } else if (job.state() == JobState.RUNNING && unitProgress != null) {
             reason = unitProgress.message();
+        } else if (job.state() == JobState.RUNNING) {
+            reason = waitReasons.getOrDefault(job.id(), reason);
         }
+        JobView.Results results = slot == null || slot.results() == null ? job.results() : slot.results();
         // An evaluation that follows a run may discover more questions after its first progress report.
         long steps = Math.max(job.step(), unitProgress == null ? job.steps() : unitProgress.unitsTotal());
         RunUpdate.Regrouped group = slot == null ? null : slot.group();
@@ -155,10 +165,10 @@ final class JobWatch {
                 job.priority(),
                 slot == null ? job.step() : slot.displayStep(job.step()),
                 steps,
-                progress == null ? null : progress.loss(),
+                progress == null ? results.loss() : Double.valueOf(progress.loss()),
                 progress == null ? null : progress.tokensPerSecond(),
                 generation,
-                workers,
+                job.isPaused() ? 0 : workers,
                 job.dir(),
                 job.submittedMs(),
                 job.changedMs(),
@@ -171,6 +181,9 @@ final class JobWatch {
                                 group.members(),
                                 group.device(),
                                 stepGeneration,
-                                progress == null ? null : progress.leading()));
+                                progress == null ? null : progress.leading()),
+                job.group(),
+                job.exempt(),
+                results);
     }
 }

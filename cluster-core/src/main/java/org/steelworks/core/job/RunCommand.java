@@ -6,9 +6,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
-    /** Returns whether {@code command} is a {@link Stop} or a {@link Suspend}. */
+    /** Returns whether {@code command} is a {@link Stop}, a {@link Suspend} or a {@link Pause}. */
     static boolean isStopOrSuspend(RunCommand command) {
-        return command instanceof Stop || command instanceof Suspend;
+        return command instanceof Stop || command instanceof Suspend || command instanceof Pause;
     }
 
     /** Save a checkpoint and end with {@link RunUpdate.Stopped}. */
@@ -20,8 +20,24 @@ public sealed interface RunCommand {
      */
     record Suspend() implements RunCommand {}
 
-    /** Use this many workers from the next generation on. */
-    record Scale(int workers) implements RunCommand {}
+    /**
+     * Save a checkpoint and end with {@link RunUpdate.Stopped}, to make room for another job. A run that cannot save reports
+     * that in {@link RunUpdate.Limits}, and continues.
+     */
+    record Pause() implements RunCommand {}
+
+    /**
+     * Use this many workers from the next generation on.
+     *
+     * @param gpus exactly how many of them have a GPU, or {@link #ANY}
+     */
+    record Scale(int workers, int gpus) implements RunCommand {
+        public static final int ANY = -1;
+
+        public Scale(int workers) {
+            this(workers, ANY);
+        }
+    }
 
     /** Change the training data as soon as possible. */
     sealed interface ChangeData extends RunCommand {

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
 
 /** Creates the journal events for run progress that has not been recorded yet. */
 record RunJournalEvents(ActiveRuns runs, Clock clock) {
@@ -95,7 +96,10 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
             return new JobEvent.Succeeded(table.fence(), now, id, finished.step(), finished.caveat());
         }
         if (result instanceof RunUpdate.Stopped stopped) {
-            return new JobEvent.Stopped(table.fence(), now, id, stopped.step());
+            Reason pause = runs.find(job).pauseReason();
+            return pause.isEmpty() || table.find(job).state() == JobState.STOPPING
+                    ? new JobEvent.Stopped(table.fence(), now, id, stopped.step())
+                    : new JobEvent.Paused(table.fence(), now, id, stopped.step(), pause);
         }
         RunUpdate.Failed failed = (RunUpdate.Failed) result;
         return JobEvent.Failed.of(table.fence(), now, id, failed.step(), failed.cause());

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -28,6 +29,9 @@ public interface RunLauncher {
     default Recipe read(RecipeSource source, RecipeReader recipes) throws IOException {
         return source.readWith(recipes);
     }
+
+    /** Notes in the folder of a paused training run that it will not resume by itself. */
+    default void stoppedWhilePaused(JobId job, Path dir, long fence) {}
 
     /** Makes the behaviour that downloads a job's hub models and then runs it. */
     default Behavior<RunCommand> downloadAndLaunch(DownloadRequest request) {

@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.GrantHold;
 
 /** The scheduler's state for an active job's run: its actor, latest progress, result and restart count. */
 final class RunSlot {
@@ -22,6 +23,12 @@ final class RunSlot {
     private RunUpdate result;
     private Crash crash;
     private boolean restartDue;
+    private final GrantHold hold = new GrantHold();
+    private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
+    private JobView.Results results;
+    private RunCommand.Scale scale;
+    private Reason pauseReason = Reason.NONE;
+    private boolean pausing;
 
     /**
      * Describes a run that terminated without a result.
@@ -87,9 +94,54 @@ final class RunSlot {
             unitProgress = next;
         } else if (update instanceof RunUpdate.Waiting next) {
             waitReason = next.cause();
+        } else if (update instanceof RunUpdate.Limits next) {
+            limits = next;
+            pausing &= next.canSave();
+        } else if (update instanceof RunUpdate.Measured next) {
+            results = next.results();
         } else {
             result = update;
         }
+    }
+
+    GrantHold hold() {
+        return hold;
+    }
+
+    RunUpdate.Limits limits() {
+        return limits;
+    }
+
+    /** Null if the run has reported none. */
+    JobView.Results results() {
+        return results;
+    }
+
+    void launchedWith(int workers) {
+        scale = new RunCommand.Scale(workers);
+    }
+
+    /** Tells the run its grant, unless it knows it. */
+    void scale(RunCommand.Scale next) {
+        if (isAlive() && !next.equals(scale)) {
+            scale = next;
+            actor.tell(next);
+        }
+    }
+
+    void pause(Reason reason) {
+        pauseReason = reason;
+        pausing = true;
+        actor.tell(new RunCommand.Pause());
+    }
+
+    boolean isPausing() {
+        return pausing;
+    }
+
+    /** Why the run was last asked to pause; empty if it never was. */
+    Reason pauseReason() {
+        return pauseReason;
     }
 
     void markCrashed(Crash cause) {

@@ -42,6 +42,19 @@ public sealed interface RunUpdate {
      */
     record ResumedFrom(long step, long lostSteps) implements RunUpdate {}
 
+    /**
+     * What the scheduler must respect when it moves workers. Sent on each change.
+     *
+     * @param usableWorkers the most workers that the run can use at present
+     * @param canSave false while its checkpoints or its ledger cannot be written
+     */
+    record Limits(int usableWorkers, boolean canSave) implements RunUpdate {
+        public static final Limits NONE = new Limits(Integer.MAX_VALUE, true);
+    }
+
+    /** The run's latest figures. */
+    record Measured(JobView.Results results) implements RunUpdate {}
+
     /** Why the run is not advancing. An empty cause means that it has resumed. */
     record Waiting(Reason cause) implements RunUpdate {
         public Waiting(String text) {

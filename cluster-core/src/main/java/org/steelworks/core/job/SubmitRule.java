@@ -5,6 +5,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.Objects;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
@@ -53,13 +54,38 @@ final class SubmitRule {
             return refuse(
                     Cause.INVALID_ARGUMENT, "the name is too long", "Use at most " + MAX_NAME_LENGTH + " characters");
         }
-        if (table.inState(JobState.QUEUED).size() >= settings.maxQueued()) {
+        int queued = table.inState(JobState.QUEUED).size();
+        if (queued + jobCount(submit) > settings.maxQueued()) {
             return refuse(
                     Cause.QUEUE_FULL,
-                    settings.maxQueued() + " jobs are already queued",
+                    queued + " jobs are already queued",
                     "Try again later, or raise steel.jobs.max-queued");
         }
-        return null;
+        return submit.group() == null ? null : checkGroup(table, submit);
+    }
+
+    private static int jobCount(JobScheduler.Submit submit) {
+        return Math.max(1, submit.trialJobs());
+    }
+
+    /** A group has one owner, so that a command for the group never reaches another owner's jobs. */
+    private static Refuse checkGroup(JobTable table, JobScheduler.Submit submit) {
+        if (submit.group().isBlank() || submit.group().length() > MAX_NAME_LENGTH) {
+            return refuse(
+                    Cause.INVALID_ARGUMENT,
+                    "the group's name is blank or too long",
+                    "Use 1 to " + MAX_NAME_LENGTH + " characters");
+        }
+        String owner = submit.owner() == null ? "" : submit.owner().name();
+        return table.all().stream()
+                .filter(job ->
+                        submit.group().equals(job.group()) && !job.ownerName().equals(owner))
+                .findFirst()
+                .map(job -> refuse(
+                        Cause.INVALID_ARGUMENT,
+                        "the group '" + job.group() + "' belongs to the token '" + job.ownerName() + "'",
+                        "Choose another name"))
+                .orElse(null);
     }
 
     /**
@@ -73,6 +99,7 @@ final class SubmitRule {
         return job.recipe().equals(resolvedYaml)
                 && job.dir().equals(dir)
                 && job.name().equals(name(submit, job.id()))
+                && Objects.equals(job.group(), submit.group())
                 && job.priority() == submit.priority();
     }
 
@@ -104,7 +131,7 @@ final class SubmitRule {
                     "Choose another folder, or stop that job");
         }
         boolean trains = kind.trains();
-        Refuse quotaRefusal = checkQuota(table, submit.owner(), requiredWorkers(recipe));
+        Refuse quotaRefusal = checkQuota(table, submit.owner(), requiredWorkers(recipe), jobCount(submit));
         if (quotaRefusal != null) {
             return quotaRefusal;
         }
@@ -123,7 +150,8 @@ final class SubmitRule {
                 trains ? recipe.spec().cluster().minWorkers() : 0,
                 trains ? recipe.spec().cluster().maxWorkers() : 0,
                 submit.owner(),
-                submit.inputs()));
+                submit.inputs(),
+                submit.group()));
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */
@@ -137,7 +165,7 @@ final class SubmitRule {
     }
 
     /** Returns a refusal if the job exceeds the worker or job quota of the owner's token, otherwise null. */
-    private static Refuse checkQuota(JobTable table, JobOwner owner, int minWorkers) {
+    static Refuse checkQuota(JobTable table, JobOwner owner, int minWorkers, int newJobs) {
         if (owner == null) {
             return null;
         }
@@ -153,6 +181,13 @@ final class SubmitRule {
                 .filter(job -> job.owner().jobs() > 0 && job.owner().name().equals(owner.name()))
                 .map(job -> job.id().value())
                 .toList();
+        if (newJobs > 1 && owner.jobs() > 0 && activeJobs.size() + newJobs > owner.jobs()) {
+            return refuse(
+                    Cause.INVALID_ARGUMENT,
+                    newJobs + " more jobs exceed the limit of the token '" + owner.name() + "', which may have "
+                            + owner.jobs() + " at once and has " + activeJobs.size(),
+                    "Submit fewer, or ask an administrator for another token");
+        }
         return owner.jobs() == 0 || activeJobs.size() < owner.jobs()
                 ? null
                 : refuse(
@@ -177,6 +212,9 @@ final class SubmitRule {
         for (String part : parts) {
             sha.update(part == null ? new byte[] {1} : part.getBytes(StandardCharsets.UTF_8));
             sha.update((byte) 0);
+        }
+        if (submit.group() != null) {
+            sha.update(submit.group().getBytes(StandardCharsets.UTF_8));
         }
         return Sha256.hex(sha);
     }

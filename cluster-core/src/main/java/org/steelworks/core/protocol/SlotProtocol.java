@@ -19,7 +19,18 @@ public final class SlotProtocol {
     /** The receptionist key of the slots that runs have excluded as faulty. */
     public static final ServiceKey<ToSlot> FAULTY_KEY = ServiceKey.create(ToSlot.class, "faulty-worker-slots");
 
+    private static final String GPU_SLOT = "gpu-slot";
+
     private SlotProtocol() {}
+
+    /** A slot's actor name states its device kind, so that the receptionist's listing has it too. */
+    public static String actorName(boolean hasGpu) {
+        return hasGpu ? GPU_SLOT : "slot";
+    }
+
+    public static boolean hasGpu(ActorRef<ToSlot> slot) {
+        return slot.path().name().startsWith(GPU_SLOT);
+    }
 
     /** A message to a slot. */
     public sealed interface ToSlot extends WireMessage {}

@@ -283,7 +283,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private Effect<RunEvent, RunState> onSchedulerCommand(RunState state, SchedulerCommand request) {
         if (request.command() instanceof RunCommand.Scale scale) {
-            return process(() -> driver.onScale(scale.workers()));
+            return process(() -> driver.onScale(scale));
+        } else if (request.command() instanceof RunCommand.Pause) {
+            return process(driver::onPause);
         }
         return process(request.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
     }

@@ -13,6 +13,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
@@ -69,6 +70,8 @@ final class RunDriver implements CoordinatorPort {
     private boolean stopRequested;
     private boolean stopPending;
     private boolean suspending;
+    private boolean pausing;
+    private RunUpdate.Limits reportedLimits = RunUpdate.Limits.NONE;
     private long withoutWorkersSinceNs = -1;
     private Reason shardCorruption = Reason.NONE;
     private Reason reportedWaitReason = Reason.NONE;
@@ -241,8 +244,13 @@ final class RunDriver implements CoordinatorPort {
         exclusions.onExcluded(faulty).forEach(stateMachine::onExcluded);
     }
 
-    void onScale(int workers) {
-        roster.onScale(workers);
+    void onScale(RunCommand.Scale scale) {
+        roster.onScale(scale);
+    }
+
+    /** Not journalled, because the next scheduler decides again whether the run must pause. */
+    void onPause() {
+        pausing = true;
     }
 
     void onSlotMessage(SlotProtocol.FromSlot message) {
@@ -314,9 +322,7 @@ final class RunDriver implements CoordinatorPort {
      * Applies a pending stop, unless the workers of a recovered plan may still be about to register with newer state.
      */
     private void stopWhenDue() {
-        boolean inGracePeriod = stateMachine.phase() == CoordinatorMachine.Phase.WAITING
-                && stateMachine.plan() != null
-                && nowNs() - startNs < (stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
+        boolean inGracePeriod = isInGracePeriod(stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
         if (!stopPending || inGracePeriod || chapters.isSwitching()) {
             return;
         }
@@ -337,11 +343,36 @@ final class RunDriver implements CoordinatorPort {
         }
         roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         stateMachine.onTick(nowNs());
+        reportLimits();
+        pauseWhenDue();
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
                 && !stateMachine.balance().times().isEmpty()) {
             timesShownNs = nowNs();
             ports.showTimes(stateMachine.balance().times());
         }
+    }
+
+    private void reportLimits() {
+        RunUpdate.Limits limits =
+                new RunUpdate.Limits(Math.max(requiredWorkers(), slots.usableCount()), stateMachine.canSave());
+        if (result == null && !limits.equals(reportedLimits)) {
+            reportedLimits = limits;
+            parent.tell(limits);
+        }
+    }
+
+    /** Repeats the request, because a rollback or a drain may come first. */
+    private void pauseWhenDue() {
+        pausing &= reportedLimits.canSave();
+        if (pausing && maySwitchChapter() && !isInGracePeriod(STOP_GRACE_NS)) {
+            stateMachine.onPauseRequested(nowNs());
+        }
+    }
+
+    private boolean isInGracePeriod(long graceNs) {
+        return stateMachine.phase() == CoordinatorMachine.Phase.WAITING
+                && stateMachine.plan() != null
+                && nowNs() - startNs < graceNs;
     }
 
     private boolean maySwitchChapter() {

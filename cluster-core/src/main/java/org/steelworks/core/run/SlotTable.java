@@ -6,10 +6,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -22,7 +27,10 @@ import org.steelworks.core.reason.ReasonCode;
 final class SlotTable {
     /** The interval at which an unanswered claim is resent. */
     static final long CLAIM_RESEND_NS = 500_000_000L;
-    /** The delay before a busy, released or unresponsive slot is claimed again. */
+    /** The delay before a slot that another run holds is claimed again. That run may be about to release it. */
+    static final long BUSY_BACKOFF_NS = 1_000_000_000L;
+
+    /** The delay before a released or unresponsive slot is claimed again. */
     static final long BACKOFF_NS = 5_000_000_000L;
     /**
      * The delay before a slot that its peers cannot reach is claimed again. It doubles each time, because every attempt
@@ -53,6 +61,9 @@ final class SlotTable {
         private long backoffNs = BACKOFF_NS;
         private int keptOut;
 
+        /** How often another run held the slot since this run last had all its slots. */
+        private int busyCount;
+
         /** How long the slot is not claimed while the run has other workers. */
         private long restNs;
 
@@ -71,6 +82,14 @@ final class SlotTable {
             }
         }
 
+        Address machine() {
+            return ref.path().address();
+        }
+
+        boolean hasGpu() {
+            return SlotProtocol.hasGpu(ref);
+        }
+
         boolean countsTowardsLimit(long nowNs) {
             return claim == ClaimState.REQUESTED
                     || (claim == ClaimState.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
@@ -80,6 +99,25 @@ final class SlotTable {
     private final Map<ActorRef<ToSlot>, Slot> slots = new HashMap<>();
     private final Map<Member, Endpoint> endpoints = new HashMap<>();
     private double peakFlops = Double.NaN;
+    private int maxWithGpu = Integer.MAX_VALUE;
+    private int maxWithoutGpu = Integer.MAX_VALUE;
+
+    /** Limits the slots of each device kind, in addition to the limit on all slots. */
+    void limitKinds(int withGpu, int withoutGpu) {
+        maxWithGpu = withGpu;
+        maxWithoutGpu = withoutGpu;
+    }
+
+    /** Returns a filter that accepts slots until their kind has reached its limit. */
+    private Predicate<Slot> withinKindLimits(List<Slot> kept) {
+        int withGpu = (int) kept.stream().filter(Slot::hasGpu).count();
+        int[] room = {maxWithoutGpu - (kept.size() - withGpu), maxWithGpu - withGpu};
+        return slot -> room[slot.hasGpu() ? 1 : 0]-- > 0;
+    }
+
+    private static Map<Address, Long> countByMachine(Stream<Slot> slots) {
+        return slots.collect(Collectors.groupingBy(Slot::machine, Collectors.counting()));
+    }
 
     /** Updates the set of existing slots, and returns the members whose slots are gone. */
     List<Member> updateSlots(Set<ActorRef<ToSlot>> present) {
@@ -111,24 +149,39 @@ final class SlotTable {
                 slot.transitionTo(ClaimState.FREE, nowNs);
             }
         }
-        long vacancies = limit
-                - slots.values().stream()
-                        .filter(s -> s.countsTowardsLimit(nowNs))
-                        .count();
-        for (Slot slot : sortedSlots()) {
-            if (vacancies > 0 && slot.claim == ClaimState.FREE) {
+        List<Slot> own = slots.values().stream()
+                .filter(slot -> slot.countsTowardsLimit(nowNs))
+                .toList();
+        if (own.size() < limit) {
+            for (Slot slot : bestFreeSlots(own, limit - own.size())) {
                 slot.transitionTo(ClaimState.REQUESTED, nowNs);
                 slot.lastClaimSentNs = nowNs;
                 claims.add(slot.ref);
-                vacancies--;
             }
+        } else if (memberCount() >= limit) {
+            slots.values().forEach(slot -> slot.busyCount = 0);
         }
         return claims;
     }
 
+    /** Prefers whole machines: first those that the run already uses, then those that no other run is known to use. */
+    private List<Slot> bestFreeSlots(List<Slot> own, int count) {
+        Map<Address, Long> used = countByMachine(own.stream());
+        Map<Address, Long> busy = countByMachine(slots.values().stream().filter(slot -> slot.busyCount > 0));
+        return sortedSlots().stream()
+                .filter(slot -> slot.claim == ClaimState.FREE)
+                .sorted(Comparator.<Slot>comparingInt(slot -> slot.busyCount)
+                        .thenComparing(Slot::hasGpu)
+                        .thenComparingLong(slot -> -used.getOrDefault(slot.machine(), 0L))
+                        .thenComparingLong(slot -> busy.getOrDefault(slot.machine(), 0L)))
+                .filter(withinKindLimits(own))
+                .limit(count)
+                .toList();
+    }
+
     /**
-     * Returns the held slots in excess of {@code limit}, choosing slots without a member first and then the highest
-     * worker IDs.
+     * Returns the held slots in excess of {@code limit}, choosing slots without a member first, then the machines on
+     * which the run has the fewest, and then the highest worker IDs.
      *
      * @param holders workers whose state the run may need, which are never surplus
      */
@@ -139,18 +192,27 @@ final class SlotTable {
         long activeCount =
                 held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
-        int holderCount = (int) held.stream()
+        List<Slot> needed = held.stream()
                 .filter(slot -> holders.contains(slot.worker) && slot.countsTowardsLimit(nowNs))
-                .count();
+                .toList();
+        Map<Address, Long> used = countByMachine(held.stream());
         held.removeIf(slot -> holders.contains(slot.worker));
         if (activeCount >= limit) {
             held.stream().filter(slot -> !slot.countsTowardsLimit(nowNs)).forEach(slot -> surplus.add(slot.ref));
         }
         held.removeIf(slot -> !slot.countsTowardsLimit(nowNs));
         held.sort(Comparator.<Slot>comparingInt(slot -> slot.member == null ? 1 : 0)
+                .thenComparing(Slot::hasGpu)
+                .thenComparingLong(slot -> -used.get(slot.machine()))
                 .thenComparing(slot -> slot.worker));
-        for (int i = Math.max(0, limit - holderCount); i < held.size(); i++) {
-            surplus.add(held.get(i).ref);
+        Predicate<Slot> fits = withinKindLimits(needed);
+        int room = limit - needed.size();
+        for (Slot slot : held) {
+            if (room > 0 && fits.test(slot)) {
+                room--;
+            } else {
+                surplus.add(slot.ref);
+            }
         }
         return surplus;
     }
@@ -168,18 +230,20 @@ final class SlotTable {
         return true;
     }
 
-    /** Backs off from a slot that another run holds or that this run has released. */
-    void backOff(ActorRef<ToSlot> ref, long nowNs) {
+    /** Backs off from a slot that another run holds. */
+    void markBusy(ActorRef<ToSlot> ref, long nowNs) {
         Slot slot = slots.get(ref);
         if (slot != null) {
             slot.transitionTo(ClaimState.BACKING_OFF, nowNs);
+            slot.backoffNs = BUSY_BACKOFF_NS;
+            slot.busyCount++;
         }
     }
 
-    /** Like {@link #backOff}, but for at least {@code ns} unless the run loses all its workers. */
+    /** Backs off from a released slot, for at least {@code ns} unless the run loses all its workers. */
     void rest(ActorRef<ToSlot> ref, long ns, long nowNs) {
-        backOff(ref, nowNs);
         if (slots.containsKey(ref)) {
+            slots.get(ref).transitionTo(ClaimState.BACKING_OFF, nowNs);
             slots.get(ref).restNs = ns;
         }
     }
@@ -284,6 +348,24 @@ final class SlotTable {
                 .toList();
     }
 
+    /** The number of slots that the run has not refused. Unlimited while it has refused none. */
+    int usableCount() {
+        long refused = slots.values().stream()
+                .filter(slot -> slot.claim == ClaimState.REFUSED)
+                .count();
+        return refused == 0
+                ? Integer.MAX_VALUE
+                : (int) Math.max(
+                        1,
+                        usableKinds()
+                                .filter(slot -> slot.claim != ClaimState.REFUSED)
+                                .count());
+    }
+
+    private Stream<Slot> usableKinds() {
+        return slots.values().stream().filter(slot -> slot.hasGpu() || maxWithoutGpu > 0);
+    }
+
     int heldCount() {
         return (int) slots.values().stream()
                 .filter(slot -> slot.claim == ClaimState.HELD)
@@ -292,7 +374,7 @@ final class SlotTable {
 
     /** Returns the reasons if every slot is refused, otherwise an empty reason. */
     Reason refusalsIfAllRefused() {
-        boolean all = !slots.isEmpty() && slots.values().stream().allMatch(slot -> slot.claim == ClaimState.REFUSED);
+        boolean all = usableKinds().allMatch(slot -> slot.claim == ClaimState.REFUSED);
         return all ? refusals() : Reason.NONE;
     }
 

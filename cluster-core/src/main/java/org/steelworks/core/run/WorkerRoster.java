@@ -8,6 +8,7 @@ import org.slf4j.Logger;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.protocol.WorkerProtocol;
@@ -15,6 +16,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Claims worker slots for a run, admits or refuses their workers, and reports joins and departures to the
@@ -34,6 +36,7 @@ final class WorkerRoster {
     private final Logger log;
     private final RunId run;
     private int maxWorkers;
+    private int gpus = RunCommand.Scale.ANY;
     private long allRefusedSinceNs = -1;
     private boolean closed;
 
@@ -66,8 +69,12 @@ final class WorkerRoster {
         claim();
     }
 
-    void onScale(int workers) {
-        int next = clampWorkerCount(workers);
+    void onScale(RunCommand.Scale scale) {
+        int next = clampWorkerCount(scale.workers());
+        gpus = scale.gpus();
+        if (next > maxWorkers && next >= slots.memberCount()) {
+            machine.onShrinkCancelled(nowNs());
+        }
         if (next != maxWorkers) {
             log.info("run {} continues with up to {} workers instead of {}", run, next, maxWorkers);
             maxWorkers = next;
@@ -85,6 +92,7 @@ final class WorkerRoster {
         }
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
+        boolean onGpus = assignment.setup().train().device() == TrainSpec.Device.CUDA;
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
         int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
         machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
@@ -94,6 +102,13 @@ final class WorkerRoster {
         }
         // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
         boolean searchingForHolders = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
+        if (gpus == RunCommand.Scale.ANY || (searchingForHolders && !onGpus)) {
+            slots.limitKinds(Integer.MAX_VALUE, Integer.MAX_VALUE);
+        } else if (onGpus) {
+            slots.limitKinds(Integer.MAX_VALUE, 0);
+        } else {
+            slots.limitKinds(gpus, slotLimit - gpus);
+        }
         for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
         }
@@ -146,7 +161,7 @@ final class WorkerRoster {
 
     private void onBusy(SlotProtocol.Busy busy) {
         Member member = slots.memberOf(busy.slot());
-        slots.backOff(busy.slot(), nowNs());
+        slots.markBusy(busy.slot(), nowNs());
         if (member != null) {
             machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
         }

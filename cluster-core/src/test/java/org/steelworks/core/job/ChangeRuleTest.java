@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.schedule.Policy;
 
 class ChangeRuleTest {
     private static final String ID = "pretrain-0001";
@@ -18,7 +19,8 @@ class ChangeRuleTest {
     /** Returns a table with one job in the given state. */
     private static JobTable tableWith(JobState state) {
         JobTable table = new JobTable();
-        table.apply(new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
+        table.apply(
+                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
         if (state != JobState.QUEUED) {
             table.apply(new JobEvent.Launched(1, 6, ID, 1, 2));
         }
@@ -54,7 +56,7 @@ class ChangeRuleTest {
         Function<JobTable, ChangeRule.Outcome> resume =
                 table -> ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), 8);
         Function<JobTable, ChangeRule.Outcome> delete =
-                table -> ChangeRule.delete(table, new JobScheduler.Delete(JOB, null), 8);
+                table -> ChangeRule.delete(table, new JobScheduler.Delete(JOB, false, null), 8);
         return Stream.of(
                 Arguments.of("stop", stop, JobState.QUEUED, "Stopped"),
                 Arguments.of("stop", stop, JobState.STARTING, "StopAsked and Stop[]"),
@@ -88,7 +90,7 @@ class ChangeRuleTest {
     void shouldNotResumeInAFolderThatAnotherJobUses() {
         JobTable table = tableWith(JobState.STOPPED);
         table.apply(new JobEvent.Submitted(
-                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null));
+                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
 
         assertThat(name(ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), 10)))
                 .isEqualTo("FOLDER_IN_USE");
@@ -96,14 +98,16 @@ class ChangeRuleTest {
 
     @Test
     void shouldScaleOnlyTrainingJobsAndRequireAtLeastOneWorker() {
-        assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 3, null), 8)))
-                .isEqualTo("Scaled and Scale[workers=3]");
-        assertThat(name(ChangeRule.scale(tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null), 8)))
+        assertThat(name(ChangeRule.scale(
+                        tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 3, null, null), Policy.QUEUE, 8)))
+                .isEqualTo("Scaled");
+        assertThat(name(ChangeRule.scale(
+                        tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null, null), Policy.QUEUE, 8)))
                 .isEqualTo("INVALID_ARGUMENT");
         JobTable prepareTable = new JobTable();
         prepareTable.apply(
-                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null));
-        assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null), 8)))
+                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null, null));
+        assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null, null), Policy.QUEUE, 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }
 }

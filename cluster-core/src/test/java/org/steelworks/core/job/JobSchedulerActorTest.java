@@ -47,7 +47,7 @@ class JobSchedulerActorTest {
             kind: pretrain
             model: {config: tiny.json}
             data: {train: [{path: shards}], sequence_length: 64}
-            train: {steps: 20, global_batch: 8, micro_batch: 4}
+            train: {steps: 20, global_batch: 8, micro_batch: 1}
             """;
 
     @TempDir
@@ -87,7 +87,8 @@ class JobSchedulerActorTest {
                     launches.getRef().tell(request);
                     return Behaviors.receiveMessage(command -> {
                         commands.getRef().tell(command);
-                        if (command instanceof RunCommand.Scale scale && scale.workers() == 99) {
+                        if (command instanceof RunCommand.MixData mix
+                                && mix.weights().isEmpty()) {
                             throw new IllegalStateException("the device caught fire");
                         }
                         return Behaviors.same();
@@ -135,7 +136,7 @@ class JobSchedulerActorTest {
                 kind: sft
                 model: {init: model}
                 data: {train: [{path: a.jsonl@}, {path: b.jsonl@}], sequence_length: 64}
-                train: {global_batch: 8, micro_batch: 4}
+                train: {global_batch: 8, micro_batch: 1}
                 """;
         JobId earlier = ((Accepted) submit("old", recipe.replace("@", ", weight: 1.0"), null))
                 .job()
@@ -166,7 +167,7 @@ class JobSchedulerActorTest {
         released.release();
         answers.expectMessageClass(Accepted.class, TIMEOUT);
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         assertThat(entered.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
         answers.expectMessageClass(Accepted.class, TIMEOUT);
@@ -198,7 +199,7 @@ class JobSchedulerActorTest {
                                 : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore()))
                 .isNotEmpty();
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(2);
         assertThat(run.resume()).isFalse();
@@ -279,7 +280,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldStopWithACheckpointAndResume() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1));
+        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
@@ -298,10 +299,10 @@ class JobSchedulerActorTest {
     @Test
     void shouldRestartAStartingRunScaledBelowItsMinimum() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 2, max: 2}}\n", null);
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         assertThat(awaitLaunch().recipe().spec().cluster().minWorkers()).isEqualTo(2);
 
-        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, answers.getRef()));
+        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, null, answers.getRef()));
 
         RunRequest again = awaitLaunch();
         assertThat(again.recipe().spec().cluster().minWorkers()).isEqualTo(1);
@@ -313,33 +314,33 @@ class JobSchedulerActorTest {
     @Test
     void shouldScaleUpStartingAndRunningJobsAsWorkersJoin() {
         submit("key-1", RECIPE, null);
-        scheduler.tell(new JobScheduler.WorkersCounted(1));
+        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(1);
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(2));
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
-        scheduler.tell(new JobScheduler.WorkersCounted(3));
+        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(3));
 
-        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, answers.getRef()));
+        scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, null, answers.getRef()));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(1));
-        scheduler.tell(new JobScheduler.WorkersCounted(4));
+        scheduler.tell(new JobScheduler.WorkersCounted(4, 0));
         commands.expectNoMessage(Duration.ofMillis(200));
     }
 
     @Test
     void shouldDeleteAnEndedJobWithoutReusingItsId() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, answers.getRef()));
+        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, false, answers.getRef()));
         Refused early = (Refused) answers.receiveMessage(TIMEOUT);
         assertThat(early.cause()).isEqualTo(Cause.WRONG_STATE);
         scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
         answers.receiveMessage(TIMEOUT);
 
-        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, answers.getRef()));
+        scheduler.tell(new JobScheduler.Delete(FIRST_JOB, false, answers.getRef()));
 
         assertThat(((Accepted) answers.receiveMessage(TIMEOUT)).job().deleted()).isTrue();
         scheduler.tell(new JobScheduler.Get(FIRST_JOB, answers.getRef()));
@@ -358,9 +359,9 @@ class JobSchedulerActorTest {
         submitDefaultJob();
         scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
         answers.receiveMessage(TIMEOUT);
-        scheduler.tell(new JobScheduler.Resume(FIRST_JOB, true, answers.getRef()));
+        scheduler.tell(new JobScheduler.Resume(FIRST_JOB, true, null, answers.getRef()));
         answers.receiveMessage(TIMEOUT);
-        scheduler.tell(new JobScheduler.WorkersCounted(1));
+        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         assertThat(awaitLaunch().newChapter()).isTrue();
         kit.shutdownTestKit();
         startScheduler();
@@ -376,7 +377,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldKeepGenerationAndLostStepsAcrossRestartAndCompletion() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 1, max: 3}}\n", null);
-        scheduler.tell(new JobScheduler.WorkersCounted(3));
+        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3, null));
         awaitState(JobState.RUNNING);
@@ -406,7 +407,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldSuspendRunsSoThatTheNextSchedulerResumesThem() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1));
+        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
@@ -440,7 +441,7 @@ class JobSchedulerActorTest {
                         "job pretrain-0001 does not train",
                         "Change the data of a training job"));
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         awaitLaunch();
         scheduler.tell(add);
         assertThat(commands.receiveMessage(TIMEOUT))
@@ -458,7 +459,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldRelaunchJobsWithAHigherFencingTokenAfterARestart() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
 
@@ -499,15 +500,14 @@ class JobSchedulerActorTest {
     @Test
     void shouldFailAJobThatKeepsCrashingWithoutProgress() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1));
+        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
         for (int i = 0; i < 4; i++) {
             if (i > 0) {
                 awaitLaunch();
             }
-            scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 99, answers.getRef()));
-            answers.receiveMessage(TIMEOUT);
+            scheduler.tell(new JobScheduler.MixData(FIRST_JOB, Map.of(), answers.getRef()));
         }
 
         JobView failed = awaitState(JobState.FAILED);
@@ -545,13 +545,13 @@ class JobSchedulerActorTest {
     @Test
     void shouldHoldAnInterruptedJobAndResumeItWithRevisedWorkersAndFolder() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(2));
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         holdInterruptedJobs = true;
         startScheduler();
-        scheduler.tell(new JobScheduler.WorkersCounted(3));
+        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
         assertThat(awaitState(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
 
         Path moved = folder.resolve("moved");
@@ -586,7 +586,7 @@ class JobSchedulerActorTest {
                 kind: pretrain
                 model: {config: tiny.json}
                 data: {train: [{path: elsewhere, weight: 2.0}], sequence_length: 64}
-                train: {steps: 30, global_batch: 8, micro_batch: 4, optimizer: {lr: 2.0e-3}}
+                train: {steps: 30, global_batch: 8, micro_batch: 1, optimizer: {lr: 2.0e-3}}
                 checkpoint: {every_steps: 5}
                 cluster: {threads_per_worker: 2}
                 """,

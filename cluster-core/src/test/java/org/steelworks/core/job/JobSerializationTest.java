@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.serialization.Serialization;
@@ -35,7 +36,7 @@ class JobSerializationTest {
 
     static Stream<JobEvent> events() {
         return Stream.of(
-                new JobEvent.SchedulerStarted(1, 2, "n"),
+                new JobEvent.SchedulerStarted(1, 2, "n", true),
                 new JobEvent.Submitted(
                         1,
                         2,
@@ -51,7 +52,8 @@ class JobSerializationTest {
                         5,
                         6,
                         null,
-                        new JobInputs(List.of("/a"), List.of("/b"), List.of("c/d"), List.of(List.of("e", "f")))),
+                        new JobInputs(List.of("/a"), List.of("/b"), List.of("c/d"), List.of(List.of("e", "f"))),
+                        null),
                 new JobEvent.Launched(1, 2, "j", 1, 2),
                 new JobEvent.StartsCounted(1, 2, "j", 3),
                 new JobEvent.Running(1, 2, "j", 3, 4, 5),
@@ -71,6 +73,15 @@ class JobSerializationTest {
                 new JobEvent.Deleted(1, 2, "j"),
                 new JobEvent.PriorityChanged(1, 2, "j", 3),
                 new JobEvent.Widened(1, 2, "j", 3),
+                new JobEvent.Narrowed(1, 2, "j", 3),
+                new JobEvent.Limited(1, 2, "j", 3),
+                new JobEvent.Paused(1, 2, "j", 3, ReasonCode.PAUSED_FOR_EARLIER.of("k")),
+                new JobEvent.Placed(1, 2, "j"),
+                new JobEvent.Overtook(1, 2, "j", List.of("k")),
+                new JobEvent.Exempted(1, 2, "j", true),
+                new JobEvent.Measured(
+                        1, 2, "j", new JobView.Results(1.5, null, new LeadingMetric("validation_loss", 2))),
+                new JobEvent.Alive(1, 2),
                 new JobEvent.Scaled(1, 2, "j", 3));
     }
 
@@ -132,7 +143,10 @@ class JobSerializationTest {
                 new JobView.Cleaning(1, 2, 3, 4, 5, 6.5),
                 null,
                 7,
-                new JobView.Training(List.of("n/w0"), "cpu", 1, null));
+                new JobView.Training(List.of("n/w0"), "cpu", 1, null),
+                null,
+                false,
+                JobView.Results.NONE);
         kit.serializationTestKit()
                 .verifySerialization(
                         new JobScheduler.Submit(null, "kind: x", "r.yaml", "/f", null, null, 0, null, replyTo), true);
@@ -145,9 +159,12 @@ class JobSerializationTest {
                                 new JobScheduler.Submit("k", "kind: x", "r.yaml", "/f", null, null, 0, owner, replyTo)),
                         true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Stop(new JobId("j"), replyTo), true);
-        kit.serializationTestKit().verifySerialization(new JobScheduler.Resume(new JobId("j"), true, replyTo), true);
-        kit.serializationTestKit().verifySerialization(new JobScheduler.Delete(new JobId("j"), replyTo), true);
+        kit.serializationTestKit()
+                .verifySerialization(new JobScheduler.Resume(new JobId("j"), true, null, replyTo), true);
+        kit.serializationTestKit().verifySerialization(new JobScheduler.Delete(new JobId("j"), false, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.Suspend(replyTo), true);
+        kit.serializationTestKit().verifySerialization(new JobAnswer.Acceptable(), true);
+        kit.serializationTestKit().verifySerialization(new JobAnswer.Usage(Map.of("", 1.5), Map.of("ada", 2L)), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Suspended(List.of(new JobId("j"))), true);
         kit.serializationTestKit().verifySerialization(new SchedulerNotice("n", false, Reason.plain("why"), 7), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);

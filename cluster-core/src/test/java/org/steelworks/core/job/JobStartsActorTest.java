@@ -78,7 +78,7 @@ class JobStartsActorTest {
                 Clock.systemUTC(),
                 () -> false,
                 behavior -> Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior)));
-        scheduler.tell(new JobScheduler.WorkersCounted(8));
+        scheduler.tell(new JobScheduler.WorkersCounted(8, 0));
     }
 
     private void restartScheduler() {

@@ -31,7 +31,10 @@ class JobWatchTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @Test

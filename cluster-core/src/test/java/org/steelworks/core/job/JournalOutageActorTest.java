@@ -242,7 +242,7 @@ class JournalOutageActorTest {
         sendSubmit("second");
         Awaitility.await().atMost(DEADLINE).until(() -> !failedOperations.isEmpty());
         storage.persistForRecovery(
-                PERSISTENCE_ID, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1")));
+                PERSISTENCE_ID, List.of(new JobEvent.SchedulerStarted(7, 8, "pekko://steel@127.0.0.1:1", true)));
 
         databaseMode = DatabaseMode.SERVES;
 

@@ -26,7 +26,22 @@ class ReviseRuleTest {
 
     private static JobEvent.Submitted submitted(String id, String dir) {
         return new JobEvent.Submitted(
-                1, 5, id, id, "digest", id, "pretrain", originalRecipe.resolvedYaml(), dir, 0, 20, 2, 4, null, null);
+                1,
+                5,
+                id,
+                id,
+                "digest",
+                id,
+                "pretrain",
+                originalRecipe.resolvedYaml(),
+                dir,
+                0,
+                20,
+                2,
+                4,
+                null,
+                null,
+                null);
     }
 
     static Stream<Arguments> decisions() {

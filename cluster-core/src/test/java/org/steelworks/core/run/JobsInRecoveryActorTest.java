@@ -114,7 +114,7 @@ class JobsInRecoveryActorTest {
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
-        scheduler.tell(new JobScheduler.WorkersCounted(4));
+        scheduler.tell(new JobScheduler.WorkersCounted(4, 0));
     }
 
     private Behavior<RunCommand> run(RunRequest request) {
@@ -241,7 +241,11 @@ class JobsInRecoveryActorTest {
                         expected);
             } else if (choice < 17) {
                 expected = expectedOutcomeAfter(
-                        trace, ask(replyTo -> new JobScheduler.Delete(job, replyTo)), "delete", Outcome.GONE, expected);
+                        trace,
+                        ask(replyTo -> new JobScheduler.Delete(job, false, replyTo)),
+                        "delete",
+                        Outcome.GONE,
+                        expected);
             }
             step = Math.min(LAST_STEP - 10, step + random.nextInt(4));
             advance(step);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ActorKits;
@@ -167,5 +168,45 @@ class SlotTableTest {
         slots.keptOut(a, Reason.plain("a firewall"), 62 * SECOND);
         assertThat(slots.toClaim(1, 181 * SECOND)).isEmpty();
         assertThat(slots.toClaim(1, 182 * SECOND)).containsExactly(a);
+    }
+
+    @Test
+    void shouldHoldOnlyTheGrantedDeviceKinds() {
+        ActorRef<ToSlot> gpu =
+                kit.createTestProbe(SlotProtocol.actorName(true), ToSlot.class).ref();
+        slots.updateSlots(Set.of(a, gpu));
+        slots.limitKinds(1, 0);
+        assertThat(slots.toClaim(2, 0)).containsExactly(gpu);
+        occupy(gpu, 0, 0);
+
+        slots.limitKinds(0, 1);
+        assertThat(slots.surplus(1, Set.of(), 0)).containsExactly(gpu);
+    }
+
+    @Test
+    void shouldTryEverySlotBeforeABusyOneAgain() {
+        for (int attempt = 0; attempt < 4; attempt++) {
+            ActorRef<ToSlot> expected = List.of(a, b, c, a).get(attempt);
+            assertThat(slots.toClaim(1, attempt * 9L * SECOND)).containsExactly(expected);
+            slots.markBusy(expected, attempt * 9L * SECOND);
+        }
+    }
+
+    @Test
+    void shouldFillAndKeepWholeMachines() {
+        ActorTestKit other = ActorKits.create("zz", kit.system().settings().config());
+        try {
+            ActorRef<ToSlot> x = other.createTestProbe("x", ToSlot.class).ref();
+            ActorRef<ToSlot> y = other.createTestProbe("y", ToSlot.class).ref();
+            slots.updateSlots(Set.of(a, b, x, y));
+            occupy(x, 5, 0);
+            assertThat(slots.toClaim(2, 0)).containsExactly(y);
+            occupy(y, 6, 0);
+            occupy(a, 0, 0);
+
+            assertThat(slots.surplus(2, Set.of(), 0)).containsExactly(a);
+        } finally {
+            other.shutdownTestKit();
+        }
     }
 }

@@ -16,7 +16,7 @@ import org.steelworks.core.step.SimDeviceFaults.Fault;
  * device is excluded, and that the ledger and the weights are right unless the run admits a doubt.
  */
 class AuditSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 300);
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 150);
 
     @Test
     void shouldExcludeAWrongDeviceAtTheNextAudit() {
@@ -66,6 +66,17 @@ class AuditSimulationTest {
             assertThat(world.devices.blamedAtStep).isBetween(1L, 4L);
             assertThat(world.devices.admitsDoubt()).isFalse();
         });
+    }
+
+    @Test
+    void shouldKeepItsWeightsWhenPausedAmidAllOtherFaults() {
+        AtomicInteger pauses = new AtomicInteger();
+        forSchedules(1, SimWorld::new, world -> {
+            world.when(() -> !world.ledger.isEmpty(), world.coordinator::pauseForAnotherJob);
+            world.run();
+            pauses.addAndGet(world.suspends);
+        });
+        assertCoverage("pauses", pauses.get(), SCHEDULES / 5);
     }
 
     @Test

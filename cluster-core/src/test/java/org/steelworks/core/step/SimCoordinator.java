@@ -173,6 +173,22 @@ final class SimCoordinator implements CoordinatorPort {
         });
     }
 
+    /** Asks for a pause until the run ends or cannot save, as the run's driver does. */
+    void pauseForAnotherJob() {
+        long asked = incarnation;
+        runWhenUnpaused(() -> {
+            suspended = true;
+            if (!startingChapter && world.now() - startNs >= GRACE_NS) {
+                machine.onPauseRequested(world.now());
+            }
+            world.schedule(20 * MS, () -> {
+                if (incarnation == asked && machine.canSave()) {
+                    pauseForAnotherJob();
+                }
+            });
+        });
+    }
+
     void drain(int slot) {
         machine.onLeaving(world.workers.get(slot).member(), Reason.plain("drained"), world.now());
     }

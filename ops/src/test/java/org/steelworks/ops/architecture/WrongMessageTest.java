@@ -126,7 +126,8 @@ class WrongMessageTest implements Fuzzed {
                         3,
                         64,
                         kit.<EvalProtocol.Report>createTestProbe().getRef(),
-                        true),
+                        true,
+                        false),
                 new WorkerControl.Drain(
                         "node-1",
                         true,

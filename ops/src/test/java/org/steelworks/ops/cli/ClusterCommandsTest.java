@@ -252,7 +252,7 @@ class ClusterCommandsTest {
     @Test
     void shouldWaitForASlowDataAddRequest() throws Exception {
         String id = steel("submit", recipe).out().strip();
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         server.nextRun();
         CompletableFuture<CliRun> adding =
                 CompletableFuture.supplyAsync(() -> steel("data", "add", id, folder.resolve("更多")));

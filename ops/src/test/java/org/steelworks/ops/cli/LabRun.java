@@ -90,10 +90,14 @@ final class LabRun implements AutoCloseable {
 
     /** Runs a command through the ports that are forwarded into the lab. */
     CliRun steel(Object... arguments) {
+        return steelAs(lab.tokenFile(), arguments);
+    }
+
+    CliRun steelAs(Path token, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         List<String> addresses =
                 ports.stream().map(port -> "http://127.0.0.1:" + port).toList();
-        all.addAll(List.of("--cluster", String.join(",", addresses), "--token-file", lab.tokenFile()));
+        all.addAll(List.of("--cluster", String.join(",", addresses), "--token-file", token));
         return CliRun.of(all.toArray());
     }
 
@@ -120,11 +124,7 @@ final class LabRun implements AutoCloseable {
      * Submits a recipe that the control nodes can read, once they respond. Returns each control node's copy of the run.
      */
     List<TrainedRun> submitted(Path recipe) throws IOException {
-        await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
-        for (int machine = 1; machine <= controlNodeCount; machine++) {
-            ports.add(FreePort.find());
-            lab.serve(machine, ports.get(machine - 1));
-        }
+        forwardPorts();
         submitted = recipe;
         CliRun[] submitResult = new CliRun[1];
         await("the first machine answers").atMost(TIMEOUT).until(() -> {
@@ -140,6 +140,14 @@ final class LabRun implements AutoCloseable {
             runs.add(new TrainedRun(jobsDir.resolve(job)));
         }
         return runs;
+    }
+
+    void forwardPorts() throws IOException {
+        await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
+        for (int machine = 1; machine <= controlNodeCount; machine++) {
+            ports.add(FreePort.find());
+            lab.serve(machine, ports.get(machine - 1));
+        }
     }
 
     /** Like {@link #submitted}, for a lab with one control node. */

@@ -369,6 +369,22 @@ public final class RecipeReader {
         return Setting.yamlValuesByKey(values.settings(values.kind()));
     }
 
+    /** Like {@link #yamlValuesByKey}, with the keys of a pipeline's stages as {@code stages.N.KEY}. */
+    public static Map<String, String> yamlValuesWithStages(String resolvedYaml, String name, Path folder) {
+        RecipeValues values = values(parse(resolvedYaml, name), name, folder, Overrides.none(), false);
+        Map<String, String> all = new LinkedHashMap<>(Setting.yamlValuesByKey(values.settings(values.kind())));
+        all.remove(RecipeKeys.STAGES);
+        List<?> stages = values.kind() == RunKind.PIPELINE ? (List<?>) values.get(RecipeKeys.STAGES) : List.of();
+        boolean inheritsModel = false;
+        for (int i = 0; i < stages.size(); i++) {
+            String prefix = RecipeKeys.STAGES + "." + (i + 1) + ".";
+            RecipeValues stage = values((YamlValue) stages.get(i), name, folder, Overrides.none(), inheritsModel);
+            Setting.yamlValuesByKey(stage.settings(stage.kind())).forEach((key, text) -> all.put(prefix + key, text));
+            inheritsModel |= stage.kind().trains();
+        }
+        return all;
+    }
+
     /**
      * Returns the fork settings of a run's resolved recipe, or null if the run is not a fork. Opens no file.
      *

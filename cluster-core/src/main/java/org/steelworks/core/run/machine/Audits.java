@@ -172,6 +172,10 @@ final class Audits {
         leaving.put(member, reason);
     }
 
+    void cancelLeaving(ReasonCode cause) {
+        leaving.values().removeIf(reason -> reason.is(cause));
+    }
+
     Map<Member, Reason> takeLeaving() {
         Map<Member, Reason> taken = new TreeMap<>(leaving);
         leaving.clear();

@@ -332,6 +332,10 @@ public final class CoordinatorMachine {
 
     /** Releases a worker at once if other workers hold all state, otherwise after a checkpoint. */
     private void letLeave(Member member, Reason reason, long nowNs) {
+        if (reason.is(ReasonCode.PAUSED)) {
+            pause(nowNs);
+            return;
+        }
         if (!workers.contains(member) || phase == Phase.ENDED) {
             return;
         }
@@ -361,6 +365,43 @@ public final class CoordinatorMachine {
     /** Handles a shutdown of the run's node: saves the last decided step, so that nothing is recomputed on resume. */
     public void onSuspended(long nowNs) {
         saveAndEnd(ReasonCode.SUSPENDED.of(), nowNs);
+    }
+
+    /** Audits the members, saves and ends, to make room for another job. Call it until the run has ended or cannot save. */
+    public void onPauseRequested(long nowNs) {
+        if (canAudit()) {
+            audits.holdUntilAudited(generations.members().get(0), ReasonCode.PAUSED.of());
+        } else {
+            pause(nowNs);
+        }
+    }
+
+    private void pause(long nowNs) {
+        if (canSave() && !stopIntent.isEnding() && !workers.awaitsHolders()) {
+            saveAndEnd(ReasonCode.PAUSED.of(), nowNs);
+        }
+    }
+
+    /** False from a failed write until the next successful one. */
+    public boolean canSave() {
+        return history.writeError().isEmpty() && saves.failureReason().isEmpty();
+    }
+
+    /** Keeps the surplus workers that have not left yet, because the run's grant has grown again. */
+    public void onShrinkCancelled(long nowNs) {
+        audits.cancelLeaving(ReasonCode.SCALED_DOWN);
+        if (workers.cancelDraining(ReasonCode.SCALED_DOWN)) {
+            resumeIfEndingFor(ReasonCode.DRAIN_SAVE, nowNs);
+        }
+    }
+
+    private void resumeIfEndingFor(ReasonCode cause, long nowNs) {
+        if (stopIntent.reason().is(cause) && phase != Phase.ENDED) {
+            stopIntent.resume();
+            if (phase != Phase.WAITING && phase != Phase.STOPPING) {
+                changeGeneration(ReasonCode.TRAINING_RESUMES.of(lastAcceptedStep()), nowNs);
+            }
+        }
     }
 
     /**
@@ -821,6 +862,9 @@ public final class CoordinatorMachine {
                 && phase != Phase.ENDED
                 && stopIntent.shouldAbandonFinalSave(workers.isAnyWorking(), nowNs)) {
             fail(stopIntent.failure().and(saves.failureReason()));
+        }
+        if (!canSave()) {
+            resumeIfEndingFor(ReasonCode.PAUSED, nowNs);
         }
         tickAudits(nowNs);
         switch (phase) {

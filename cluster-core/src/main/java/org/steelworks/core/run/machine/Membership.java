@@ -244,6 +244,12 @@ final class Membership {
         draining.put(member, reason);
     }
 
+    /** Returns whether no worker is being drained afterwards. */
+    boolean cancelDraining(ReasonCode cause) {
+        draining.values().removeIf(reason -> reason.is(cause));
+        return draining.isEmpty();
+    }
+
     boolean isDraining(Member member) {
         return draining.containsKey(member);
     }

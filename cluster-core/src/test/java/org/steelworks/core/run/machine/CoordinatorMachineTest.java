@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
@@ -25,6 +27,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
@@ -792,6 +795,35 @@ class CoordinatorMachineTest {
         machine.onPublished(7, nowNs);
         assertThat(effects.calls).contains("release 0").doesNotContain("ended at 7");
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldTrainOnIfTheSaveForAPauseOrAShrinkFails(boolean pause) {
+        startRun(member(0, 1), member(1, 1));
+        machine.onRecorded(6, nowNs);
+        machine.onLeaving(members.remove(1), ReasonCode.SCALED_DOWN.of(), nowNs);
+        if (pause) {
+            machine.onPauseRequested(nowNs);
+        } else {
+            machine.onLeaving(members.get(0), ReasonCode.SCALED_DOWN.of(), nowNs);
+        }
+        reportAllStoppedAt(7, 1);
+        runSaveOnlyGeneration(7, 2);
+        assertThat(effects.journaledPlan.lastStep()).isEqualTo(7);
+
+        machine.saves().onFailed(7, Reason.plain("the disk is full"), nowNs);
+        machine.onTick(nowNs);
+        assertThat(machine.canSave()).isFalse();
+        if (pause) {
+            machine.onPauseRequested(nowNs);
+        } else {
+            machine.onShrinkCancelled(nowNs);
+        }
+        reportAllStoppedAt(7, 2);
+
+        assertThat(effects.journaledPlan.lastStep()).isEqualTo(100);
+        assertThat(effects.calls).doesNotContain("release 0", "ended at 7");
     }
 
     @Test

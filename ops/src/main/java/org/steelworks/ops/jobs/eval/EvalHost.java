@@ -48,6 +48,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     /** The state of a requested process, kept until its requester terminates. */
     private static final class ProcessState {
         private final ActorRef<EvalProtocol.Report> requester;
+        private final int slot;
         private final Map<Long, String> results = new TreeMap<>();
         /** Null while its model is being copied. */
         private EvalProcess process;
@@ -57,7 +58,8 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         private String failure = "";
         private Ended exitReport;
 
-        ProcessState(Order first) {
+        ProcessState(Order first, int slot) {
+            this.slot = slot;
             this.requester = first.replyTo();
             this.assignment = first;
         }
@@ -79,7 +81,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private final Map<String, ProcessState> processes = new HashMap<>();
     /** Slots whose process has not exited yet. This includes killed processes, which still hold memory. */
     private final BitSet occupiedSlots = new BitSet();
-    /** Slots whose GPU a training run uses. DPO reference model scoring avoids them. */
+    /** Slots whose GPU a training run uses. Exclusive processes avoid them. */
     private final BitSet trainingSlots = new BitSet();
 
     /**
@@ -113,14 +115,24 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
                 .onMessage(Request.class, this::onRequest)
                 .onMessage(OutputLine.class, this::onOutputLine)
                 .onMessage(ModelCopied.class, this::onModelCopied)
-                .onMessage(SlotUse.class, use -> {
-                    trainingSlots.set(use.slot(), use.trains());
-                    return this;
-                })
+                .onMessage(SlotUse.class, this::onSlotUse)
                 .onMessage(Exited.class, this::onExited)
                 .onMessage(RequesterTerminated.class, this::onRequesterTerminated)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
+    }
+
+    /** A run may claim the slot of an exclusive process. That process then moves to the slot that the run left free. */
+    private Behavior<Command> onSlotUse(SlotUse use) {
+        trainingSlots.set(use.slot(), use.trains());
+        processes.forEach((name, state) -> {
+            if (use.trains() && state.slot == use.slot() && state.assignment.exclusive() && state.exitReport == null) {
+                state.exitReport = new Ended(name, Why.BUSY, "a run trains on its device");
+                state.kill();
+                state.requester.tell(state.exitReport);
+            }
+        });
+        return this;
     }
 
     private Behavior<Command> onRequest(Request request) {
@@ -163,7 +175,8 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             return;
         }
         int slot = occupiedSlots.nextClearBit(0);
-        while ((reference.isPresent() && trainingSlots.get(slot)) || new ExclusionMark(nodeDir, slot).isSet()) {
+        while (((assignment.exclusive() || reference.isPresent()) && trainingSlots.get(slot))
+                || new ExclusionMark(nodeDir, slot).isSet()) {
             slot = occupiedSlots.nextClearBit(slot + 1);
         }
         if (slot >= maxProcesses) {
@@ -174,7 +187,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
             return;
         }
         occupiedSlots.set(slot);
-        processes.put(name, new ProcessState(assignment));
+        processes.put(name, new ProcessState(assignment, slot));
         getContext().watchWith(assignment.replyTo(), new RequesterTerminated(name));
         if (reference.isEmpty() || assignment.replyTo().path().address().hasLocalScope()) {
             start(name, slot, assignment.recipe());
@@ -263,7 +276,7 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
     private Behavior<Command> onExited(Exited exited) {
         freeSlot(exited.slot());
         ProcessState state = processes.get(exited.process());
-        if (state != null) {
+        if (state != null && state.exitReport == null) {
             state.exitReport = state.failure.isEmpty()
                     ? new Ended(exited.process(), Why.LOST, exited.exitReason())
                     : new Ended(exited.process(), Why.UNFIT, state.failure);

@@ -25,9 +25,17 @@ public final class EvalProtocol {
      * @param from the first sample that the job still needs
      * @param to the end of the slice, exclusive
      * @param confined whether a new process starts without the node's access tokens
+     * @param exclusive whether the process needs a device on which no run trains
      */
     public record Order(
-            String process, String recipe, String task, long from, long to, ActorRef<Report> replyTo, boolean confined)
+            String process,
+            String recipe,
+            String task,
+            long from,
+            long to,
+            ActorRef<Report> replyTo,
+            boolean confined,
+            boolean exclusive)
             implements Message {}
 
     /** A host's report about a process. */

@@ -36,6 +36,9 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     /** A stop or suspension that arrived during the task; else null. */
     private RunCommand pendingStop;
 
+    /** The latest grant that arrived during the task; else null. */
+    private RunCommand.Scale pendingScale;
+
     static <R> Behavior<RunCommand> launch(
             RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> jobFactory) {
         Behavior<Message> behavior = Behaviors.setup(context -> new PreparedJob(context, request, task, jobFactory));
@@ -69,6 +72,8 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     private Behavior<Message> onRequest(Request message) {
         if (job != null) {
             job.tell(message.command());
+        } else if (message.command() instanceof RunCommand.Scale scale) {
+            pendingScale = scale;
         } else if (RunCommand.isStopOrSuspend(message.command())) {
             pendingStop = message.command();
             tasks.cancel();
@@ -85,6 +90,9 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             job = getContext().spawn(prepared.job(), "job", DispatcherSelector.blocking());
             // Terminated is deliberately unhandled: this actor then fails too, so the scheduler sees the job crash
             getContext().watch(job);
+            if (pendingScale != null) {
+                job.tell(pendingScale);
+            }
             if (pendingStop != null) {
                 job.tell(pendingStop);
             }

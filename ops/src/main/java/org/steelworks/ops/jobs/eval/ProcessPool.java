@@ -65,7 +65,7 @@ final class ProcessPool {
 
     private final String namePrefix;
     private final Supplier<String> recipe;
-    private final int maxProcesses;
+
     private final boolean confined;
     private final Supplier<ActorRef<Report>> listenerFactory;
     private final Map<String, RemoteProcess> processes = new LinkedHashMap<>();
@@ -73,6 +73,8 @@ final class ProcessPool {
     private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
     private Set<ActorRef<Order>> hosts = Set.of();
     private int startedCount;
+    private int maxProcesses;
+    private boolean exclusive;
 
     /**
      * @param namePrefix the prefix of process names
@@ -92,6 +94,13 @@ final class ProcessPool {
         this.recipe = recipe;
         this.maxProcesses = maxProcesses;
         this.listenerFactory = listenerFactory;
+    }
+
+    /** Confines the pool to the workers that the scheduler has granted, and returns the processes beyond them. */
+    List<RemoteProcess> limitToGrant(int workers) {
+        maxProcesses = workers;
+        exclusive = true;
+        return processes.values().stream().skip(workers).toList();
     }
 
     /** Updates the set of reachable hosts. */
@@ -125,8 +134,8 @@ final class ProcessPool {
     /** Assigns a slice to a process. */
     void sendSlice(RemoteProcess process, SampleTracker.Slice slice) {
         process.lastSentNs = System.nanoTime();
-        process.host.tell(
-                new Order(process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined));
+        process.host.tell(new Order(
+                process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined, exclusive));
     }
 
     /** Periodically resends each process's work request, because the request or its replies may have been lost. */
@@ -145,7 +154,7 @@ final class ProcessPool {
     private void start(RemoteProcess process) {
         process.lastSentNs = System.nanoTime();
         process.recipe = recipe.get();
-        process.host.tell(new Order(process.name, process.recipe, "", 0, 0, process.listener, confined));
+        process.host.tell(new Order(process.name, process.recipe, "", 0, 0, process.listener, confined, exclusive));
     }
 
     /** Whether the recipe has changed since the process started, because a path in it has moved. */
@@ -213,6 +222,9 @@ final class ProcessPool {
     Reason waitReason(Reason noCapacityReason) {
         if (!processes.isEmpty()) {
             return Reason.NONE;
+        }
+        if (maxProcesses == 0) {
+            return ReasonCode.WAITS_FOR_GRANT.of();
         }
         return hosts.isEmpty() ? ReasonCode.NO_WORKER_NODE.of() : noCapacityReason;
     }

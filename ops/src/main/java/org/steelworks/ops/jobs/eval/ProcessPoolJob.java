@@ -93,6 +93,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     /** Null while there is nothing to do. */
     private ProcessPool pool;
 
+    /** The workers that the scheduler has granted, or -1 if it does not count this job's processes. */
+    private int grant;
+
+    private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private int poolCount;
     private Reason waitReason = Reason.NONE;
     private int lost;
@@ -126,6 +130,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         super(setup.context());
         ActorContext<Message> context = setup.context();
         this.request = setup.request();
+        this.grant = request.workers() > 0 ? request.workers() : -1;
         this.eventPrefix = eventPrefix;
         this.clock = setup.clock();
         this.events = setup.events();
@@ -212,6 +217,22 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 listenerFactory,
                 request.confined());
         pool.hosts(hosts);
+        applyGrant();
+    }
+
+    private void applyGrant() {
+        if (pool != null && grant >= 0 && !ended && !isClosing()) {
+            pool.limitToGrant(grant).forEach(process -> drop(process, "another job needs its device"));
+        }
+    }
+
+    /** Gives the granted workers back while there is nothing to do. */
+    private void reportLimits() {
+        RunUpdate.Limits next = pool == null ? new RunUpdate.Limits(0, true) : RunUpdate.Limits.NONE;
+        if (grant >= 0 && !next.equals(limits)) {
+            limits = next;
+            request.replyTo().tell(next);
+        }
     }
 
     final void stopProcesses() {
@@ -294,7 +315,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private Behavior<Message> onRequest(Request message) {
         if (RunCommand.isStopOrSuspend(message.command()) && !ended) {
             emit("stopped", "", ReasonCode.WORK_STOPPED.of());
-            end(new RunUpdate.Stopped(done()), message.command() instanceof RunCommand.Suspend);
+            end(new RunUpdate.Stopped(done()), !(message.command() instanceof RunCommand.Stop));
+        } else if (message.command() instanceof RunCommand.Scale scale) {
+            grant = scale.workers();
+            applyGrant();
         }
         return this;
     }
@@ -352,6 +376,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         if (ended) {
             return this;
         }
+        reportLimits();
         if (pool == null) {
             onIdle();
             return this;
@@ -431,7 +456,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         end(result, false);
     }
 
-    /** @param suspended whether another node resumes the job immediately */
+    /** @param suspended whether the job resumes by itself */
     private void end(RunUpdate result, boolean suspended) {
         ended = true;
         stopProcesses();

@@ -286,6 +286,8 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                         ? null
                         : pipelineJob.owner().forPipelineStages(),
                 request.inputs() == null ? null : request.inputs().with(request.dir()),
+                null,
+                0,
                 replyTo));
     }
 

@@ -146,6 +146,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** Whether a stop or suspension was requested before the run started. */
     private boolean stopRequested;
 
+    /** The latest grant that arrived before the coordinator started, or null. */
+    private RunCommand.Scale pendingScale;
+
     private boolean ended;
 
     /**
@@ -154,8 +157,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
      */
     public static Behavior<RunCommand> launch(
             RunRequest request, NodeServices node, Supplier<InputCheck> restoreCheck) {
-        Behavior<Message> behavior = Behaviors.setup(context -> Behaviors.withStash(
-                STASH_CAPACITY, stash -> new TrainingLauncher(context, stash, request, node, restoreCheck)));
+        Behavior<Message> behavior = Behaviors.setup(context -> {
+            RunRequest measured = request.withReplyTo(
+                    context.spawn(ResultReporter.create(request), "results", DispatcherSelector.blocking()));
+            return Behaviors.withStash(
+                    STASH_CAPACITY, stash -> new TrainingLauncher(context, stash, measured, node, restoreCheck));
+        });
         return Behaviors.transformMessages(
                 RunCommand.class, behavior, commands -> commands.match(RunCommand.class, Request::new));
     }
@@ -238,6 +245,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             onChangeData(received, change);
         } else if (coordinator != null) {
             coordinator.tell(new RunCoordinator.SchedulerCommand(received.command()));
+        } else if (received.command() instanceof RunCommand.Scale scale) {
+            pendingScale = scale;
         } else if (failure == null && !ended) {
             stopRequested |= RunCommand.isStopOrSuspend(received.command());
             stash.stash(received);
@@ -513,6 +522,12 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
         failure = Futures.cause(error);
         getContext().getLog().debug("run {} cannot open its data", request.job(), failure);
+        // Until the folder is prepared, it may belong to another run.
+        if (spec != null) {
+            new RunLog(request.dir(), node.clock())
+                    .accept(new RunObservation.JobNotice(
+                            run(), node.clock().instant(), "failed", "", Reason.plain(failure.getMessage())));
+        }
         request.replyTo().tell(new RunUpdate.Failed(0, String.valueOf(failure.getMessage())));
         return stash.unstashAll(this);
     }
@@ -569,6 +584,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         "sinks",
                         DispatcherSelector.blocking());
         getContext().watch(coordinator);
+        if (pendingScale != null) {
+            coordinator.tell(new RunCoordinator.SchedulerCommand(pendingScale));
+        }
         RunFiles runFiles = files;
         getContext()
                 .spawn(

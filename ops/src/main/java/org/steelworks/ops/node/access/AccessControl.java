@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobInputs;
@@ -138,6 +139,17 @@ public final class AccessControl {
                     .forEach(folder -> folders.add(target.resolve(root.relativize(folder))));
         }
         return folders;
+    }
+
+    /**
+     * Whether a token below admin may delete a job's folder. The folder must lie inside the jobs folder or a write root, and
+     * no link below that root may lead to it. Blocks on disk I/O.
+     */
+    public boolean mayDelete(Path dir) {
+        return Stream.concat(Stream.of(settings.jobsDir()), settings.writeRoots().stream())
+                .filter(root -> dir.startsWith(root) && !dir.equals(root))
+                .anyMatch(root -> Links.resolve(dir)
+                        .equals(Optional.of(Links.resolve(root).orElse(root).resolve(root.relativize(dir)))));
     }
 
     /** Refuses a priority above the cap. */

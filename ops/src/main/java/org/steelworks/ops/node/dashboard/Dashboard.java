@@ -99,6 +99,7 @@ public final class Dashboard {
                 Endpoint.get("/ui/cluster", Role.VIEWER, this::cluster),
                 Endpoint.get("/ui/runs/{id}", Role.VIEWER, this::run),
                 Endpoint.get("/ui/runs/{id}/compare", Role.VIEWER, this::compare),
+                Endpoint.get("/ui/runs/{id}/group", Role.VIEWER, this::group),
                 Endpoint.get("/ui/runs/{id}/samples", Role.SUBMITTER, call -> history.samples(call)
                         .thenApply(samples -> page(call, 200, SamplesPage.render(Language.of(call), samples)))),
                 Endpoint.get("/ui/login", null, call -> completed(loginPage(call, 200, "/", false))),
@@ -250,6 +251,36 @@ public final class Dashboard {
                                     ComparisonPage.render(Language.of(call), job, snapshot, options, comparisons));
                         },
                         blockingExecutor);
+    }
+
+    private CompletionStage<HttpResponse> group(Call call) {
+        return state.snapshot().thenCompose(snapshot -> {
+            String group = findJob(snapshot, call).group();
+            if (group == null) {
+                throw ErrorCode.NO_SUCH_ROUTE.exception(
+                        "job " + call.job() + " belongs to no group", "steel submit --sweep makes one");
+            }
+            List<JobView> jobs = snapshot.jobs().stream()
+                    .filter(job -> group.equals(job.group()))
+                    .toList();
+            List<CompletableFuture<Map<String, String>>> recipes = jobs.stream()
+                    .map(job -> history.recipeValues(job).toCompletableFuture())
+                    .toList();
+            return CompletableFuture.allOf(recipes.toArray(CompletableFuture<?>[]::new))
+                    .thenApplyAsync(
+                            done -> page(
+                                    call,
+                                    200,
+                                    GroupPage.render(
+                                            Language.of(call),
+                                            jobs,
+                                            recipes.stream()
+                                                    .map(CompletableFuture::join)
+                                                    .toList(),
+                                            curves,
+                                            new PageRequest(call.query()))),
+                            blockingExecutor);
+        });
     }
 
     private String renderRunComparison(Call call, JobView job, ClusterSnapshot snapshot) {

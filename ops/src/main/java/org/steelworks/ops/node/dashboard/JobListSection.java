@@ -9,7 +9,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 
 /**
- * Filters, sorts and paginates the job list. Active jobs come first, then queued jobs in start order, then finished
+ * Filters, sorts and paginates the job list. Active jobs come first, then queued jobs by priority, then finished
  * jobs with the newest first.
  */
 final class JobListSection {
@@ -22,7 +22,7 @@ final class JobListSection {
      * The selected filter and page.
      *
      * @param state the lowercase name of a {@link Group}, or empty for all
-     * @param text a substring of the job's id, name, kind or reason
+     * @param text a substring of the job's id, name, kind, reason or owner
      */
     record Options(String state, String text, int page) {
         static Options of(PageRequest request) {
@@ -32,7 +32,13 @@ final class JobListSection {
         private boolean matches(JobView job) {
             String searchText = text.toLowerCase(Locale.ROOT);
             boolean textMatches = searchText.isEmpty()
-                    || String.join("\n", job.id().value(), job.name(), job.kind(), job.reason())
+                    || String.join(
+                                    "\n",
+                                    job.id().value(),
+                                    job.name(),
+                                    job.kind(),
+                                    job.reason(),
+                                    job.owner() == null ? "" : job.owner().name())
                             .toLowerCase(Locale.ROOT)
                             .contains(searchText);
             return textMatches

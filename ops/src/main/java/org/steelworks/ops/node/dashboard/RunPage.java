@@ -230,6 +230,12 @@ final class RunPage {
         if (job.owner() != null) {
             html.text(" · " + words.translate("run.owner", job.owner().name()));
         }
+        if (job.group() != null) {
+            html.text(" · ").element("a", words.translate("group.heading", job.group()), "href", GroupPage.path(job));
+        }
+        if (job.exempt()) {
+            html.text(" · " + words.translate("run.exempt"));
+        }
         html.close("p");
         if (!job.reason().isEmpty()) {
             html.open("div", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")

@@ -196,7 +196,7 @@ record Sections(Html html, Words words) {
                     : new Html().element("div", job.name(), "class", "sub").toString();
             jobTable.row(
                     job.id().value(),
-                    jobLink(job.id().value()) + name,
+                    jobLink(job.id().value()) + name + ownerAndGroup(job),
                     words.badge(job.state()),
                     words.reason(job.cause()),
                     progressBar(job),
@@ -208,6 +208,16 @@ record Sections(Html html, Words words) {
                     words.age(job.changedMs()));
         }
         jobTable.end();
+    }
+
+    private String ownerAndGroup(JobView job) {
+        Html line = new Html()
+                .open("div", "class", "sub")
+                .text(job.owner() == null ? "" : job.owner().name());
+        if (job.group() != null) {
+            line.text(" · ").element("a", words.translate("group.link"), "href", GroupPage.path(job));
+        }
+        return line.close("div").toString();
     }
 
     private String leadingMetric(JobView job) {

@@ -7,6 +7,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.node.access.AccessRefused;
 import org.steelworks.ops.node.access.TokenAccess;
@@ -37,6 +38,15 @@ record AccessGuard(AccessControl access, JobClient jobs, Executor blocking) {
                             }
                         },
                         blocking);
+    }
+
+    static JobView requireOwnerOrOperator(JobView job, Tokens.Principal principal) {
+        if (!principal.owner().owns(job) && !principal.role().includes(Role.OPERATOR)) {
+            throw ErrorCode.FORBIDDEN.exception(
+                    "the token '" + principal.name() + "' did not submit job " + job.id(),
+                    "Use the token that submitted it, or a token with the role operator");
+        }
+        return job;
     }
 
     void requirePriority(Call call, int priority) {

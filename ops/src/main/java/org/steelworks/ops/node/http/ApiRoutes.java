@@ -2,6 +2,7 @@ package org.steelworks.ops.node.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,7 +71,9 @@ public final class ApiRoutes {
         endpoints.addAll(history.endpoints());
         endpoints.addAll(new DataRoutes(jobs, accessGuard).endpoints());
         endpoints.addAll(new UploadRoutes(uploads, tokens, accessGuard).endpoints());
-        endpoints.addAll(new RunRoutes(jobs, curves, system).endpoints());
+        endpoints.addAll(new RunRoutes(jobs, system).endpoints());
+        endpoints.addAll(new ResultRoutes(jobs, curves, blocking).endpoints());
+        endpoints.add(new UsageRoute(jobs, Clock.systemUTC()).endpoint());
         endpoints.addAll(new WorkerRoutes(system, state).endpoints());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());
         endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, call -> status()));

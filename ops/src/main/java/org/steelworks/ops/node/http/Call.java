@@ -71,6 +71,16 @@ public record Call(
         throw malformed(name, text, min, max);
     }
 
+    /** Returns a boolean query parameter, or false if it is absent. */
+    boolean flagQueryParameter(String name) {
+        String text = query.getOrDefault(name, "false");
+        if (!text.equals("true") && !text.equals("false")) {
+            throw ErrorCode.MALFORMED.exception(
+                    "the query parameter " + name + " is '" + text + "'", "Give true or false");
+        }
+        return text.equals("true");
+    }
+
     private static ProblemException malformed(String name, String text, long min, long max) {
         return ErrorCode.MALFORMED.exception(
                 "the query parameter " + name + " is '" + text + "'", "Give a whole number from " + min + " to " + max);

@@ -96,19 +96,10 @@ public final class DownloadRoute {
     private CompletionStage<HttpResponse> download(Call call) {
         Query query = Query.of(call);
         return jobs.job(call.job())
-                .thenCompose(job -> open(requireAccess(job, call.principal()), query))
+                .thenCompose(job -> open(AccessGuard.requireOwnerOrOperator(job, call.principal()), query))
                 .thenCompose(answer -> answer instanceof Opened archive
                         ? begin(call, query, archive)
                         : CompletableFuture.completedFuture(pendingOrError(answer)));
-    }
-
-    private static JobView requireAccess(JobView job, Tokens.Principal principal) {
-        if (!principal.owner().owns(job) && !principal.role().includes(Role.OPERATOR)) {
-            throw ErrorCode.FORBIDDEN.exception(
-                    "the token '" + principal.name() + "' did not submit job " + job.id(),
-                    "Use the token that submitted it, or a token with the role operator");
-        }
-        return job;
     }
 
     private CompletionStage<Answer> open(JobView job, Query query) {

@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -16,11 +18,14 @@ import java.util.function.Predicate;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Futures;
+import org.steelworks.core.io.LruMap;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
+import org.steelworks.ops.run.history.RecipeColumns;
 import org.steelworks.ops.run.history.RunQuery;
 import org.steelworks.ops.run.history.Sample;
 
@@ -39,6 +44,7 @@ public final class HistoryRoutes {
     private final AccessGuard accessGuard;
     private final Executor blocking;
     private final ChildTasks tasks;
+    private final Map<JobId, Map<String, String>> recipeValues = Collections.synchronizedMap(new LruMap<>(1024));
 
     /**
      * One page of a step's samples.
@@ -81,7 +87,9 @@ public final class HistoryRoutes {
                                 body.text("dir"),
                                 Objects.requireNonNullElse(body.text("name"), job.id() + "@" + request.step()),
                                 body.integer("priority", 0),
-                                call.principal().owner())))
+                                call.principal().owner(),
+                                null,
+                                0)))
                 .thenComposeAsync(submission -> submit.submit(call, submission), blocking);
     }
 
@@ -155,6 +163,17 @@ public final class HistoryRoutes {
                     LOG.debug("The completions of job {} are hidden from '{}'", job.id(), caller.name(), failure);
                     return false;
                 });
+    }
+
+    /** Returns a job's {@link RecipeColumns#valuesOf recipe values}. They are cached, because a live page asks often. */
+    public CompletionStage<Map<String, String>> recipeValues(JobView job) {
+        Map<String, String> cached = recipeValues.get(job.id());
+        return cached != null
+                ? CompletableFuture.completedFuture(cached)
+                : jobs.recipe(job.id())
+                        .thenApplyAsync(
+                                text -> recipeValues.computeIfAbsent(job.id(), id -> RecipeColumns.valuesOf(text)),
+                                blocking);
     }
 
     private static HttpResponse json(Samples page) {

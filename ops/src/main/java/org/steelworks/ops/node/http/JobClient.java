@@ -27,6 +27,9 @@ import org.steelworks.ops.node.status.ClusterStateSource;
 record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system, ClusterStateSource state) {
     static final int MAX_PAGE = 200;
 
+    /** For requests that walk folders. Clients wait for 60 s, and a deletion continues without them. */
+    static final Duration WALK_TIMEOUT = Duration.ofSeconds(50);
+
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final long FALLBACK_DELAY_SECONDS = 3;
 
@@ -72,6 +75,11 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
                         .findFirst()
                         .map(JobAnswer.Found::new))
                 .thenApply(answer -> ((JobAnswer.Found) answer).job());
+    }
+
+    CompletionStage<String> recipe(JobId id) {
+        return ask(replyTo -> new JobScheduler.GetRecipe(id, replyTo))
+                .thenApply(answer -> ((JobAnswer.RecipeText) answer).text());
     }
 
     /** All jobs, oldest first. */

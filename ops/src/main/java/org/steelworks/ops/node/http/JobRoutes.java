@@ -13,6 +13,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
@@ -30,11 +31,12 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
                 Endpoint.get(JOBS, Role.VIEWER, new JobList(jobs)::list),
                 Endpoint.post(JOBS, Role.SUBMITTER, submit::submit),
                 Endpoint.get(JOBS + "/{id}", Role.VIEWER, this::get),
-                Endpoint.delete(JOBS + "/{id}", Role.OPERATOR, this::delete),
-                Endpoint.post(JOBS + "/{id}/stop", Role.OPERATOR, this::stop),
-                Endpoint.post(JOBS + "/{id}/resume", Role.OPERATOR, this::resume),
+                Endpoint.delete(JOBS + "/{id}", Role.SUBMITTER, this::delete),
+                Endpoint.post(JOBS + "/{id}/stop", Role.SUBMITTER, this::stop),
+                Endpoint.post(JOBS + "/{id}/resume", Role.SUBMITTER, this::resume),
                 Endpoint.post(JOBS + "/{id}/priority", Role.OPERATOR, this::priority),
-                Endpoint.post(JOBS + "/{id}/scale", Role.OPERATOR, this::scale));
+                Endpoint.post(JOBS + "/{id}/exempt", Role.OPERATOR, this::exempt),
+                Endpoint.post(JOBS + "/{id}/scale", Role.SUBMITTER, this::scale));
     }
 
     private CompletionStage<HttpResponse> get(Call call) {
@@ -79,17 +81,55 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
     }
 
     private CompletionStage<HttpResponse> delete(Call call) {
-        return jobs.job(call.job()).thenCompose(job -> jobs.ask(replyTo -> new JobScheduler.Delete(call.job(), replyTo))
-                .thenApply(answer -> Responses.json(200, StatusJson.job(job))));
+        boolean files = call.flagQueryParameter("files");
+        call.setTimeout(JobClient.WALK_TIMEOUT.plusSeconds(5));
+        return ownJob(call)
+                .thenComposeAsync(
+                        job -> {
+                            if (files
+                                    && call.principal().owner().confined()
+                                    && !accessGuard.access().mayDelete(Path.of(job.dir()))) {
+                                throw ErrorCode.FORBIDDEN.exception(
+                                        "the token '" + call.principal().name() + "' may not delete " + job.dir()
+                                                + ", which is outside the write roots or behind a link",
+                                        "Ask an administrator, or delete the job without its files");
+                            }
+                            Function<ActorRef<JobAnswer>, JobScheduler.Command> delete =
+                                    replyTo -> new JobScheduler.Delete(call.job(), files, replyTo);
+                            return (files ? jobs.ask(delete, JobClient.WALK_TIMEOUT) : jobs.ask(delete))
+                                    .thenApply(answer -> Responses.json(200, StatusJson.job(job)));
+                        },
+                        blocking);
+    }
+
+    private CompletionStage<JobView> ownJob(Call call) {
+        return jobs.job(call.job()).thenApply(job -> AccessGuard.requireOwnerOrOperator(job, call.principal()));
+    }
+
+    /** Null for an operator. */
+    private static JobOwner limits(Call call) {
+        return call.principal().role().includes(Role.OPERATOR)
+                ? null
+                : call.principal().owner();
+    }
+
+    private CompletionStage<HttpResponse> changeOwn(
+            Call call, Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {
+        return limits(call) == null ? change(command) : ownJob(call).thenCompose(job -> change(command));
+    }
+
+    private CompletionStage<HttpResponse> exempt(Call call) {
+        boolean exempt = JsonBody.of(call).flag("exempt", null);
+        return change(replyTo -> new JobScheduler.Exempt(call.job(), exempt, replyTo));
     }
 
     private CompletionStage<HttpResponse> stop(Call call) {
-        return change(replyTo -> new JobScheduler.Stop(call.job(), replyTo));
+        return changeOwn(call, replyTo -> new JobScheduler.Stop(call.job(), replyTo));
     }
 
     private CompletionStage<HttpResponse> resume(Call call) {
         boolean newChapter = JsonBody.orEmpty(call).flag("new_chapter", false);
-        return change(replyTo -> new JobScheduler.Resume(call.job(), newChapter, replyTo));
+        return changeOwn(call, replyTo -> new JobScheduler.Resume(call.job(), newChapter, limits(call), replyTo));
     }
 
     private CompletionStage<HttpResponse> priority(Call call) {
@@ -100,7 +140,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
 
     private CompletionStage<HttpResponse> scale(Call call) {
         int workers = JsonBody.of(call).integer("workers");
-        return change(replyTo -> new JobScheduler.Scale(call.job(), workers, replyTo));
+        return changeOwn(call, replyTo -> new JobScheduler.Scale(call.job(), workers, limits(call), replyTo));
     }
 
     private CompletionStage<HttpResponse> change(Function<ActorRef<JobAnswer>, JobScheduler.Command> command) {

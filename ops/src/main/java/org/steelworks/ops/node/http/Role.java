@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Role {
     /** Read everything except training data and workers' logs. */
     VIEWER,
-    /** Submit jobs. */
+    /** Submit jobs, and stop, resume, scale and delete them. */
     SUBMITTER,
     /** Change jobs, their data and worker processes. */
     OPERATOR,

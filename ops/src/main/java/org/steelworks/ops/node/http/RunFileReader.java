@@ -2,6 +2,7 @@ package org.steelworks.ops.node.http;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -9,8 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
 import org.steelworks.ops.run.files.RunLog;
 
 /**
@@ -23,6 +27,8 @@ final class RunFileReader {
 
     static final String EVENTS = "events.jsonl";
     static final String METRICS = "metrics.jsonl";
+
+    private static final int TAIL_BYTES = 64 << 10;
 
     private RunFileReader() {}
 
@@ -50,11 +56,38 @@ final class RunFileReader {
     }
 
     /**
+     * Reads a job's log. A job can fail where it cannot write: without a folder of its own, on a full disk, or by crashing.
+     * Its log then ends with a line that only the journal has.
+     */
+    static Chunk log(JobView job, long offset, int limit) {
+        Path file = Path.of(job.dir(), LOG);
+        Chunk chunk = read(file, offset, limit);
+        if (job.state() != JobState.FAILED) {
+            return chunk;
+        }
+        String tail = new String(
+                read(file, Math.max(0, chunk.size() - TAIL_BYTES), TAIL_BYTES).bytes(), StandardCharsets.UTF_8);
+        byte[] cause = RunLog.missingFailure(tail, Instant.ofEpochMilli(job.changedMs()), job.reason())
+                .getBytes(StandardCharsets.UTF_8);
+        int from = (int) Math.min(cause.length, Math.max(0, offset - chunk.size()));
+        int count = Math.min(cause.length - from, limit - chunk.bytes().length);
+        byte[] bytes = ByteBuffer.allocate(chunk.bytes().length + count)
+                .put(chunk.bytes())
+                .put(cause, from, count)
+                .array();
+        return new Chunk(bytes, offset + bytes.length, chunk.size() + cause.length);
+    }
+
+    /**
      * Reads the complete lines from {@code offset}. A line longer than {@code limit} is split into pieces of that size,
      * so that it cannot block the following lines.
      */
     static List<Line> lines(Path file, long offset, int limit) {
-        Chunk chunk = read(file, offset, limit);
+        return lines(read(file, offset, limit), limit);
+    }
+
+    static List<Line> lines(Chunk chunk, int limit) {
+        long offset = chunk.nextOffset() - chunk.bytes().length;
         List<Line> lines = new ArrayList<>();
         int start = 0;
         for (int i = 0; i < chunk.bytes().length; i++) {

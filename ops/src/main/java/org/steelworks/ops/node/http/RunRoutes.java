@@ -23,29 +23,26 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
-import org.steelworks.ops.run.curves.StepMetrics;
-import org.steelworks.ops.run.curves.StepMetricsJson;
 
-/** Routes that serve a run's log, metrics and events. */
+/** Routes that serve a run's log and events. */
 final class RunRoutes {
     private static final int LOG_LIMIT = 1 << 20;
     private static final int LINE_LIMIT = 64 << 10;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     private final JobClient jobs;
-    private final RunCurves curves;
+
     private final Executor blockingExecutor;
 
-    RunRoutes(JobClient jobs, RunCurves curves, ActorSystem<?> system) {
+    RunRoutes(JobClient jobs, ActorSystem<?> system) {
         this.jobs = jobs;
-        this.curves = curves;
+
         this.blockingExecutor = system.dispatchers().lookup(DispatcherSelector.blocking());
     }
 
     List<Endpoint> endpoints() {
         return List.of(
                 Endpoint.get("/api/v1/jobs/{id}/logs", Role.VIEWER, this::logs),
-                Endpoint.get("/api/v1/jobs/{id}/metrics", Role.VIEWER, this::metrics),
                 Endpoint.get("/api/v1/jobs/{id}/events", Role.VIEWER, this::events));
     }
 
@@ -59,8 +56,7 @@ final class RunRoutes {
         return jobs.job(call.job())
                 .thenApplyAsync(
                         job -> {
-                            RunFileReader.Chunk part =
-                                    RunFileReader.read(Path.of(job.dir(), RunFileReader.LOG), offset, limit);
+                            RunFileReader.Chunk part = RunFileReader.log(job, offset, limit);
                             return Responses.bytes(200, ContentTypes.TEXT_PLAIN_UTF8, part.bytes())
                                     .addHeader(RawHeader.create("X-Next-Offset", Long.toString(part.nextOffset())))
                                     .addHeader(RawHeader.create("X-Size", Long.toString(part.size())));
@@ -74,9 +70,8 @@ final class RunRoutes {
      */
     private CompletionStage<HttpResponse> follow(Call call, long offset) {
         return jobs.job(call.job()).thenApply(job -> {
-            Path file = Path.of(job.dir(), RunFileReader.LOG);
             Source<EventStream.Event, NotUsed> events = Source.unfoldAsync(
-                            new LogCursor(offset, false), cursor -> next(call, file, cursor))
+                            new LogCursor(offset, false), cursor -> next(call, cursor))
                     .mapConcat(lines -> lines);
             return EventStream.of(events);
         });
@@ -84,8 +79,7 @@ final class RunRoutes {
 
     private record LogCursor(long offset, boolean ended) {}
 
-    private CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> next(
-            Call call, Path file, LogCursor cursor) {
+    private CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> next(Call call, LogCursor cursor) {
         if (cursor.ended()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
@@ -93,7 +87,8 @@ final class RunRoutes {
         return jobs.job(call.job())
                 .thenComposeAsync(
                         job -> {
-                            List<RunFileReader.Line> lines = RunFileReader.lines(file, cursor.offset(), LINE_LIMIT);
+                            List<RunFileReader.Line> lines = RunFileReader.lines(
+                                    RunFileReader.log(job, cursor.offset(), LINE_LIMIT), LINE_LIMIT);
                             if (!lines.isEmpty()) {
                                 List<EventStream.Event> events = lines.stream()
                                         .map(line -> new EventStream.Event(line.nextOffset(), "line", line.text()))
@@ -119,24 +114,6 @@ final class RunRoutes {
     private static CompletionStage<Optional<Pair<LogCursor, List<EventStream.Event>>>> emit(
             LogCursor next, List<EventStream.Event> events) {
         return CompletableFuture.completedFuture(Optional.of(Pair.create(next, events)));
-    }
-
-    private CompletionStage<HttpResponse> metrics(Call call) {
-        long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
-        return jobs.job(call.job())
-                .thenApplyAsync(
-                        job -> {
-                            ObjectNode body = JsonNodeFactory.instance.objectNode();
-                            body.put("job", job.id().value());
-                            ArrayNode points = body.putArray("points");
-                            for (StepMetrics point : curves.points(job)) {
-                                if (point.step() > after) {
-                                    points.add(StepMetricsJson.object(point));
-                                }
-                            }
-                            return Responses.json(200, body);
-                        },
-                        blockingExecutor);
     }
 
     private CompletionStage<HttpResponse> events(Call call) {

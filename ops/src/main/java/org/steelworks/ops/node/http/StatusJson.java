@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.json.SnakeCase;
 import org.steelworks.core.node.ClusterView;
@@ -266,6 +267,11 @@ public final class StatusJson {
                 .put("submitted", time(job.submittedMs()))
                 .put("changed", time(job.changedMs()))
                 .put("owner", job.owner() == null ? null : job.owner().name());
+        node.put("group", job.group()).put("exempt", job.exempt());
+        LeadingMetric validation = job.results().validation();
+        if (validation != null) {
+            node.put(validation.name(), validation.value());
+        }
         ReasonJson.put(node, job.cause());
         if (job.leading() != null) {
             node.putObject("leading_metric")

@@ -29,7 +29,9 @@ import org.steelworks.ops.node.access.AllowedRecipe;
  */
 record SubmitRoute(
         JobClient jobs, Path nodeDir, RecipeCheck check, AccessGuard confinement, Executor blockingExecutor) {
-    private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority");
+    private static final Set<String> FIELDS = Set.of("recipe", "folder", "dir", "name", "priority", "group", "trial");
+    private static final int MAX_TRIAL_JOBS = 10_000;
+
     /** A submit may wait for several child processes. Clients wait for 60 s. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(55);
 
@@ -42,7 +44,9 @@ record SubmitRoute(
             String dir,
             String name,
             int priority,
-            JobOwner owner) {
+            JobOwner owner,
+            String group,
+            int trialJobs) {
         AllowedRecipe unrestricted() {
             return new AllowedRecipe(folder, null);
         }
@@ -58,6 +62,8 @@ record SubmitRoute(
                     priority,
                     owner,
                     allowed.inputs(),
+                    group,
+                    trialJobs,
                     replyTo);
         }
     }
@@ -79,11 +85,17 @@ record SubmitRoute(
         String name = body.text("name");
         int priority = body.integer("priority", 0);
         JobOwner owner = call.principal().owner();
+        String group = body.text("group");
+        int trialJobs = body.integer("trial", 0);
+        if (trialJobs < 0 || trialJobs > MAX_TRIAL_JOBS) {
+            throw JsonBody.malformed(
+                    "the field trial is " + trialJobs, "Give a number of jobs from 0 to " + MAX_TRIAL_JOBS);
+        }
         CompletionStage<String> text = isText
                 ? CompletableFuture.completedFuture(recipe)
                 : confinement.check(call, () -> recipeText(file), access -> access.recipeText(file));
-        return text.thenCompose(
-                recipeText -> submit(call, new Request(key, recipeText, recipeName, base, dir, name, priority, owner)));
+        return text.thenCompose(recipeText -> submit(
+                call, new Request(key, recipeText, recipeName, base, dir, name, priority, owner, group, trialJobs)));
     }
 
     /**
@@ -144,7 +156,9 @@ record SubmitRoute(
             throw ErrorCode.FILES_MISSING.exception(String.join("\n", checkResult.missing()), "Nothing was submitted");
         }
         return jobs.ask(replyTo -> request.submit(allowed, replyTo))
-                .thenApply(answer -> accepted((JobAnswer.Accepted) answer, checkResult));
+                .thenApply(answer -> answer instanceof JobAnswer.Accepted job
+                        ? accepted(job, checkResult)
+                        : HttpResponse.create().withStatus(204));
     }
 
     private RecipeCheck.Result checkFiles(Request request, Path folder) {

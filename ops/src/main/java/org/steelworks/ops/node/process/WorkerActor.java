@@ -23,6 +23,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.ExclusionMark;
+import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**
@@ -136,7 +137,9 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.exclusion = exclusionMark.read(clock.millis());
         this.listener = listener;
         this.timers = timers;
-        this.slot = context.spawn(forwarding(context.getSelf(), ToSlot::new), "slot");
+        this.slot = context.spawn(
+                forwarding(context.getSelf(), ToSlot::new),
+                SlotProtocol.actorName(CudaDevices.detect().anyUsable()));
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.claim = new SlotClaim(worker, this.slot, settings.runsMayMove());

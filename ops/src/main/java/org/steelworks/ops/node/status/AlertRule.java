@@ -248,12 +248,13 @@ final class AlertRule {
         Reason reason = RunFacts.waitReason(job);
         long waitedMs = run.waitingSinceMs() == 0 ? 0 : now - run.waitingSinceMs();
         if (job.state() == JobState.QUEUED) {
-            if (reason.is(ReasonCode.CLUSTER_TOO_SMALL) && waitedMs >= STARTUP_GRACE_MS) {
+            if ((reason.is(ReasonCode.CLUSTER_TOO_SMALL) || reason.is(ReasonCode.TOO_FEW_GPUS))
+                    && waitedMs >= STARTUP_GRACE_MS) {
                 add(
                         Kind.JOB_TOO_LARGE,
                         job,
                         run.waitingSinceMs(),
-                        Reason.NONE,
+                        reason.is(ReasonCode.TOO_FEW_GPUS) ? reason : Reason.NONE,
                         reason.arguments().toArray());
             }
         } else if (!reason.isEmpty()) {

@@ -40,8 +40,14 @@ public record RunFacts(
         List<WorkerTime> times) {
     private static final double SMOOTHING = 0.2;
     /** Reasons that describe progress rather than a wait. */
-    private static final List<ReasonCode> PROGRESS_REASONS =
-            List.of(ReasonCode.PREPARE_PROGRESS, ReasonCode.EVAL_UP_TO_DATE, ReasonCode.STAGE_PROGRESS);
+    private static final List<ReasonCode> PROGRESS_REASONS = List.of(
+            ReasonCode.PREPARE_PROGRESS,
+            ReasonCode.EVAL_UP_TO_DATE,
+            ReasonCode.STAGE_PROGRESS,
+            ReasonCode.SHARES_WORKERS,
+            ReasonCode.GROWS_SOON,
+            ReasonCode.PAUSED_FOR_PRIORITY,
+            ReasonCode.PAUSED_FOR_EARLIER);
 
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 

@@ -32,8 +32,10 @@ import org.steelworks.core.aeron.DataPlaneLost;
 import org.steelworks.core.aeron.MediaDriverStartException;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
+import org.steelworks.core.schedule.Policy;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.http.HttpServer;
 import org.steelworks.ops.node.http.Tokens;
@@ -83,6 +85,7 @@ public final class LocalNode implements AutoCloseable {
             Map<String, Object> all = new HashMap<>(settings);
             // The command's next job would wait forever for an excluded worker.
             all.put(TrainingSettings.EXCLUDE_FAULTY, false);
+            all.put(JobSettings.POLICY, Policy.QUEUE.key());
             return new Options(dir, slots, threads, httpPort, true, all);
         }
     }

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -51,6 +52,7 @@ import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.transfer.standby.CatchUp;
+import org.steelworks.ops.transfer.standby.DeletedCopies;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
 import org.steelworks.ops.transfer.standby.StandbyTracker;
@@ -174,7 +176,7 @@ record NodeGuardian(
                                 JobScheduler.Command.class,
                                 "job scheduler",
                                 HubLookups.wrap(
-                                        TrackedJobs.wrap(scheduling, trackers, clock),
+                                        TrackedJobs.wrap(withWorkerCounts(scheduling), trackers, clock),
                                         HubSettings.ofProcess(),
                                         HubLookups.LOOKUP_TIMEOUT))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
@@ -185,7 +187,7 @@ record NodeGuardian(
             context.spawn(
                     EvalHost.create(options.slots(), settings.dir()), "evaluation-host", DispatcherSelector.blocking());
         }
-        countWorkers(context, scheduler);
+
         var unused = NodeApi.serve(
                         system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
@@ -207,6 +209,7 @@ record NodeGuardian(
         context.spawn(JobsFolderHost.create(dir, standbyTracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
+        context.spawn(DeletedCopies.create(dir), "deleted-copies", DispatcherSelector.blocking());
         return standbyTracker::of;
     }
 
@@ -231,14 +234,18 @@ record NodeGuardian(
                 config, settings, feed.driver().driverFolder(), options.slots(), options.threads(), incarnation);
     }
 
-    private void countWorkers(ActorContext<Void> context, ActorRef<JobScheduler.Command> scheduler) {
-        ActorRef<Receptionist.Listing> listings = context.spawn(
-                Behaviors.<Receptionist.Listing>receiveMessage(listing -> {
-                    scheduler.tell(new JobScheduler.WorkersCounted(
-                            listing.getServiceInstances(SlotProtocol.KEY).size()));
-                    return Behaviors.same();
-                }),
-                "worker-count");
-        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
+    /** The counter is a child of the scheduler, so that a scheduler that takes over learns the count too. */
+    private static Behavior<JobScheduler.Command> withWorkerCounts(Behavior<JobScheduler.Command> scheduling) {
+        return Behaviors.setup(context -> {
+            ActorRef<JobScheduler.Command> scheduler = context.getSelf();
+            ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
+                Set<ActorRef<SlotProtocol.ToSlot>> slots = listing.getServiceInstances(SlotProtocol.KEY);
+                scheduler.tell(new JobScheduler.WorkersCounted(slots.size(), (int)
+                        slots.stream().filter(SlotProtocol::hasGpu).count()));
+                return Behaviors.same();
+            }));
+            context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
+            return scheduling;
+        });
     }
 }

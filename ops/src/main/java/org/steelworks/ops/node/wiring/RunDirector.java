@@ -1,8 +1,13 @@
 package org.steelworks.ops.node.wiring;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.pekko.actor.typed.Behavior;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.core.job.DataRequest;
 import org.steelworks.core.job.DownloadRequest;
 import org.steelworks.core.job.JobInputs;
@@ -11,6 +16,7 @@ import org.steelworks.core.job.RecipeSource;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.jobs.eval.EvalJob;
@@ -22,6 +28,9 @@ import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.StoppedRunData;
+import org.steelworks.ops.run.files.JobEventWriter;
+import org.steelworks.ops.run.files.RunLog;
+import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.inputs.ReadRecipe;
 
 /** Launches the actor that matches a recipe's kind. */
@@ -61,5 +70,32 @@ record RunDirector(TrainingLauncher.NodeServices services, AccessControl access,
     @Override
     public Behavior<Void> changeData(DataRequest request) {
         return StoppedRunData.changeBehavior(request);
+    }
+
+    @Override
+    public void stoppedWhilePaused(JobId job, Path dir, long fence) {
+        Daemons.start("steel-job-end", () -> noteEnd(job, dir, fence));
+    }
+
+    private void noteEnd(JobId job, Path dir, long fence) {
+        if (Files.exists(dir.resolve(RunLog.FILE))) {
+            try (JobEventWriter events = JobEventWriter.open(dir, fence)) {
+                new RunLog(dir, services.clock())
+                        .andThen(events)
+                        .accept(new RunObservation.JobNotice(
+                                new RunId(job.value()),
+                                services.clock().instant(),
+                                "ended",
+                                "",
+                                ReasonCode.STOP_REQUESTED.of()));
+            } catch (IOException e) {
+                LoggerFactory.getLogger(RunDirector.class)
+                        .warn(
+                                "The end of job {} cannot be noted in {}; stop the evaluations that follow it",
+                                job,
+                                dir,
+                                e);
+            }
+        }
     }
 }

@@ -49,7 +49,7 @@ public final class TrainJob {
         }
         if (workers > 0 && !job.state().ended()) {
             JobView scaled = job;
-            accepted(node.ask(replyTo -> new JobScheduler.Scale(scaled.id(), workers, replyTo)));
+            accepted(node.ask(replyTo -> new JobScheduler.Scale(scaled.id(), workers, null, replyTo)));
         }
         return follower.follow(job.id());
     }

@@ -107,6 +107,13 @@ public record CudaDevices(List<String> names) {
         }
     }
 
+    /** Whether workers have a GPU. WSL has one device file for all its GPUs. */
+    public boolean anyUsable() {
+        return names.isEmpty()
+                ? System.getenv(VARIABLE) == null && Files.exists(Path.of("/dev/dxg"))
+                : !names.get(0).startsWith("-");
+    }
+
     /** The environment variables for a slot's worker. Devices are assigned to slots round-robin. */
     public Map<String, String> environment(int slot) {
         return names.isEmpty() ? Map.of() : Map.of(VARIABLE, names.get(slot % names.size()));

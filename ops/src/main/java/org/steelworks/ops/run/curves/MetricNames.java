@@ -62,6 +62,18 @@ public final class MetricNames {
                 .toList();
     }
 
+    /** Returns the metric that ranks runs: their validation if they have one, and otherwise the first of {@code names}. */
+    public static String ranking(List<String> names) {
+        return Stream.of(StepMetricsJson.VALIDATION_REWARD, StepMetricsJson.VALIDATION_LOSS)
+                .filter(names::contains)
+                .findFirst()
+                .orElse(names.get(0));
+    }
+
+    public static boolean higherIsBetter(String name) {
+        return name.contains(REWARD) || name.equals(TOKENS_PER_SECOND);
+    }
+
     public static boolean isMain(String name) {
         return MAIN.contains(name);
     }

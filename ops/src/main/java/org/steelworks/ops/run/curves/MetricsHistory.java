@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.ledger.Bookmark;
 import org.steelworks.checkpoint.store.DirectoryStore;
 
@@ -84,6 +85,14 @@ public final class MetricsHistory {
         validated.points().forEach(line -> lines.put(line.step(), line.text()));
         return lines.values().stream()
                 .flatMap(line -> StepMetricsJson.tryParse(line).stream())
+                .toList();
+    }
+
+    /** Returns the newest validated step and the newest step, as far as they exist. */
+    public synchronized List<StepMetrics> latest() {
+        return Stream.of(validated, steps)
+                .flatMap(lines -> Stream.ofNullable(lines.state().last()))
+                .flatMap(line -> StepMetricsJson.tryParse(line.text()).stream())
                 .toList();
     }
 }

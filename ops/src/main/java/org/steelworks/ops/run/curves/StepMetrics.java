@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.steelworks.checkpoint.ledger.JsonLinesFile;
 
 /**
@@ -58,5 +59,12 @@ public record StepMetrics(long step, Map<String, Double> values) {
                 .filter(step -> step.has(name) || DEFAULTS.containsKey(name))
                 .map(step -> new LineChart.Point(step.step(), step.value(name)))
                 .toList();
+    }
+
+    /** Returns a metric's last value. Empty if the steps lack the metric, or if that value is not finite. */
+    public static Optional<LineChart.Point> last(List<StepMetrics> steps, String name) {
+        return series(steps, name).stream()
+                .reduce((earlier, later) -> later)
+                .filter(point -> Double.isFinite(point.value()));
     }
 }

@@ -71,7 +71,10 @@ public final class StepMetricsJson {
     }
 
     static StepMetrics parse(String line) throws IOException {
-        JsonNode node = JSON.readTree(line);
+        return parse(JSON.readTree(line));
+    }
+
+    public static StepMetrics parse(JsonNode node) throws IOException {
         if (!node.path(STEP).isIntegralNumber()) {
             throw new IOException("the line has no step");
         }

@@ -20,6 +20,9 @@ final class RunEndRule {
      * @param idleTime the time since its last step or event, or zero if a coordinator holds its folder
      */
     static Optional<String> endReason(String type, Reason reason, Duration idleTime) {
+        if (reason.is(ReasonCode.PAUSED)) {
+            return Optional.empty();
+        }
         boolean suspended = reason.is(ReasonCode.SUSPENDED);
         if (type.equals("failed") || (type.equals("ended") && !suspended)) {
             return Optional.of(reason.english());

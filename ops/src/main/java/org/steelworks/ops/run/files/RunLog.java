@@ -103,6 +103,14 @@ public final class RunLog implements Consumer<RunObservation> {
         return text.append("  ").append(oneLine(jobEvent.cause().english())).toString();
     }
 
+    /** Returns the line that states a failure, or an empty string if the end of the log has it. */
+    public static String missingFailure(String tail, Instant time, String cause) {
+        return tail.contains(oneLine(cause))
+                ? ""
+                : (tail.isEmpty() || tail.endsWith("\n") ? "" : "\n") + linePrefix(time, "failed") + "  "
+                        + oneLine(cause) + "\n";
+    }
+
     private static String oneLine(String text) {
         return text.replace("\r", "").replace("\n", " | ");
     }

@@ -90,7 +90,7 @@ public final class ScoresFile {
         }
     }
 
-    private static ObjectNode line(Score score) {
+    public static ObjectNode line(Score score) {
         ObjectNode line = JsonNodeFactory.instance.objectNode();
         line.put("step", score.step());
         if (score.chapter() > 1) {

@@ -64,7 +64,7 @@ class DownloadCommandTest {
     @BeforeAll
     void start(@TempDir Path node) throws Exception {
         server = new RunningServer(node);
-        server.scheduler.tell(new JobScheduler.WorkersCounted(50));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(50, 0));
         TinyModel.write(node.resolve("model"));
     }
 

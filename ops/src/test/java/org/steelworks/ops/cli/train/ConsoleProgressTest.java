@@ -57,6 +57,9 @@ class ConsoleProgressTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 }

@@ -31,6 +31,7 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.testkit.ActorKits;
@@ -264,9 +265,31 @@ class EvalJobActorTest {
         }
         TestProbe<EvalProtocol.Report> reports = kit.createTestProbe();
 
-        hosts.iterator().next().tell(new EvalProtocol.Order("p", "kind: eval", "", 0, 0, reports.getRef(), false));
+        hosts.iterator()
+                .next()
+                .tell(new EvalProtocol.Order("p", "kind: eval", "", 0, 0, reports.getRef(), false, false));
 
         assertThat(reports.expectMessageClass(EvalProtocol.Ended.class, TIMEOUT).why())
                 .isEqualTo(EvalProtocol.Why.BUSY);
+    }
+
+    @Test
+    void shouldStayWithinItsGrantAndLeaveADeviceThatARunClaims() {
+        ActorRef<EvalHost.Command> host =
+                kit.spawn(EvalHost.create(1, temp.resolve("node")), DispatcherSelector.blocking());
+        ActorRef<RunCommand> job = launch("model", false, 1);
+        job.tell(new RunCommand.Scale(0));
+        while (!await(RunUpdate.Waiting.class).cause().is(ReasonCode.WAITS_FOR_GRANT)) {}
+
+        job.tell(new RunCommand.Scale(1));
+        ProcessHandle process =
+                scheduler.awaitAssert(TIMEOUT, () -> evalProcesses().findAny().orElseThrow());
+        host.tell(new EvalHost.SlotUse(0, true));
+        process.onExit().join();
+        while (await(RunUpdate.Waiting.class).cause().isEmpty()) {}
+        assertThat(evalProcesses()).isEmpty();
+
+        host.tell(new EvalHost.SlotUse(0, false));
+        assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
     }
 }

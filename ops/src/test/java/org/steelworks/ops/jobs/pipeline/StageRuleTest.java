@@ -32,7 +32,10 @@ class StageRuleTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @ParameterizedTest

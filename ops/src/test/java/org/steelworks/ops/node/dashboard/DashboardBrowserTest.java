@@ -99,7 +99,7 @@ class DashboardBrowserTest {
     }
 
     private RunRequest startRun() throws Exception {
-        server.scheduler.tell(new JobScheduler.WorkersCounted(3));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
         submit("browser", "tiny bilingual");
         RunRequest started = server.nextRun();
         Files.createDirectories(started.dir());

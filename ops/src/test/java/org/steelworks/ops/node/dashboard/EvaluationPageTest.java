@@ -38,7 +38,10 @@ class EvaluationPageTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @ParameterizedTest

@@ -32,7 +32,10 @@ class JobListSectionTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     private static List<String> ids(List<JobView> all, Map<String, String> query) {

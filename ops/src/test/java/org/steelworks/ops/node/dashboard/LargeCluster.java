@@ -249,6 +249,9 @@ final class LargeCluster {
                         : null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 }

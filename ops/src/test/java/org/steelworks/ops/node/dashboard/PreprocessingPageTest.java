@@ -40,7 +40,10 @@ class PreprocessingPageTest {
                 progress,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @Test

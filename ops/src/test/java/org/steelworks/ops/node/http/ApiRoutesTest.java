@@ -68,7 +68,7 @@ class ApiRoutesTest {
 
     private RunRequest startRun() throws Exception {
         server.post("/api/v1/jobs", submitBody());
-        server.scheduler.tell(new JobScheduler.WorkersCounted(2));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         return server.nextRun();
     }
 
@@ -91,7 +91,7 @@ class ApiRoutesTest {
         assertThat(json(first).path("steps").asLong()).isEqualTo(200);
         assertThat(server.send(submit).statusCode()).isEqualTo(200);
 
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         RunRequest run = server.nextRun();
         run.replyTo().tell(new RunUpdate.Progress(5, 200, 4.25, 900, 1, 1, null));
         awaitState("running");

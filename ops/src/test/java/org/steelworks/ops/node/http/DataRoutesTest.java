@@ -42,7 +42,7 @@ class DataRoutesTest {
                 JSON.writeValueAsString(JSON.createObjectNode()
                         .put("recipe", RunningServer.RECIPE)
                         .put("folder", folder.toString())));
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
         server.nextRun();
     }
 

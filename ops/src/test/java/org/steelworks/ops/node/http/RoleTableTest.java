@@ -59,6 +59,12 @@ class RoleTableTest {
             viewer    GET /api/v1/jobs/{id}
             viewer    GET /api/v1/jobs/{id}/logs
             viewer    GET /api/v1/jobs/{id}/metrics
+            viewer    GET /api/v1/jobs/{id}/metrics.jsonl
+            viewer    GET /api/v1/jobs/{id}/scores
+            viewer    GET /api/v1/jobs/{id}/recipe
+            viewer    GET /api/v1/usage
+            viewer    GET /ui/runs/{id}/group
+            operator  POST /api/v1/jobs/{id}/exempt
             viewer    GET /api/v1/jobs/{id}/events
             viewer    GET /api/v1/jobs/{id}/changes/{change}
             submitter POST /api/v1/jobs
@@ -67,11 +73,11 @@ class RoleTableTest {
             submitter POST /api/v1/jobs/{id}/fork
             submitter GET /api/v1/jobs/{id}/samples
             submitter GET /ui/runs/{id}/samples
-            operator  DELETE /api/v1/jobs/{id}
-            operator  POST /api/v1/jobs/{id}/stop
-            operator  POST /api/v1/jobs/{id}/resume
+            submitter DELETE /api/v1/jobs/{id}
+            submitter POST /api/v1/jobs/{id}/stop
+            submitter POST /api/v1/jobs/{id}/resume
             operator  POST /api/v1/jobs/{id}/priority
-            operator  POST /api/v1/jobs/{id}/scale
+            submitter POST /api/v1/jobs/{id}/scale
             operator  POST /api/v1/jobs/{id}/data
             operator  POST /api/v1/jobs/{id}/mixture
             operator  POST /api/v1/workers/{worker}/restart

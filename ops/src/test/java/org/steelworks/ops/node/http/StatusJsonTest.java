@@ -49,7 +49,10 @@ class StatusJsonTest {
             new JobView.Cleaning(8, 9, 10, 11, 12, null),
             new JobOwner("ada", 1, 2, "0123456789ab", true),
             13,
-            new JobView.Training(List.of(), "cpu", 14, null));
+            new JobView.Training(List.of(), "cpu", 14, null),
+            null,
+            false,
+            JobView.Results.NONE);
     private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",
@@ -69,7 +72,10 @@ class StatusJsonTest {
             null,
             null,
             0,
-            null);
+            null,
+            null,
+            false,
+            JobView.Results.NONE);
     private static final ClusterSnapshot CLUSTER = new ClusterSnapshot(
             9,
             0,

@@ -78,7 +78,10 @@ class JobMetersActorTest {
                         null,
                         null,
                         0,
-                        null));
+                        null,
+                        null,
+                        false,
+                        JobView.Results.NONE));
     }
 
     private void awaitMetric(String line) {

@@ -57,7 +57,10 @@ class MetersTest {
                         null,
                         null,
                         0,
-                        null)),
+                        null,
+                        null,
+                        false,
+                        JobView.Results.NONE)),
                 List.of(
                         new ActorView(
                                 "/user/a",

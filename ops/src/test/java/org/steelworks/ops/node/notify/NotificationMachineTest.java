@@ -44,7 +44,10 @@ class NotificationMachineTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @Test

@@ -186,7 +186,10 @@ class AlertRuleTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
         history.job(jobs.put("pretrain-0001", view), view, START_MS + elapsedMs);
     }
 
@@ -306,7 +309,10 @@ class AlertRuleTest {
                 new JobView.Cleaning(1, 2, 9, 8, 1, 65.0),
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
         history.job(jobs.put("prepare-0001", view), view, START_MS + elapsedMs);
     }
 

@@ -89,7 +89,10 @@ class StatusBoardActorTest {
                 null,
                 null,
                 0,
-                null);
+                null,
+                null,
+                false,
+                JobView.Results.NONE);
     }
 
     @Test
@@ -209,7 +212,10 @@ class StatusBoardActorTest {
                 null,
                 null,
                 0,
-                new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2, null))));
+                new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2, null),
+                null,
+                false,
+                JobView.Results.NONE)));
 
         assertThat(snapshot().workers())
                 .map(worker -> worker.state() + " " + worker.generation() + " " + worker.step() + " " + worker.device())

@@ -1,0 +1,38 @@
+package org.steelworks.core.jobfiles;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RecipeResource;
+import org.steelworks.core.recipe.RecipeResources;
+import org.steelworks.core.spec.RunKind;
+
+/**
+ * A job's folder, and what decides whether the job still needs other folders.
+ *
+ * @param recipe the resolved recipe text
+ */
+public record JobFolder(JobId job, Path dir, String recipe, RunKind kind, boolean ended, boolean succeeded) {
+    /** The local paths that the recipe names. */
+    List<RecipeResource.File> files() throws IOException {
+        try {
+            return RecipeResources.of(recipe, "recipe of job " + job, dir, (key, file, parser) -> {
+                        throw new IllegalStateException("a resolved recipe names the file of " + key);
+                    })
+                    .stream()
+                    .filter(RecipeResource.File.class::isInstance)
+                    .map(RecipeResource.File.class::cast)
+                    .toList();
+        } catch (RecipeException e) {
+            throw new IOException("it is unknown which files job " + job + " needs: " + e.getMessage(), e);
+        }
+    }
+
+    boolean isStageOf(JobFolder other) {
+        return other.kind == RunKind.PIPELINE
+                && other.dir.equals(dir.getParent())
+                && dir.getFileName().toString().matches("[0-9]+-" + kind.key());
+    }
+}

@@ -1,0 +1,2 @@
+/** Measures and deletes the folders of jobs. */
+package org.steelworks.core.jobfiles;

@@ -1,0 +1,210 @@
+package org.steelworks.ops.node.dashboard;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.LeadingMetric;
+import org.steelworks.ops.node.http.RunCurves;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.curves.MetricNames;
+import org.steelworks.ops.run.history.Ranking;
+import org.steelworks.ops.run.history.RecipeColumns;
+
+/** Renders a group of jobs: one chart of its best runs, a sortable table, and the means over seeds. */
+record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest request) {
+    private static final String SORT = "sort";
+
+    /** @param text a job's cell for sorting, by the job's index; null if it has none */
+    private record Column(String key, String heading, IntFunction<String> text, IntFunction<String> html) {}
+
+    /** The address names a job, because a group's name may be any text. */
+    static String path(JobView member) {
+        return "/ui/runs/" + member.id() + "/group";
+    }
+
+    static String render(
+            Language language,
+            List<JobView> jobs,
+            List<Map<String, String>> recipes,
+            RunCurves curves,
+            PageRequest request) {
+        String metric = MetricNames.ranking(Stream.concat(
+                        jobs.stream().flatMap(GroupPage::figures).map(LeadingMetric::name), Stream.of(MetricNames.LOSS))
+                .toList());
+        List<LineChart.Point> last = jobs.stream()
+                .map(job -> value(job, metric) == null ? null : new LineChart.Point(job.step(), value(job, metric)))
+                .toList();
+        GroupPage page = new GroupPage(
+                new Words(language), jobs, new Ranking(metric, last, RecipeColumns.differing(recipes)), request);
+        String title = page.words.translate("group.heading", jobs.get(0).group());
+        return new PageLayout(language, path(jobs.get(0))).live(title, html -> {
+            html.element("h1", title);
+            page.chart(html, curves);
+            page.table(html);
+            page.means(html);
+        });
+    }
+
+    private static Stream<LeadingMetric> figures(JobView job) {
+        return Stream.of(
+                        job.results().validation(),
+                        job.leading(),
+                        job.loss() == null ? null : new LeadingMetric(MetricNames.LOSS, job.loss()))
+                .filter(Objects::nonNull);
+    }
+
+    private static Double value(JobView job, String metric) {
+        return figures(job)
+                .filter(figure -> figure.name().equals(metric))
+                .map(LeadingMetric::value)
+                .filter(Double::isFinite)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The charted jobs stay in submission order, so that their colours change as little as possible. */
+    private List<JobView> charted() {
+        return ranking.order().stream()
+                .limit(LineChart.MAX_CURVES)
+                .sorted()
+                .map(jobs::get)
+                .toList();
+    }
+
+    private void chart(Html html, RunCurves curves) {
+        String title = words.metric(ranking.metric());
+        List<LineChart.Curve> lines = charted().stream()
+                .map(job -> MetricCharts.curve(job.name(), curves.points(job), ranking.metric()))
+                .toList();
+        html.open("section", "id", "group-chart", "data-section", "", "class", "panel")
+                .element("h2", title);
+        html.open("figure").raw(new LineChart(title, lines, List.of()).svg()).close("figure");
+        if (lines.size() < jobs.size()) {
+            html.element("p", words.translate("group.best", lines.size()), "class", "note");
+        }
+        html.close("section");
+    }
+
+    private List<Column> columns() {
+        List<JobView> charted = charted();
+        List<Column> columns = new ArrayList<>();
+        columns.add(new Column(
+                "id",
+                words.translate("col.job"),
+                Integer::toString,
+                i -> jobCell(jobs.get(i), charted.indexOf(jobs.get(i)))));
+        columns.add(new Column(
+                "state",
+                words.translate("col.state"),
+                i -> jobs.get(i).state().name(),
+                i -> words.badge(jobs.get(i).state())));
+        ranking.keys()
+                .forEach((key, values) -> columns.add(new Column(key, key, values::get, i -> code(values.get(i)))));
+        columns.add(new Column(
+                "step",
+                "#" + words.translate("col.step"),
+                i -> Long.toString(jobs.get(i).step()),
+                i -> "#" + Words.count(jobs.get(i).step())));
+        jobs.stream()
+                .flatMap(GroupPage::figures)
+                .map(LeadingMetric::name)
+                .distinct()
+                .forEach(metric -> columns.add(new Column(
+                        metric,
+                        "#" + words.metric(metric),
+                        i -> Objects.toString(value(jobs.get(i), metric), null),
+                        i -> "#" + Words.number(value(jobs.get(i), metric), 4))));
+        return columns;
+    }
+
+    private static String jobCell(JobView job, int series) {
+        Html cell = new Html();
+        if (series >= 0) {
+            cell.element("span", "", "class", "swatch series-" + series, "aria-hidden", "true");
+        }
+        return cell.element("a", job.id().value(), "href", "/ui/runs/" + job.id())
+                .toString();
+    }
+
+    private static String code(String value) {
+        return value == null ? "–" : new Html().element("code", value).toString();
+    }
+
+    private void table(Html html) {
+        List<Column> columns = columns();
+        String sort = request.query()
+                .getOrDefault(SORT, (MetricNames.higherIsBetter(ranking.metric()) ? "-" : "") + ranking.metric());
+        boolean descending = sort.startsWith("-");
+        List<Integer> order = new ArrayList<>(ranking.order());
+        Sections sections = new Sections(html, words);
+        sections.open("group", words.translate("group.title"));
+        // A narrow screen hides the headings, so the links stand above the table.
+        html.open("p", "class", "sorting").text(words.translate("group.sort"));
+        for (Column column : columns) {
+            boolean chosen = column.key().equals(sort.substring(descending ? 1 : 0));
+            if (chosen) {
+                order.sort(Comparator.comparing(column.text()::apply, RecipeColumns.order(descending)));
+            }
+            html.element(
+                    "a",
+                    column.heading().replace("#", "") + (!chosen ? "" : descending ? " ↓" : " ↑"),
+                    "href",
+                    "?" + SORT + "=" + (chosen && !descending ? "-" : "") + column.key() + "#group",
+                    "aria-current",
+                    chosen ? "true" : null);
+        }
+        html.close("p");
+        Table table = new Table(
+                        html,
+                        words.translate("group.title"),
+                        columns.stream().map(Column::heading).toList(),
+                        "")
+                .labelled();
+        Page<Integer> page = Page.of(order, request.page(JobListSection.PAGE), Page.ROWS);
+        page.rows()
+                .forEach(i -> table.row(
+                        jobs.get(i).id().value(),
+                        columns.stream().map(column -> column.html().apply(i)).toArray(String[]::new)));
+        table.end();
+        sections.renderPagination(page, JobListSection.PAGE, "group", request);
+        html.close("section");
+    }
+
+    private void means(Html html) {
+        if (!ranking.keys().containsKey("train.seed")) {
+            return;
+        }
+        String title = words.translate("group.means", words.metric(ranking.metric()));
+        new Sections(html, words).open("means", title);
+        Table table = new Table(
+                        html,
+                        title,
+                        Stream.concat(
+                                        Stream.of(words.translate("group.setting")),
+                                        Stream.of("group.mean", "group.spread", "group.seeds", "col.step")
+                                                .map(key -> "#" + words.translate(key)))
+                                .toList(),
+                        words.translate("group.none"))
+                .labelled();
+        for (Ranking.Mean mean : ranking.means()) {
+            String setting =
+                    mean.setting().entrySet().stream().map(Object::toString).collect(Collectors.joining(" "));
+            table.row(
+                    setting,
+                    code(setting.isEmpty() ? jobs.get(0).group() : setting),
+                    "#" + Words.number(mean.mean(), 4),
+                    "#" + Words.number(mean.spread(), 4),
+                    "#" + mean.seeds(),
+                    "#" + Words.count(mean.step()));
+        }
+        table.end();
+        html.close("section");
+    }
+}

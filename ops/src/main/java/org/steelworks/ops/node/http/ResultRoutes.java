@@ -1,0 +1,112 @@
+package org.steelworks.ops.node.http;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.ContentType;
+import org.apache.pekko.http.javadsl.model.HttpCharsets;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.MediaTypes;
+import org.apache.pekko.stream.ActorAttributes;
+import org.apache.pekko.stream.javadsl.StreamConverters;
+import org.apache.pekko.util.ByteString;
+import org.steelworks.core.io.Futures;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.run.curves.MetricsInForce;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.history.RecipeColumns;
+import org.steelworks.ops.run.scores.Score;
+import org.steelworks.ops.run.scores.ScoresFile;
+
+/** Routes that serve a run's metrics, scores and recipe. */
+record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
+    /** The number of steps up to which a response of points has them all. */
+    private static final int MAX_EXACT_POINTS = 2048;
+
+    private static final ContentType JSON_LINES = MediaTypes.applicationWithFixedCharset("x-ndjson", HttpCharsets.UTF_8)
+            .toContentType();
+
+    private interface Reader {
+        HttpResponse read(JobView job) throws IOException;
+    }
+
+    List<Endpoint> endpoints() {
+        return List.of(
+                Endpoint.get("/api/v1/jobs/{id}/metrics", Role.VIEWER, this::points),
+                Endpoint.get("/api/v1/jobs/{id}/metrics.jsonl", Role.VIEWER, this::allMetrics),
+                Endpoint.get("/api/v1/jobs/{id}/scores", Role.VIEWER, call -> read(call, ResultRoutes::scores)),
+                Endpoint.get("/api/v1/jobs/{id}/recipe", Role.VIEWER, this::recipe));
+    }
+
+    private CompletionStage<HttpResponse> read(Call call, Reader reader) {
+        return jobs.job(call.job()).thenCompose(job -> Futures.supply(blocking, () -> reader.read(job)));
+    }
+
+    private CompletionStage<HttpResponse> points(Call call) {
+        long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
+        return read(call, job -> {
+            List<StepMetrics> all = curves.points(job);
+            List<StepMetrics> points =
+                    all.stream().filter(point -> point.step() > after).toList();
+            long steps = points.isEmpty()
+                    ? 0
+                    : all.get(all.size() - 1).step()
+                            - Math.max(after, all.get(0).step() - 1);
+            if (points.size() < steps && steps <= MAX_EXACT_POINTS) {
+                try (Stream<StepMetrics> exact = steps(job, after)) {
+                    points = exact.toList();
+                }
+            }
+            ObjectNode body = body(job).put("downsampled", steps > MAX_EXACT_POINTS && points.size() < steps);
+            points.stream().map(StepMetricsJson::object).forEach(body.putArray("points")::add);
+            return Responses.json(200, body);
+        });
+    }
+
+    private CompletionStage<HttpResponse> allMetrics(Call call) {
+        long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
+        return read(call, job -> HttpResponse.create()
+                .withEntity(HttpEntities.createChunked(
+                        JSON_LINES,
+                        StreamConverters.fromJavaStream(() -> steps(job, after))
+                                .map(step -> StepMetricsJson.object(step) + "\n")
+                                .grouped(256)
+                                .map(lines -> ByteString.fromString(String.join("", lines)))
+                                .async(ActorAttributes.IODispatcher().dispatcher()))));
+    }
+
+    /** A link counts as a missing file, because the job's owner may have made it. */
+    private static Stream<StepMetrics> steps(JobView job, long after) throws IOException {
+        Path file = Path.of(job.dir(), RunFileReader.METRICS);
+        return Files.isSymbolicLink(file) ? Stream.empty() : new MetricsInForce(file, after).steps();
+    }
+
+    private static HttpResponse scores(JobView job) throws IOException {
+        ObjectNode body = body(job);
+        Path dir = Path.of(job.dir());
+        List<Score> scores = Files.isSymbolicLink(dir.resolve(ScoresFile.FILE)) ? List.of() : ScoresFile.read(dir);
+        scores.stream().map(ScoresFile::line).forEach(body.putArray("scores")::add);
+        return Responses.json(200, body);
+    }
+
+    private CompletionStage<HttpResponse> recipe(Call call) {
+        return jobs.recipe(call.job())
+                .thenCompose(text -> read(call, job -> {
+                    ObjectNode body = body(job).put("recipe", text);
+                    RecipeColumns.valuesOf(text).forEach(body.putObject("values")::put);
+                    return Responses.json(200, body);
+                }));
+    }
+
+    private static ObjectNode body(JobView job) {
+        return JsonNodeFactory.instance.objectNode().put("job", job.id().value());
+    }
+}

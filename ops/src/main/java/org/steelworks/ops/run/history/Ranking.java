@@ -1,0 +1,84 @@
+package org.steelworks.ops.run.history;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.curves.MetricNames;
+
+/**
+ * Runs in the order of one metric, and that metric's mean over the runs that differ only in their seed.
+ *
+ * @param last each run's last value, or null if it has none
+ * @param keys the recipe keys that differ, with each run's value
+ */
+public record Ranking(String metric, List<LineChart.Point> last, Map<String, List<String>> keys) {
+    /** The seed, and the keys that must differ between runs but change no result. */
+    private static final Pattern NO_SETTING = Pattern.compile("train\\.seed|(checkpoint|track)\\..*");
+
+    /**
+     * @param seeds how many runs the mean covers: those of this setting that got furthest, to {@code step}
+     * @param spread the sample standard deviation, or null for one run
+     */
+    public record Mean(Map<String, String> setting, int seeds, long step, double mean, Double spread) {}
+
+    /** The indexes of the runs, best first. */
+    public List<Integer> order() {
+        return IntStream.range(0, last.size())
+                .boxed()
+                .sorted(Comparator.comparing(
+                        last::get, Comparator.nullsLast(Comparator.comparingDouble(point -> cost(point.value())))))
+                .toList();
+    }
+
+    private double cost(double value) {
+        return MetricNames.higherIsBetter(metric) ? -value : value;
+    }
+
+    public List<String> settingKeys() {
+        return keys.keySet().stream()
+                .filter(NO_SETTING.asMatchPredicate().negate())
+                .toList();
+    }
+
+    /** The settings, best first. Empty unless the seeds differ. */
+    public List<Mean> means() {
+        Map<Map<String, String>, List<LineChart.Point>> bySetting = new LinkedHashMap<>();
+        for (int run = 0; run < last.size(); run++) {
+            Map<String, String> setting = new LinkedHashMap<>();
+            for (String key : settingKeys()) {
+                setting.put(key, keys.get(key).get(run));
+            }
+            if (last.get(run) != null && keys.containsKey("train.seed")) {
+                bySetting.computeIfAbsent(setting, unused -> new ArrayList<>()).add(last.get(run));
+            }
+        }
+        return bySetting.entrySet().stream()
+                .map(entry -> mean(entry.getKey(), entry.getValue()))
+                .sorted(Comparator.comparingDouble(mean -> cost(mean.mean())))
+                .toList();
+    }
+
+    private static Mean mean(Map<String, String> setting, List<LineChart.Point> points) {
+        long step = points.stream().mapToLong(LineChart.Point::step).max().orElseThrow();
+        double[] values = points.stream()
+                .filter(point -> point.step() == step)
+                .mapToDouble(LineChart.Point::value)
+                .toArray();
+        double mean = Arrays.stream(values).average().orElseThrow();
+        double squares = Arrays.stream(values)
+                .map(value -> (value - mean) * (value - mean))
+                .sum();
+        return new Mean(
+                setting,
+                values.length,
+                step,
+                mean,
+                values.length == 1 ? null : Math.sqrt(squares / (values.length - 1)));
+    }
+}
