@@ -23,7 +23,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +39,8 @@ import javax.net.ssl.SSLHandshakeException;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.UploadId;
 
 /**
@@ -108,12 +112,53 @@ public final class ApiClient {
 
     /** @param key the idempotency key, or null; submitting again with the same key returns the first job */
     public JsonNode submit(ObjectNode body, String key) {
+        return json(send(submission(body, key)));
+    }
+
+    private HttpRequest.Builder submission(ObjectNode body, String key) {
         HttpRequest.Builder request = request("/api/v1/jobs");
         if (key != null) {
             // header values must be printable ASCII
             request.header(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key));
         }
-        return json(send(post(request, body)));
+        return post(request, body);
+    }
+
+    /** Asks whether this many jobs like the given one would be accepted, and fails if not. Creates no job. */
+    void trySubmit(ObjectNode body, String key, int jobs) {
+        send(submission(body.deepCopy().put("trial", jobs), key));
+    }
+
+    /** Returns the jobs of a group, and fails if it has none. */
+    public List<JsonNode> group(String name) {
+        List<JsonNode> jobs = jobs().stream()
+                .filter(job -> name.equals(job.path("group").textValue()))
+                .toList();
+        if (jobs.isEmpty()) {
+            throw new CommandFailure(
+                    CommandFailure.NOT_FOUND,
+                    "there is no group '" + name + "'; steel jobs --csv lists the group of each job");
+        }
+        return jobs;
+    }
+
+    /** Returns the text of each key of a job's recipe. */
+    public Map<String, String> recipeValues(String id) {
+        Map<String, String> values = new LinkedHashMap<>();
+        get(path(id, "/recipe"))
+                .path("values")
+                .properties()
+                .forEach(value -> values.put(value.getKey(), value.getValue().asText()));
+        return values;
+    }
+
+    /** Returns a run's metrics, downsampled if it has many steps. */
+    public List<StepMetrics> metrics(String id) throws IOException {
+        List<StepMetrics> steps = new ArrayList<>();
+        for (JsonNode point : get(path(id, "/metrics")).path("points")) {
+            steps.add(StepMetricsJson.parse(point));
+        }
+        return steps;
     }
 
     /** Applies an action to a job, such as stop, resume, scale or priority. */
@@ -164,8 +209,8 @@ public final class ApiClient {
     }
 
     /** Removes a finished job from the job list. */
-    JsonNode delete(String id) {
-        return json(send(request(path(id, "")).DELETE()));
+    JsonNode delete(String id, boolean files) {
+        return json(send(request(path(id, files ? "?files=true" : "")).DELETE()));
     }
 
     /** Lists the valid tokens. */

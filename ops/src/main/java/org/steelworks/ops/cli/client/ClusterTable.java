@@ -6,21 +6,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.console.DisplayWidth;
 
 /** A text table whose columns are aligned by terminal display width. The last column is not padded. */
-final class ClusterTable {
+public final class ClusterTable {
     private final List<List<String>> rows = new ArrayList<>();
 
-    ClusterTable(String... titles) {
+    public ClusterTable(String... titles) {
         row(titles);
     }
 
-    void row(String... cells) {
-        rows.add(List.of(cells));
+    public void row(String... cells) {
+        rows.add(Stream.of(cells)
+                .map(cell -> cell == null ? "-" : InputReport.escapeControlCharacters(cell))
+                .toList());
     }
 
-    void print(PrintWriter out) {
+    public void print(PrintWriter out) {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {
             for (int i = 0; i < widths.length; i++) {
@@ -122,7 +125,9 @@ final class ClusterTable {
 
     static String text(JsonNode node, String field) {
         JsonNode value = node.path(field);
-        return value.isMissingNode() || value.isNull() || value.asText().isEmpty() ? "-" : value.asText();
+        return value.isMissingNode() || value.isNull() || value.asText().isEmpty()
+                ? "-"
+                : InputReport.escapeControlCharacters(value.asText());
     }
 
     private static String number(JsonNode node, String field, String format) {

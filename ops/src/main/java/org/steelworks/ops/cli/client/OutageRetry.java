@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.client;
 
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.steelworks.ops.cli.console.CommandFailure;
 
 /** Retries while the cluster is unreachable. Reports the outage once, and gives up after 5 minutes. Not thread-safe. */
@@ -40,6 +41,19 @@ final class OutageRetry {
         if (outageStartNs != 0) {
             err.println("The cluster answers again.");
             outageStartNs = 0;
+        }
+    }
+
+    /** Repeats an idempotent request until the cluster answers it. */
+    <T> T call(Supplier<T> request) throws InterruptedException {
+        while (true) {
+            try {
+                T answer = request.get();
+                onSuccess();
+                return answer;
+            } catch (CommandFailure failure) {
+                onFailure(failure);
+            }
         }
     }
 }

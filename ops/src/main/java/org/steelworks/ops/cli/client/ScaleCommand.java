@@ -11,7 +11,8 @@ import picocli.CommandLine.Parameters;
 /** {@code steel scale}. */
 @Command(
         name = "scale",
-        description = "Change the number of workers of a running job (elastic scaling).",
+        description =
+                "Change the most workers that a job gets (elastic scaling). It may get fewer while it shares the cluster.",
         mixinStandardHelpOptions = true)
 public final class ScaleCommand implements Callable<Integer> {
     @Mixin

@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -80,15 +82,26 @@ public final class SubmitCommand implements Callable<Integer> {
     @Option(names = "--follow", description = "Print the job's log to standard error until the job ends.")
     private boolean follow;
 
+    @Option(
+            names = "--sweep",
+            paramLabel = "KEY=A,B",
+            description =
+                    "Submit one job for each value; may be repeated for a grid of at most " + SweepGrid.MAX_POINTS
+                            + " points. The jobs form the group --name, and get numbered folders inside --dir. --follow then works like steel wait.")
+    private List<String> sweep = new ArrayList<>();
+
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (!sweep.isEmpty()) {
+            return submitSweep();
+        }
         Recipe resolved = dir == null ? recipe.read() : RecipeOptions.forResume(recipe.read(dir), dir);
         HubRecipes.warnIfNotOnHub(spec, resolved);
         for (HubDataUse use : RecipeReader.hubData(resolved.resolvedYaml(), dir)) {
             DataArguments.describe(spec, use);
         }
         ApiClient client = cluster.client();
-        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(resolved));
+        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(uploads.requireFit(resolved)));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
@@ -96,12 +109,7 @@ public final class SubmitCommand implements Callable<Integer> {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
         JsonNode job = submitWithFallbacks(client, body, resolved, uploaded);
-        job.path("unchecked")
-                .forEach(unchecked -> spec.commandLine().getErr().println("not checked: " + unchecked.asText()));
-        for (JsonNode examples : job.path("examples")) {
-            String stage = examples.has("stage") ? "stage " + examples.path("stage") + ": " : "";
-            examples.path("lines").forEach(line -> spec.commandLine().getErr().println(stage + line.asText()));
-        }
+        notes(job).forEach(spec.commandLine().getErr()::println);
         String id = job.path("id").asText();
         spec.commandLine().getOut().println(id);
         spec.commandLine().getOut().flush();
@@ -114,6 +122,30 @@ public final class SubmitCommand implements Callable<Integer> {
             RecipeEpochs.ofJob(resolved).forEach(spec.commandLine().getErr()::println);
         }
         return follow ? follow(client, id) : 0;
+    }
+
+    private int submitSweep() throws IOException, InterruptedException {
+        List<Sweep.Point> points = Sweep.points(sweep, overrides -> uploads.requireFit(recipe.readWith(overrides)));
+        ApiClient client = cluster.client();
+        List<String> ids = new Sweep(
+                        spec,
+                        name != null ? name : stem(recipe.file()),
+                        priority,
+                        key != null ? key : UUID.randomUUID().toString(),
+                        dir)
+                .submit(client, uploads, points);
+        return follow ? WaitCommand.await(client, ids, spec.commandLine().getErr()) : 0;
+    }
+
+    /** Returns what the cluster said about a new job's files. */
+    static List<String> notes(JsonNode job) {
+        List<String> notes = new ArrayList<>();
+        job.path("unchecked").forEach(unchecked -> notes.add("not checked: " + unchecked.asText()));
+        for (JsonNode examples : job.path("examples")) {
+            String stage = examples.has("stage") ? "stage " + examples.path("stage") + ": " : "";
+            examples.path("lines").forEach(line -> notes.add(stage + line.asText()));
+        }
+        return notes;
     }
 
     /**

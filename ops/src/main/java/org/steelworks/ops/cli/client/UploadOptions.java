@@ -11,9 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.ErrorCode;
 import org.steelworks.ops.platform.machine.ByteSize;
+import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.transfer.upload.LocalFiles;
 import org.steelworks.ops.transfer.upload.UploadManifest;
@@ -65,6 +67,14 @@ public final class UploadOptions {
         } catch (UploadRefused e) {
             throw toFailure(e);
         }
+    }
+
+    /** Refuses a recipe that contradicts its local shards, before they are uploaded. */
+    Recipe requireFit(Recipe recipe) {
+        if (!noUpload) {
+            ShardCheck.require(recipe);
+        }
+        return recipe;
     }
 
     /** Checks the quota before hashing, which can take hours. */

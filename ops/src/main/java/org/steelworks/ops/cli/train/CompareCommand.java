@@ -16,15 +16,20 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.ops.cli.client.ApiClient;
+import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.TextChart;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
-import org.steelworks.ops.run.curves.MetricsHistory;
 import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RunComparison;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -34,8 +39,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "compare",
         description =
-                "Compare training runs: the recipe keys that differ, the first step at which their ledgers differ, and"
-                        + " their curves in one chart.",
+                "Compare training runs: their curves in one chart, the recipe keys that differ, their ranking, and"
+                        + " the mean over seeds. For folders, also the first step at which their ledgers differ.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
 
@@ -43,16 +48,23 @@ public final class CompareCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Parameters(
-            arity = "2..*",
+            arity = "0..*",
             paramLabel = "RUN",
-            description = "Run folders. The others are compared with the first.")
-    private List<Path> runs;
+            description = "Run folders, or job IDs. The others are compared with the first.")
+    private List<Path> arguments = new ArrayList<>();
+
+    @Option(names = "--group", paramLabel = "NAME", description = "Compare the jobs of this sweep.")
+    private String group;
+
+    @Mixin
+    private ClusterOptions cluster;
 
     @Option(
             names = "--metric",
             paramLabel = "M",
             description =
-                    "The field of metrics.jsonl to plot. Default: reward for GRPO runs, reward_accuracy for DPO runs,"
+                    "The field of metrics.jsonl to plot and to rank by. By default, runs are ranked by their validation,"
+                            + " and the plot has reward for GRPO runs, reward_accuracy for DPO runs,"
                             + " and otherwise loss.")
     private String requestedMetric;
 
@@ -64,44 +76,71 @@ public final class CompareCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (runs.size() > LineChart.MAX_CURVES) {
-            throw new CommandFailure(
-                    CommandFailure.USAGE,
-                    runs.size() + " runs do not fit into one chart: compare at most " + LineChart.MAX_CURVES);
-        }
-        RunComparison comparison = RunComparison.of(
-                runs.stream().map(run -> run.toAbsolutePath().normalize()).toList());
-        List<List<StepMetrics>> steps = new ArrayList<>();
-        for (Path run : runs) {
-            MetricsHistory history = new MetricsHistory(run.resolve("metrics.jsonl"));
-            history.refresh();
-            steps.add(history.points());
-        }
+        ComparedRuns compared = load();
+        List<String> runs = compared.names();
+        List<List<StepMetrics>> steps = compared.steps();
         List<String> names = MetricNames.ofAll(steps);
         String metric = chooseMetric(names);
-        List<LineChart.Curve> curves = IntStream.range(0, runs.size())
-                .mapToObj(i -> new LineChart.Curve(
-                        InputReport.escapeControlCharacters(runs.get(i).toString()),
-                        StepMetrics.series(steps.get(i), metric)))
+        Ranking ranking = compared.rankBy(requestedMetric == null ? MetricNames.ranking(names) : metric);
+        RankingReport report = new RankingReport(ranking, runs);
+        List<LineChart.Curve> curves = ranking.order().stream()
+                .limit(LineChart.MAX_CURVES)
+                .sorted()
+                .map(i -> new LineChart.Curve(
+                        InputReport.escapeControlCharacters(runs.get(i)), StepMetrics.series(steps.get(i), metric)))
                 .toList();
         Map<String, List<Double>> lastValues = new LinkedHashMap<>();
         names.forEach(name -> lastValues.put(
                 name, steps.stream().map(run -> lastValue(run, name)).toList()));
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
-            ObjectNode result = json(comparison).put("metric", metric);
+            ObjectNode result = json(runs, compared.comparison()).put("metric", metric);
+            report.addTo(result);
             ObjectNode last = result.putObject("last");
             lastValues.forEach((name, values) -> values.forEach(last.putArray(name)::add));
             out.println(result.toPrettyString());
         } else {
-            print(out, comparison, metric, curves);
-            printLastValues(out, lastValues);
+            printLegend(out, metric, curves);
+            boolean allCharted = curves.size() == runs.size();
+            if (allCharted) {
+                printDifferences(out, compared.comparison());
+            } else {
+                out.println("\nThe chart has the best " + curves.size() + " of " + runs.size() + " runs.\n");
+            }
+            TextChart.lines(curves).forEach(out::println);
+            if (allCharted) {
+                printLastValues(out, runs.size(), lastValues);
+            }
+            report.print(out);
         }
         if (svg != null) {
             Files.writeString(svg, new LineChart(metric + " over steps", curves, List.of()).standalone());
             spec.commandLine().getErr().println("wrote " + svg);
         }
         return 0;
+    }
+
+    private ComparedRuns load() throws IOException {
+        if (group == null ? arguments.size() < 2 : !arguments.isEmpty()) {
+            throw new CommandFailure(CommandFailure.USAGE, "give either at least two runs or --group NAME");
+        }
+        if (group == null
+                && (arguments.stream().allMatch(Files::exists)
+                        || !arguments.stream().allMatch(CompareCommand::isJobId))) {
+            return ComparedRuns.ofFolders(arguments);
+        }
+        ApiClient client = cluster.client();
+        return ComparedRuns.ofJobs(
+                client,
+                group != null
+                        ? client.group(group)
+                        : arguments.stream()
+                                .map(id -> client.job(id.toString()))
+                                .toList());
+    }
+
+    private static boolean isJobId(Path argument) {
+        return Stream.of(RunKind.values()).anyMatch(kind -> argument.toString().matches(kind.key() + "-[0-9]{4,}"));
     }
 
     private String chooseMetric(List<String> names) {
@@ -120,16 +159,12 @@ public final class CompareCommand implements Callable<Integer> {
 
     /** Returns null if the run lacks the metric, or if its last value is not finite. */
     private static Double lastValue(List<StepMetrics> run, String name) {
-        return StepMetrics.series(run, name).stream()
-                .map(LineChart.Point::value)
-                .reduce((earlier, later) -> later)
-                .filter(Double::isFinite)
-                .orElse(null);
+        return StepMetrics.last(run, name).map(LineChart.Point::value).orElse(null);
     }
 
-    private void printLastValues(PrintWriter out, Map<String, List<Double>> lastValues) {
+    private static void printLastValues(PrintWriter out, int runs, Map<String, List<Double>> lastValues) {
         out.printf("%n%-20s", "Last value");
-        IntStream.range(0, runs.size()).forEach(i -> out.printf(" %12s", TextChart.letter(i)));
+        IntStream.range(0, runs).forEach(i -> out.printf(" %12s", TextChart.letter(i)));
         out.println();
         lastValues.forEach((name, values) -> {
             out.printf("%-20s", name);
@@ -142,24 +177,24 @@ public final class CompareCommand implements Callable<Integer> {
         });
     }
 
-    private ObjectNode json(RunComparison comparison) {
+    private static ObjectNode json(List<String> runs, RunComparison comparison) {
         ObjectNode result = JsonNodeFactory.instance.objectNode();
-        runs.stream().map(Path::toString).forEach(result.putArray("runs")::add);
+        runs.forEach(result.putArray("runs")::add);
         ObjectNode keys = result.putObject("keys");
         comparison.keys().forEach((key, values) -> values.forEach(keys.putArray(key)::add));
         ArrayNode ledgers = result.putArray("ledgers");
-        for (int i = 1; i < runs.size(); i++) {
+        for (int i = 1; i <= comparison.ledgers().size(); i++) {
             RunComparison.LedgerComparison ledger = comparison.ledgers().get(i - 1);
             ledgers.addObject()
-                    .put("run", runs.get(i).toString())
+                    .put("run", runs.get(i))
                     .put("equal_through", ledger.lastCommonStep())
                     .put("first_difference", ledger.diverged() ? (Long) (ledger.lastCommonStep() + 1) : null);
         }
         return result;
     }
 
-    private void print(PrintWriter out, RunComparison comparison, String metric, List<LineChart.Curve> curves) {
-        for (int i = 0; i < runs.size(); i++) {
+    private static void printLegend(PrintWriter out, String metric, List<LineChart.Curve> curves) {
+        for (int i = 0; i < curves.size(); i++) {
             List<LineChart.Point> points = curves.get(i).points();
             LineChart.Point last = points.isEmpty() ? null : points.get(points.size() - 1);
             out.println(TextChart.letter(i) + "  " + curves.get(i).title()
@@ -167,6 +202,9 @@ public final class CompareCommand implements Callable<Integer> {
                             ? ""
                             : String.format(Locale.ROOT, ": %s %.5g at step %d", metric, last.value(), last.step())));
         }
+    }
+
+    private static void printDifferences(PrintWriter out, RunComparison comparison) {
         out.println(comparison.keys().isEmpty() ? "\nNo recipe key differs." : "");
         int width = comparison.keys().keySet().stream()
                 .mapToInt(String::length)
@@ -182,7 +220,7 @@ public final class CompareCommand implements Callable<Integer> {
                                                 Objects.requireNonNullElse(values.get(i), "–")))
                                 .collect(Collectors.joining())));
         out.println();
-        for (int i = 1; i < runs.size(); i++) {
+        for (int i = 1; i <= comparison.ledgers().size(); i++) {
             RunComparison.LedgerComparison ledger = comparison.ledgers().get(i - 1);
             out.println("The ledgers of A and " + TextChart.letter(i)
                     + (ledger.diverged()
@@ -190,6 +228,5 @@ public final class CompareCommand implements Callable<Integer> {
                             : " are equal in all " + ledger.lastCommonStep() + " steps that both have."));
         }
         out.println();
-        TextChart.lines(curves).forEach(out::println);
     }
 }

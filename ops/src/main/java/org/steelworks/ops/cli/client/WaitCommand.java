@@ -1,0 +1,54 @@
+package org.steelworks.ops.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.steelworks.ops.cli.console.CommandFailure;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code steel wait}. */
+@Command(
+        name = "wait",
+        description = "Wait until jobs have ended. Exits with code 0 only if all of them succeeded.",
+        mixinStandardHelpOptions = true)
+public final class WaitCommand implements Callable<Integer> {
+    private static final long POLL_INTERVAL_MS = 500;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Mixin
+    private JobSelection selection;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        ApiClient client = selection.client();
+        PrintWriter err = spec.commandLine().getErr();
+        List<JsonNode> jobs = new OutageRetry(err, "then the wait begins").call(() -> selection.jobs(client));
+        return await(client, jobs.stream().map(job -> job.path("id").asText()).toList(), err);
+    }
+
+    /** Reports the end of each job in turn, and returns the exit code. */
+    static int await(ApiClient client, List<String> ids, PrintWriter err) throws InterruptedException {
+        OutageRetry outage = new OutageRetry(err, "then the wait continues");
+        int exitCode = 0;
+        for (String id : ids) {
+            JsonNode job = outage.call(() -> client.job(id));
+            while (!LogFollower.hasEnded(job)) {
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
+                job = outage.call(() -> client.job(id));
+            }
+            String state = job.path("state").asText();
+            err.println("Job " + id + " " + state
+                    + (job.path("reason").asText().isEmpty() ? "" : ": " + ClusterTable.text(job, "reason")));
+            exitCode = state.equals("succeeded") ? exitCode : CommandFailure.FAILED;
+        }
+        return exitCode;
+    }
+}

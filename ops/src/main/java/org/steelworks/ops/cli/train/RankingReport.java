@@ -1,0 +1,59 @@
+package org.steelworks.ops.cli.train;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.steelworks.core.json.Mappers;
+import org.steelworks.ops.cli.client.ClusterTable;
+import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.history.Ranking;
+
+/** Presents a ranking of named runs. */
+record RankingReport(Ranking ranking, List<String> names) {
+    void print(PrintWriter out) {
+        ClusterTable runs = new ClusterTable(cells(ranking.keys().keySet(), "rank", "run", ranking.metric(), "step"));
+        int rank = 0;
+        for (int run : ranking.order()) {
+            LineChart.Point last = ranking.last().get(run);
+            runs.row(cells(
+                    ranking.keys().values().stream()
+                            .map(values -> values.get(run))
+                            .toList(),
+                    last == null ? null : Integer.toString(++rank),
+                    names.get(run),
+                    last == null ? null : number(last.value()),
+                    last == null ? null : Long.toString(last.step())));
+        }
+        out.println();
+        runs.print(out);
+        if (!ranking.means().isEmpty()) {
+            ClusterTable means = new ClusterTable(cells(ranking.settingKeys(), "mean", "spread", "seeds", "step"));
+            ranking.means()
+                    .forEach(mean -> means.row(cells(
+                            mean.setting().values(),
+                            number(mean.mean()),
+                            number(mean.spread()),
+                            Integer.toString(mean.seeds()),
+                            Long.toString(mean.step()))));
+            out.println("\n" + ranking.metric() + " over seeds; the spread is the standard deviation");
+            means.print(out);
+        }
+    }
+
+    private static String[] cells(Collection<String> last, String... first) {
+        return Stream.concat(Stream.of(first), last.stream()).toArray(String[]::new);
+    }
+
+    private static String number(Double value) {
+        return value == null ? null : String.format(Locale.ROOT, "%.5g", value);
+    }
+
+    void addTo(ObjectNode json) {
+        json.put("ranked_by", ranking.metric());
+        ranking.order().stream().map(names::get).forEach(json.putArray("ranking")::add);
+        json.set("means", Mappers.JSON.valueToTree(ranking.means()));
+    }
+}

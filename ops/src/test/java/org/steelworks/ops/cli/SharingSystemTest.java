@@ -1,0 +1,82 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.RunEnd;
+
+/** Shares the two workers of a real node. */
+@Timeout(900)
+class SharingSystemTest {
+    @TempDir
+    Path dir;
+
+    @Test
+    void shouldShrinkAndPauseALongRunWithoutLosingAStep() throws Exception {
+        Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
+        Files.writeString(
+                recipe,
+                Files.readString(recipe)
+                        .replace("max: 1}, replicas: all", "max: 8}")
+                        .replace("  order:", "  validation: [{path: shards}]\n  order:"));
+        TrainedRun run = new TrainedRun(dir.resolve("long"));
+        try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
+            nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 2");
+            nodes.awaitWorkers("idle", "idle");
+            assertThat(nodes.steel("submit", recipe, "--no-upload", "--set", "data.sequence_length=8")
+                            .err())
+                    .contains("another block length", "Nothing was submitted");
+            String job = nodes.ok("submit", recipe, "--dir", run.dir());
+            awaitTrainingWithTwo(nodes, job, run);
+
+            nodes.ok(
+                    "submit",
+                    recipe,
+                    "--name",
+                    "seeds",
+                    "--sweep",
+                    "train.seed=1,2",
+                    "--set",
+                    "train.steps=3",
+                    "--follow");
+            assertThat(nodes.json("jobs", "--group", "seeds", "--json").path("jobs"))
+                    .hasSize(2)
+                    .allMatch(ended -> ended.path("loss").isNumber()
+                            && ended.path("validation_loss").isNumber());
+            awaitTrainingWithTwo(nodes, job, run);
+
+            String urgent = nodes.ok("submit", recipe, "--priority", 100, "--set", "cluster.workers.min=2");
+            nodes.awaitJob(job, "queued", "the job is paused for " + urgent + ".*");
+            assertThat(RunEnd.reason(run.dir(), Instant.now().plus(Duration.ofDays(1))))
+                    .isEmpty();
+            nodes.ok("stop", urgent);
+            awaitTrainingWithTwo(nodes, job, run);
+            nodes.ok("resume", urgent);
+            nodes.awaitJob(job, "queued", "the job is paused for .*");
+            nodes.ok("stop", job, urgent);
+            Awaitility.await().atMost(LabRun.TIMEOUT).until(run::stopped);
+            assertThat(nodes.json("job", job, "--json").path("lost_steps").asLong())
+                    .isZero();
+        }
+        assertThat(AuditFile.read(run.dir()).unverified()).isEmpty();
+        run.assertHealthy(recipe, dir.resolve("alone"));
+    }
+
+    private static void awaitTrainingWithTwo(NodeProcesses nodes, String id, TrainedRun run) throws IOException {
+        nodes.awaitJob(id, "running", "");
+        Awaitility.await()
+                .atMost(LabRun.TIMEOUT)
+                .pollInterval(Duration.ofMillis(300))
+                .until(() -> nodes.json("job", id, "--json").path("workers").asInt() == 2);
+        run.awaitStep(run.steps() + 2);
+    }
+}
