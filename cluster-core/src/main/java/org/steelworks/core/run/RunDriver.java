@@ -25,6 +25,7 @@ import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. Effects that must wait
@@ -67,6 +68,7 @@ final class RunDriver implements CoordinatorPort {
     private long durableStep;
     private long servedGeneration;
     private long timesShownNs = nowNs();
+    private List<WorkerTime> shownTimes = List.of();
     private boolean stopRequested;
     private boolean stopPending;
     private boolean suspending;
@@ -346,9 +348,10 @@ final class RunDriver implements CoordinatorPort {
         reportLimits();
         pauseWhenDue();
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
-                && !stateMachine.balance().times().isEmpty()) {
+                && !stateMachine.balance().times().equals(shownTimes)) {
             timesShownNs = nowNs();
-            ports.showTimes(stateMachine.balance().times());
+            shownTimes = stateMachine.balance().times();
+            ports.showTimes(shownTimes);
         }
     }
 
