@@ -43,6 +43,15 @@ final class FolderRequests {
     /** Deletes the files before the job, so that an interrupted deletion can be repeated. */
     void delete(JobTable table, JobScheduler.Delete request) {
         Job job = table.find(request.job());
+        if (!job.ownsFolder()
+                && !Path.of(job.dir()).equals(jobsDir.resolve(job.id().value()))) {
+            request.replyTo()
+                    .tell(new JobAnswer.Refused(
+                            JobAnswer.Cause.FOLDER_IN_USE,
+                            job.dir() + " may hold files from before job " + job.id(),
+                            "Delete the job without its files, and then the folder by hand"));
+            return;
+        }
         List<JobFolder> others = table.all().stream()
                 .filter(other -> !other.id().equals(job.id()))
                 .map(FolderRequests::folder)
@@ -54,10 +63,7 @@ final class FolderRequests {
         Daemons.start("steel-delete", () -> {
             JobAnswer refusal = null;
             try {
-                // A job that never started has written nothing.
-                if (job.attempt() > 0) {
-                    new FolderDeletion(folder(job), others, jobsDir).run();
-                }
+                new FolderDeletion(folder(job), others, jobsDir).run();
             } catch (IOException | RuntimeException e) {
                 refusal = new JobAnswer.Refused(
                         JobAnswer.Cause.FOLDER_IN_USE,

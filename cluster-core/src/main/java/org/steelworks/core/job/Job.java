@@ -47,6 +47,7 @@ record Job(
         JobOwner owner,
         JobInputs inputs,
         String group,
+        boolean ownsFolder,
         boolean exempt,
         long place,
         Set<JobId> overtaken,
@@ -89,6 +90,7 @@ record Job(
                 event.owner(),
                 event.inputs(),
                 event.group(),
+                event.ownsFolder(),
                 false,
                 Demand.NO_PLACE,
                 Set.of(),
@@ -188,6 +190,12 @@ record Job(
         return copyWith(job -> job.results = next);
     }
 
+    Job paused(JobEvent.Paused event) {
+        return withProgress(event.step(), generation)
+                .withState(JobState.QUEUED, event.cause(), event.atMs())
+                .withPlace(Demand.placeAfterPause(order, overtaken));
+    }
+
     boolean isPaused() {
         return state == JobState.QUEUED && !reason.isEmpty();
     }
@@ -223,6 +231,7 @@ record Job(
                 owner,
                 inputs,
                 group,
+                ownsFolder && job.dir.equals(dir),
                 job.exempt,
                 job.place,
                 job.overtaken,

@@ -120,7 +120,17 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             return new ChangeRule.Unchanged(table.find(repeated.job()), null);
         }
         JobEvent.Submitted event = ((SubmitRule.New) outcome).event();
-        return new ChangeRule.Change(Job.of(event, 0), event, null);
+        Job earlier = lastJobInDir(table, event.dir());
+        boolean ownsFolder = isEmpty(Path.of(event.dir())) || (earlier != null && earlier.ownsFolder());
+        return new ChangeRule.Change(Job.of(event, 0), ownsFolder ? event.owningFolder() : event, null);
+    }
+
+    private static boolean isEmpty(Path folder) {
+        try (Stream<Path> entries = Files.list(folder)) {
+            return entries.findAny().isEmpty();
+        } catch (IOException e) {
+            return Files.notExists(folder);
+        }
     }
 
     private ChangeRule.Outcome lookUpSubmission(JobTable table, JobScheduler.Submit submit) {

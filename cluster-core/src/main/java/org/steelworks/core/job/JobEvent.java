@@ -33,6 +33,7 @@ public sealed interface JobEvent {
      * @param owner absent if unknown
      * @param inputs the inputs that the job may use, or absent for no restriction
      * @param group absent if the job belongs to none
+     * @param ownsFolder whether the folder held no files other than those of earlier jobs. False if absent
      */
     record Submitted(
             long fence,
@@ -50,8 +51,30 @@ public sealed interface JobEvent {
             int maxWorkers,
             JobOwner owner,
             JobInputs inputs,
-            String group)
-            implements JobEvent {}
+            String group,
+            boolean ownsFolder)
+            implements JobEvent {
+        Submitted owningFolder() {
+            return new Submitted(
+                    fence,
+                    atMs,
+                    job,
+                    clientKey,
+                    requestDigest,
+                    name,
+                    kind,
+                    recipe,
+                    dir,
+                    priority,
+                    steps,
+                    minWorkers,
+                    maxWorkers,
+                    owner,
+                    inputs,
+                    group,
+                    true);
+        }
+    }
 
     /** Workers were granted and a run started, the {@code attempt}th of this job. */
     record Launched(long fence, long atMs, String job, int attempt, int workers) implements JobEvent {}

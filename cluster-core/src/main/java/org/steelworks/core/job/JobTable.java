@@ -195,8 +195,7 @@ final class JobTable {
             replace(limited.job(), job -> job.limited(limited.workers()));
         } else if (event instanceof JobEvent.Paused paused) {
             unfinishedStarts.remove(new JobId(paused.job()));
-            replace(paused.job(), job -> job.withProgress(paused.step(), job.generation())
-                    .withState(JobState.QUEUED, paused.cause(), paused.atMs()));
+            replace(paused.job(), job -> job.paused(paused));
         } else if (event instanceof JobEvent.Placed placed) {
             replace(placed.job(), job -> job.withPlace(++placeCount));
         } else if (event instanceof JobEvent.Overtook overtook) {

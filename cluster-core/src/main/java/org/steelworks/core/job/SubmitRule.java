@@ -151,7 +151,8 @@ final class SubmitRule {
                 trains ? recipe.spec().cluster().maxWorkers() : 0,
                 submit.owner(),
                 submit.inputs(),
-                submit.group()));
+                submit.group(),
+                false));
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */

@@ -48,6 +48,11 @@ public record Demand(JobId job, Owner owner, int priority, long order, Size size
         LEAVING
     }
 
+    /** A paused job returns to the front of the queue, in order of age, unless a job that it overtook still waits. */
+    public static long placeAfterPause(long order, Set<JobId> overtaken) {
+        return overtaken.isEmpty() ? Long.MIN_VALUE + order : NO_PLACE;
+    }
+
     boolean waits() {
         return run == null;
     }

@@ -19,8 +19,8 @@ class ChangeRuleTest {
     /** Returns a table with one job in the given state. */
     private static JobTable tableWith(JobState state) {
         JobTable table = new JobTable();
-        table.apply(
-                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
+        table.apply(new JobEvent.Submitted(
+                1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null, false));
         if (state != JobState.QUEUED) {
             table.apply(new JobEvent.Launched(1, 6, ID, 1, 2));
         }
@@ -90,7 +90,7 @@ class ChangeRuleTest {
     void shouldNotResumeInAFolderThatAnotherJobUses() {
         JobTable table = tableWith(JobState.STOPPED);
         table.apply(new JobEvent.Submitted(
-                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
+                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null, false));
 
         assertThat(name(ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), 10)))
                 .isEqualTo("FOLDER_IN_USE");
@@ -105,8 +105,8 @@ class ChangeRuleTest {
                         tableWith(JobState.RUNNING), new JobScheduler.Scale(JOB, 0, null, null), Policy.QUEUE, 8)))
                 .isEqualTo("INVALID_ARGUMENT");
         JobTable prepareTable = new JobTable();
-        prepareTable.apply(
-                new JobEvent.Submitted(1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null, null));
+        prepareTable.apply(new JobEvent.Submitted(
+                1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null, null, false));
         assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null, null), Policy.QUEUE, 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }

@@ -14,7 +14,23 @@ class JobTableTest {
         JobTable table = new JobTable();
         table.apply(new JobEvent.SchedulerStarted(1, 0, "n", true));
         table.apply(new JobEvent.Submitted(
-                1, 5, "pretrain-0001", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
+                1,
+                5,
+                "pretrain-0001",
+                "key",
+                "digest",
+                "x",
+                "pretrain",
+                "",
+                "/d",
+                0,
+                100,
+                1,
+                4,
+                null,
+                null,
+                null,
+                false));
         return table;
     }
 
@@ -57,7 +73,23 @@ class JobTableTest {
                 .isEqualTo(1);
         assertThat(table.order(new JobId("none"))).isZero();
         table.apply(new JobEvent.Submitted(
-                1, 7, "pretrain-0002", "key", "digest", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null));
+                1,
+                7,
+                "pretrain-0002",
+                "key",
+                "digest",
+                "x",
+                "pretrain",
+                "",
+                "/d",
+                0,
+                100,
+                1,
+                4,
+                null,
+                null,
+                null,
+                false));
         assertThat(table.find(new JobId("pretrain-0002")).order()).isEqualTo(2);
     }
 
@@ -94,7 +126,8 @@ class JobTableTest {
                                 8,
                                 new JobOwner("ada", 0, 0),
                                 null,
-                                null),
+                                null,
+                                false),
                         new JobEvent.Launched(1, hour, "j", 1, 4),
                         new JobEvent.Regrouped(1, 3 * hour, "j", 2, 1, 0),
                         new JobEvent.Alive(1, 4 * hour - JobEvent.Alive.INTERVAL_MS),

@@ -41,7 +41,8 @@ class ReviseRuleTest {
                 4,
                 null,
                 null,
-                null);
+                null,
+                false);
     }
 
     static Stream<Arguments> decisions() {

@@ -208,4 +208,18 @@ class SharingActorTest {
 
         await(submit(1, 1, 100), JobState.QUEUED, "the job needs 1 worker, 0 of 4 are free");
     }
+
+    @Test
+    void shouldResumeAPausedJobBeforeTheJobsThatWaitedBehindIt() throws IOException {
+        start("share");
+        JobId oldest = submit(4, 4, 0);
+        Launch run = launched(oldest);
+        JobId later = submit(4, 4, 0);
+        JobId urgent = submit(4, 4, 100);
+        run.expect(new RunCommand.Pause());
+        run.report(new RunUpdate.Stopped(7));
+        launched(urgent).report(new RunUpdate.Finished(20));
+
+        await(later, JobState.QUEUED, "waits for " + oldest);
+    }
 }

@@ -49,6 +49,7 @@ class NodeSettingsTest {
         values.put("steel.jobs.database.user", "steel");
         values.put("steel.jobs.database.password-file", password.toString());
         values.put("steel.jobs.database.connections", 4);
+        values.put("steel.jobs.policy", "queue");
         values.put("steel.jobs.max-queued", 7);
         values.put("steel.jobs.max-running", 2);
         values.put("steel.jobs.run-restarts", 5);

@@ -76,6 +76,16 @@ class SharingSimulationTest {
             if (head == null || !head.equals(watched) || !fitsWithoutLaterJobs(cluster, head, firstSince.get(head))) {
                 couldStartSince = cluster.now;
             }
+            for (SimulatedJob job : cluster.jobs) {
+                // A job with a better claim may take the room that was being made.
+                if (head != null
+                        && job.running
+                        && (job.submission.priority() > head.submission.priority()
+                                || (job.submission.priority() == head.submission.priority()
+                                        && job.lastPlace < head.place))) {
+                    couldStartSince = Math.max(couldStartSince, job.startedAt);
+                }
+            }
             watched = head;
             assertThat(cluster.now - couldStartSince)
                     .as("the first job's delay")

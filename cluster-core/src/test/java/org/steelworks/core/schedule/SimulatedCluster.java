@@ -123,6 +123,7 @@ final class SimulatedCluster {
         }
         if ((job.pausing || job.held > job.granted) && now >= job.releasesAt) {
             job.running = !job.pausing;
+            job.place = job.pausing ? Demand.placeAfterPause(job.submission.order(), job.overtaken) : job.place;
             job.granted = job.pausing ? 0 : job.granted;
             job.held = job.granted;
             job.pausing = false;

@@ -308,4 +308,24 @@ class ExperimentCommandsTest {
                     assertThat(run.err()).contains("data.sequence_length: the shards", "Set it to 16");
                 });
     }
+
+    @Test
+    void shouldDeleteOnlyAFolderThatWasEmptyBeforeItsJob() throws IOException {
+        Path admin = server.tokens.tokenFile();
+        Path thesis =
+                Files.writeString(Files.createDirectory(folder.resolve("home")).resolve("thesis"), "x");
+        steel(admin, 0, "submit", recipe, "--dir", thesis.getParent());
+        String second = steel(admin, 0, "submit", recipe, "--dir", folder.resolve("new"))
+                .out()
+                .strip();
+        Files.createDirectories(folder.resolve("new/checkpoints"));
+        steel(admin, 0, "stop", FIRST, second);
+
+        assertThat(steel(admin, CommandFailure.USAGE, "delete", FIRST, "--files")
+                        .err())
+                .contains("files from before");
+        steel(admin, 0, "delete", second, "--files");
+        assertThat(thesis).exists();
+        assertThat(folder.resolve("new")).doesNotExist();
+    }
 }

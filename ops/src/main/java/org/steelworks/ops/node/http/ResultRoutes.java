@@ -9,11 +9,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import org.apache.pekko.http.javadsl.model.ContentType;
-import org.apache.pekko.http.javadsl.model.HttpCharsets;
+import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.stream.ActorAttributes;
 import org.apache.pekko.stream.javadsl.StreamConverters;
 import org.apache.pekko.util.ByteString;
@@ -30,9 +28,6 @@ import org.steelworks.ops.run.scores.ScoresFile;
 record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
     /** The number of steps up to which a response of points has them all. */
     private static final int MAX_EXACT_POINTS = 2048;
-
-    private static final ContentType JSON_LINES = MediaTypes.applicationWithFixedCharset("x-ndjson", HttpCharsets.UTF_8)
-            .toContentType();
 
     private interface Reader {
         HttpResponse read(JobView job) throws IOException;
@@ -75,7 +70,7 @@ record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
         long after = call.longQueryParameter("after", 0, 0, Long.MAX_VALUE);
         return read(call, job -> HttpResponse.create()
                 .withEntity(HttpEntities.createChunked(
-                        JSON_LINES,
+                        ContentTypes.TEXT_PLAIN_UTF8,
                         StreamConverters.fromJavaStream(() -> steps(job, after))
                                 .map(step -> StepMetricsJson.object(step) + "\n")
                                 .grouped(256)
