@@ -178,7 +178,10 @@ final class Allocator {
                 job.id(), (id, known) -> known != null && known.recipe().equals(job.recipe()) ? known : needs(job));
         int max = job.isTraining() ? Math.min(need.usableWorkers(), job.maxWorkers()) : need.usableWorkers();
         int usable = Math.min(max, slot == null ? max : slot.limits().usableWorkers());
-        return new Demand.Size(Math.min(usable, Math.max(1, job.minWorkers())), usable, need.gpu(), job.countsAsRun());
+        // An idle evaluation must not keep out the paused run that it follows.
+        boolean idle = slot != null && slot.limits().usableWorkers() == 0;
+        return new Demand.Size(
+                Math.min(usable, Math.max(1, job.minWorkers())), usable, need.gpu(), job.countsAsRun() && !idle);
     }
 
     private static Needs needs(Job job) {

@@ -54,8 +54,12 @@ class SharingActorTest {
     private ActorRef<JobScheduler.Command> scheduler;
 
     private void start(String policy) throws IOException {
+        start(Map.of(JobSettings.POLICY, policy));
+    }
+
+    private void start(Map<String, Object> overrides) throws IOException {
         Files.writeString(folder.resolve("tiny.json"), "{}");
-        Config root = ConfigFactory.parseMap(Map.of(JobSettings.POLICY, policy)).withFallback(ConfigFactory.load());
+        Config root = ConfigFactory.parseMap(overrides).withFallback(ConfigFactory.load());
         JobSettings settings = JobSettings.from(root, folder);
         JournalSchema.ensure(settings.database());
         kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(root));
@@ -221,5 +225,18 @@ class SharingActorTest {
         launched(urgent).report(new RunUpdate.Finished(20));
 
         await(later, JobState.QUEUED, "waits for " + oldest);
+    }
+
+    @Test
+    void shouldResumeARunWhileTheEvaluationThatTookItsPlaceIsIdle() throws IOException {
+        start(Map.of("steel.jobs.max-running", 1));
+        JobId training = submit(1, 1, 0);
+        Launch run = launched(training);
+        JobId evaluation = submit("kind: eval\neval: {model: ./m, data: d, tasks: [piqa], checkpoints: all}\n", 1);
+        run.expect(new RunCommand.Pause());
+        run.report(new RunUpdate.Stopped(7));
+        launched(evaluation).report(new RunUpdate.Limits(0, true));
+
+        assertThat(launched(training).request().resume()).isTrue();
     }
 }

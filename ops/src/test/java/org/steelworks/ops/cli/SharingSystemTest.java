@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,50 @@ class SharingSystemTest {
         }
         assertThat(AuditFile.read(run.dir()).unverified()).isEmpty();
         run.assertHealthy(recipe, dir.resolve("alone"));
+    }
+
+    /** With one replica, a shrink needs a checkpoint too. */
+    @Test
+    @Tag("long")
+    void shouldTrainOnWhileItCannotSaveAndGiveWayAfterwards() throws Exception {
+        Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
+        Files.writeString(
+                recipe,
+                Files.readString(recipe)
+                        .replace("max: 1}, replicas: all", "max: 2}, replicas: 1")
+                        .replace("every_steps: 100", "every_steps: 100000"));
+        TrainedRun run = new TrainedRun(dir.resolve("long"));
+        Path checkpoints = run.dir().resolve("checkpoints");
+        try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
+            nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 2");
+            nodes.awaitWorkers("idle", "idle");
+            String job = nodes.ok("submit", recipe, "--dir", run.dir());
+            for (int needed : new int[] {2, 1}) {
+                awaitTrainingWithTwo(nodes, job, run);
+                run.awaitStep(run.steps() + 20);
+                Path aside = Files.move(Files.createDirectories(checkpoints), dir.resolve("aside"));
+                Files.createFile(checkpoints);
+                String urgent = nodes.ok(
+                        "submit",
+                        recipe,
+                        "--priority",
+                        9,
+                        "--set",
+                        "cluster.workers.min=" + needed,
+                        "--set",
+                        "train.steps=2");
+                nodes.awaitJob(urgent, "queued", ".*waits for " + job + ".*");
+                run.awaitStep(run.steps() + 20);
+
+                Files.delete(checkpoints);
+                Files.move(aside, checkpoints);
+                nodes.ok("wait", urgent);
+            }
+            nodes.ok("stop", job);
+            nodes.awaitJob(job, "stopped", ".*");
+            assertThat(nodes.json("job", job, "--json").path("lost_steps").asLong())
+                    .isZero();
+        }
     }
 
     private static void awaitTrainingWithTwo(NodeProcesses nodes, String id, TrainedRun run) throws IOException {

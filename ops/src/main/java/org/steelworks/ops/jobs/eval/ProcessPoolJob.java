@@ -226,10 +226,10 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
     }
 
-    /** Gives the granted workers back while there is nothing to do. */
+    /** Gives up the job's workers and its place among the running jobs while there is nothing to do. */
     private void reportLimits() {
         RunUpdate.Limits next = pool == null ? new RunUpdate.Limits(0, true) : RunUpdate.Limits.NONE;
-        if (grant >= 0 && !next.equals(limits)) {
+        if (!next.equals(limits)) {
             limits = next;
             request.replyTo().tell(next);
         }
