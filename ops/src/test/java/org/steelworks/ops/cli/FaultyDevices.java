@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.RunPlanSettings;
 
 /** Makes the workers of real nodes wrong or slow from outside, through a preloaded library. */
 record FaultyDevices(Path folder) {
@@ -48,6 +49,8 @@ record FaultyDevices(Path folder) {
     /** Makes a worker wrong after a clean audit, and waits until the run has repeated the wrong steps. */
     void breakAndAwaitRepair(TrainedRun run, String worker) throws IOException {
         run.awaitAudits(audits -> audits.lastCleanStep() > 0);
+        // A wrong Muon update rolls back to the comparison of replicas before it, which must not be the start.
+        run.awaitStep(RunPlanSettings.WEIGHTS_DIGEST_EVERY + 2);
         long from = run.steps();
         set(worker, 0.01, 0);
         AuditRecord repaired = run.awaitAudits(audits -> !audits.superseded().isEmpty()
