@@ -9,6 +9,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.id.JobId;
@@ -193,7 +195,12 @@ final class JobRequests {
         } else if (change instanceof JobScheduler.Submit submit && submit.trialJobs() > 0) {
             change.replyTo().tell(new JobAnswer.Acceptable());
         } else if (change instanceof JobScheduler.Delete delete && delete.files()) {
-            folders.delete(table, delete);
+            if (runs.hasActor(delete.job())) {
+                // A run writes its last plots while its actor stops.
+                CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS).execute(() -> self.tell(delete));
+            } else {
+                folders.delete(table, delete);
+            }
         } else {
             accept(request, accepted.job(), accepted.event(), accepted.commandAfterCommit());
         }

@@ -52,7 +52,6 @@ import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.transfer.standby.CatchUp;
-import org.steelworks.ops.transfer.standby.DeletedCopies;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
 import org.steelworks.ops.transfer.standby.StandbyTracker;
@@ -209,7 +208,7 @@ record NodeGuardian(
         context.spawn(JobsFolderHost.create(dir, standbyTracker), JobsFolderHost.NAME, DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), false), "standby-records", DispatcherSelector.blocking());
         context.spawn(Standby.create(dir, settings.name(), true), "standby-rest", DispatcherSelector.blocking());
-        context.spawn(DeletedCopies.create(dir), "deleted-copies", DispatcherSelector.blocking());
+
         return standbyTracker::of;
     }
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,10 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Change;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.Copied;
 import org.steelworks.ops.transfer.standby.StandbyProtocol.ToHost;
@@ -50,6 +55,8 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
 
     private record Poll() implements Command {}
 
+    private record JobChanged(JobView job) implements Command {}
+
     private record Hosts(Set<ActorRef<ToHost>> hosts) implements Command {}
 
     private record Ack(long version, long atNs) {}
@@ -58,6 +65,11 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     private final String node;
     private final boolean subfolders;
     private final Map<String, Ack> sentAcks = new HashMap<>();
+    /** The jobs whose folder is in the jobs folder. The view of a deleted job no longer says that. */
+    private final Set<String> copiedJobs = new HashSet<>();
+
+    private final Set<String> deletedRuns = new HashSet<>();
+
     /** Inactive runs that remain to be copied in the current rescan. */
     private final Deque<String> inactiveRuns = new ArrayDeque<>();
 
@@ -75,6 +87,13 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Hosts(listing.getServiceInstances(StandbyProtocol.HOSTS)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(StandbyProtocol.HOSTS, listings));
+        // The receptionist fails if one actor both subscribes and registers, and all adapters of an actor count as one.
+        ActorRef<Command> self = context.getSelf();
+        ActorRef<JobView> watcher = context.spawnAnonymous(Behaviors.receiveMessage(job -> {
+            self.tell(new JobChanged(job));
+            return Behaviors.same();
+        }));
+        context.getSystem().receptionist().tell(Receptionist.register(JobScheduler.WATCHERS, watcher));
         timers.startTimerWithFixedDelay(new Poll(), subfolders ? SUBFOLDERS_INTERVAL : RECORDS_INTERVAL);
     }
 
@@ -97,11 +116,32 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
                     hosts = changed.hosts();
                     return this;
                 })
+                .onMessage(JobChanged.class, changed -> onJob(changed.job()))
                 .onMessage(Poll.class, poll -> {
                     poll();
                     return this;
                 })
                 .build();
+    }
+
+    /** Both instances delete a copy, because either may have been writing to it. */
+    private Behavior<Command> onJob(JobView job) {
+        String run = job.id().value();
+        if (job.dir().equals(dir.resolve(run).toString())) {
+            copiedJobs.add(run);
+        } else if (copiedJobs.remove(run) && job.cause().is(ReasonCode.FILES_DELETED) && leaderHost != null) {
+            deletedRuns.add(run);
+            synchronized (Standby.class) {
+                try {
+                    Disk.delete(dir.resolve(run));
+                } catch (IOException e) {
+                    getContext()
+                            .getLog()
+                            .warn("The copy of deleted job {} may remain in {}: {}", run, dir, e.toString());
+                }
+            }
+        }
+        return this;
     }
 
     private void poll() {
@@ -169,6 +209,9 @@ public final class Standby extends AbstractBehavior<Standby.Command> {
     }
 
     private void copy(FolderCopy copy, String run) throws IOException {
+        if (deletedRuns.contains(run)) {
+            return;
+        }
         if (subfolders) {
             copy.copySubfolders(run);
         } else {
