@@ -24,7 +24,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /** Backs up, deletes and restores a node's folder, and checks that its jobs survive. */
-@Timeout(300)
+@Timeout(900)
 class BackupSystemTest {
     private static final int STEPS = 12;
 

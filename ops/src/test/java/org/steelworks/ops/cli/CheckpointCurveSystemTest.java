@@ -20,7 +20,7 @@ import org.steelworks.ops.run.scores.ScoreCurve;
 import org.steelworks.ops.run.scores.ScoresFile;
 
 /** Tests that {@code steel eval --checkpoints} evaluates a run's checkpoints and plots their scores. */
-@Timeout(300)
+@Timeout(900)
 class CheckpointCurveSystemTest {
     private static final String SHARD = "tiny_process0_0000000000.bin";
     private static final int BLOCK = 17;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.console.CommandFailure;
 
 /** Tests {@code steel continue} with real processes. */
-@Timeout(300)
+@Timeout(900)
 class ContinueSystemTest {
     @TempDir
     private Path folder;

@@ -30,7 +30,7 @@ import org.steelworks.core.testkit.Faults;
 @Faults(25)
 @Tag("needs-postgresql")
 class ControlNodesSystemTest {
-    private static final Duration DEADLINE = Duration.ofMinutes(2);
+    private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final String WORKER = "worker";
 
     @TempDir

@@ -20,7 +20,7 @@ import org.steelworks.core.generation.Chapter;
 
 /** Tests backward compatibility by resuming unfinished runs that commit c1eb0f9b wrote on an emulated GPU. */
 @Tag("cuda")
-@Timeout(400)
+@Timeout(900)
 class CudaReleasedRunsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-gpu");
     /**

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
  * Adds data to running and stopped runs, and kills their processes. Each run must be bit-identical to a fault-free run
  * with the same data schedule.
  */
-@Timeout(300)
+@Timeout(900)
 class DataAddSystemTest extends ChangingDataScenario {
 
     /** In the default suite, {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a running job. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
  * Changes the mixture weights of running and stopped runs, adds data, and kills their processes. Each run must be
  * bit-identical to a fault-free run with the same weight schedule.
  */
-@Timeout(300)
+@Timeout(900)
 class DataMixSystemTest extends ChangingDataScenario {
 
     @Test

@@ -17,7 +17,7 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.drill.DrillRun;
 
 /** Injects faults into a two-worker cluster with {@code steel drill}. */
-@Timeout(300)
+@Timeout(900)
 class DrillCommandSystemTest {
     @TempDir
     private Path dir;

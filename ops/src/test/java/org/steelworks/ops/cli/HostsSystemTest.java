@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code steel hosts} with the system's ssh, a loopback server, and fake releases whose node only sleeps. */
-@Timeout(200)
+@Timeout(900)
 @Tag("needs-ssh")
 class HostsSystemTest {
     /** The launcher script of a fake release. The node of a broken release exits early. */

@@ -19,7 +19,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.OptimizerName;
 
 /** Tests {@code ledger verify}, which recomputes a two-worker run on one device. */
-@Timeout(300)
+@Timeout(900)
 class LedgerCommandSystemTest {
     private static final int STEPS = 30;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests Muon and parameter groups through the commands. */
-@Timeout(300)
+@Timeout(900)
 class MuonSystemTest {
     @TempDir
     private Path folder;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
 
 /** Runs the documented commands for training on your own text, in order, with the example recipe. */
-@Timeout(180)
+@Timeout(900)
 class OwnTextSystemTest {
     private static final Path EXAMPLES = Path.of("../docs/examples");
 

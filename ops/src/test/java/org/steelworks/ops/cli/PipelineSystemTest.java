@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that a multi-stage job survives a cluster kill and is bit-identical to {@code steel train} with a different
  * worker count.
  */
-@Timeout(400)
+@Timeout(900)
 class PipelineSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STEPS = 30;

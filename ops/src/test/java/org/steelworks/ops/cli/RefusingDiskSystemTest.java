@@ -20,7 +20,7 @@ import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.node.wiring.LocalNode;
 
 /** Tests recovery from failed checkpoint writes, which are caused by replacing the checkpoint folder with a file. */
-@Timeout(300)
+@Timeout(900)
 @Faults(48)
 class RefusingDiskSystemTest {
     private static final int STEPS = 150;

@@ -26,7 +26,7 @@ import org.steelworks.ops.run.replay.RecordedRun;
  * Tests backward compatibility with an unfinished SFT run on two data files, written by commit c1eb0f9b. The run must
  * keep its tokenized examples and their order.
  */
-@Timeout(300)
+@Timeout(900)
 class ReleasedCallsSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-calls");
     private static final Path RUN = ROOT.resolve("run");

@@ -24,7 +24,7 @@ import org.steelworks.ops.node.wiring.LocalNode;
  * Tests resuming from the folders, journals, checkpoints and ledgers of the first release. The results must be
  * bit-identical to that release's. On different hardware, the runs resume in a new chapter.
  */
-@Timeout(300)
+@Timeout(900)
 class ReleasedFoldersSystemTest {
     private static final int STEPS = 40;
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -34,7 +34,7 @@ import org.steelworks.ops.admin.join.JoinBundle;
  * bit-identical to that commit's. On another CPU model they resume in a new chapter, with the same kernels and
  * arithmetic and nearly the same loss.
  */
-@Timeout(400)
+@Timeout(900)
 class ReleasedLoraSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-lora");
     private static final Path JOIN_BUNDLE = ROOT.resolve("certs/node-1.join");

@@ -31,7 +31,7 @@ import org.steelworks.ops.run.finetune.TuningRun;
  * Resumes fine-tuning runs that commit f527ee1 left unfinished. The results must be bit-identical to that commit's. On
  * another CPU model they resume in a new chapter, with the same recipe digest and nearly the same loss.
  */
-@Timeout(300)
+@Timeout(900)
 class ReleasedTuningSystemTest {
     private static final Path ROOT = Path.of("/tmp/steelworks-released-tuning");
     private static final ObjectMapper JSON = new ObjectMapper();

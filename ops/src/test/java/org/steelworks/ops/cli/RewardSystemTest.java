@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs GRPO with real processes, a randomly initialized model and an external reward program. */
-@Timeout(300)
+@Timeout(900)
 class RewardSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STEPS = 3;

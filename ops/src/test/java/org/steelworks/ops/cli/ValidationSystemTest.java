@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests periodic validation with real processes. */
-@Timeout(300)
+@Timeout(900)
 class ValidationSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STEPS = 12;

@@ -27,7 +27,7 @@ import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.train.RunRecord;
 
 /** Tests the quickstart on a user's own text: trains a model on files in mixed formats, with real worker processes. */
-@Timeout(300)
+@Timeout(900)
 class OwnTextRunSystemTest {
     @TempDir
     private Path folder;

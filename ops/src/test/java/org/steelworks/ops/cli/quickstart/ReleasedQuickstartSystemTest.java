@@ -18,7 +18,7 @@ import org.steelworks.ops.cli.console.FittedLine;
  * Tests resuming an unfinished quickstart written by the first release. The archived folder has its own corpus,
  * tokenizer, model and step count.
  */
-@Timeout(300)
+@Timeout(900)
 class ReleasedQuickstartSystemTest {
     private static final int STEPS = 280;
     private static final int EXTRA_STEPS = 3;

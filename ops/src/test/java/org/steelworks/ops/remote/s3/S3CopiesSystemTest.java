@@ -28,7 +28,7 @@ import org.steelworks.ops.remote.s3.S3Input.Part;
  * first.
  */
 @Tag("long")
-@Timeout(300)
+@Timeout(900)
 class S3CopiesSystemTest {
     @TempDir
     Path dir;

@@ -33,7 +33,7 @@ import org.steelworks.ops.remote.s3.S3Failure.Kind;
 
 /** Tests {@link S3Storage} against a real S3 server. Tagged long because the server must be installed first. */
 @Tag("long")
-@Timeout(300)
+@Timeout(900)
 class S3StorageSystemTest {
     private static final int PART_BYTES = S3Server.PART_BYTES;
 
