@@ -3,7 +3,9 @@ package org.steelworks.ops.cli.client;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.UUID;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.Secrets;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -12,6 +14,7 @@ import org.steelworks.ops.platform.machine.UserConfig;
 /** The token in the user's config folder, {@code ~/.config/steel/token} (mode 0600). */
 public final class UserToken {
     private static final String VARIABLE = "STEEL_TOKEN";
+    private static final int MAX_SAVE_ATTEMPTS = 10;
 
     /** A token and the file or variable that it came from. */
     record ResolvedToken(String token, String origin) {}
@@ -55,8 +58,23 @@ public final class UserToken {
      * @return a notice for the user, or null
      */
     public static String save(Path source) throws IOException {
-        Path file = file();
-        String token = Files.readString(source);
+        return save(Files.readString(source), file());
+    }
+
+    /** Nodes that start at the same time may share a home folder, and move each other's files. The loser tries again. */
+    static String save(String token, Path file) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return replace(token, file);
+            } catch (NoSuchFileException e) {
+                if (attempt == MAX_SAVE_ATTEMPTS) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static String replace(String token, Path file) throws IOException {
         if (Files.exists(file) && Files.readString(file).equals(token)) {
             return null;
         }
@@ -67,7 +85,9 @@ public final class UserToken {
             Disk.rename(file, backup);
             notice = file + " held the token of another cluster, which is now in " + backup;
         }
-        Secrets.replace(file, token.getBytes(StandardCharsets.UTF_8));
+        Path staged = file.resolveSibling("token." + UUID.randomUUID());
+        Secrets.replace(staged, token.getBytes(StandardCharsets.UTF_8));
+        Disk.rename(staged, file);
         return notice;
     }
 }
