@@ -89,8 +89,9 @@ public record ShardCheck(Recipe recipe) implements ChildTask<List<RecipeProblem>
                             "Set it to " + (packed - 1) + ", or pack again with --block " + blockLength);
                 }
             }
-            if (!paths.isEmpty()) {
-                TokenizerCompatibility.check(run, PackedWith.of(paths));
+            List<PackedWith> indexed = PackedWith.of(paths);
+            if (!indexed.isEmpty()) {
+                TokenizerCompatibility.check(run, indexed);
             }
             return Optional.empty();
         } catch (InvalidShard e) {
