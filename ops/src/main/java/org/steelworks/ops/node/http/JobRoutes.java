@@ -91,7 +91,7 @@ record JobRoutes(JobClient jobs, SubmitRoute submit, AccessGuard accessGuard, Ex
                                     && !accessGuard.access().mayDelete(Path.of(job.dir()))) {
                                 throw ErrorCode.FORBIDDEN.exception(
                                         "the token '" + call.principal().name() + "' may not delete " + job.dir()
-                                                + ", which is outside the write roots or behind a link",
+                                                + ", which is outside the write roots or is reached through a link",
                                         "Ask an administrator, or delete the job without its files");
                             }
                             Function<ActorRef<JobAnswer>, JobScheduler.Command> delete =
