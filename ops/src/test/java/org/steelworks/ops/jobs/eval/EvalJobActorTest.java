@@ -113,9 +113,17 @@ class EvalJobActorTest {
     }
 
     private static Stream<ProcessHandle> evalProcesses() {
-        return ProcessHandle.current()
-                .children()
-                .filter(child -> child.info().commandLine().orElse("").contains(EvalMain.class.getName()));
+        return ProcessHandle.current().children().filter(child -> commandLine(child)
+                .contains(EvalMain.class.getName()));
+    }
+
+    /** {@link ProcessHandle#info} cuts a command line off within the class path. */
+    private static String commandLine(ProcessHandle process) {
+        try {
+            return Files.readString(Path.of("/proc", Long.toString(process.pid()), "cmdline"));
+        } catch (IOException ended) {
+            return "";
+        }
     }
 
     /** Reads the sample files, keyed by file name without the timestamp. */
