@@ -117,7 +117,16 @@ class DashboardBrowserTest {
         JobAnswer answer = AskPattern.ask(
                         server.scheduler,
                         (ActorRef<JobAnswer> replyTo) -> (JobScheduler.Command) new JobScheduler.Submit(
-                                key, RunningServer.RECIPE, "recipe", folder.toString(), null, name, 0, null, replyTo),
+                                key,
+                                RunningServer.RECIPE.replace("micro_batch: 4", "micro_batch: 1")
+                                        + "cluster: {workers: {min: 3}}\n",
+                                "recipe",
+                                folder.toString(),
+                                null,
+                                name,
+                                0,
+                                null,
+                                replyTo),
                         Duration.ofSeconds(20),
                         server.system().scheduler())
                 .toCompletableFuture()
@@ -402,11 +411,11 @@ class DashboardBrowserTest {
         signIn("/ui/runs/" + queuedJob.id());
 
         Locator priority = page.locator(".action", new Page.LocatorOptions().setHasText("Set priority"));
-        priority.locator("input").fill("7");
+        priority.locator("input").fill("-7");
         priority.locator("button").click();
         assertThat(priority.locator(".answer")).hasText("Done");
         await().atMost(Duration.ofSeconds(10))
-                .until(() -> server.job(queuedJob.id()).priority() == 7);
+                .until(() -> server.job(queuedJob.id()).priority() == -7);
 
         page.locator("button[data-call$='/stop']").click();
         page.locator("button[data-method=DELETE]").click();
