@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -200,6 +201,10 @@ class HubJobsTest {
         scheduler.tell(submit(SFT.replace(REPO_ID, REPO_ID + "@v9"), answers));
         assertThat(answers.expectMessageClass(JobAnswer.Refused.class, TIMEOUT).reason())
                 .contains("model.init", "no revision v9");
+        // The lookup that timed out may still write to the cache, which is deleted next.
+        answers.awaitAssert(TIMEOUT, () -> assertThat(
+                        Thread.getAllStackTraces().values().stream().flatMap(Stream::of))
+                .noneMatch(frame -> frame.getClassName().equals(Hub.class.getName())));
     }
 
     private JobScheduler.Submit submit(String text, TestProbe<JobAnswer> answers) {
