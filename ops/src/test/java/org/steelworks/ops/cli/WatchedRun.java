@@ -69,8 +69,9 @@ final class WatchedRun {
     }
 
     void pollUntil(String description, Callable<Boolean> condition) {
+        // A run first waits two minutes for a missing machine that may hold its newest state.
         await(description)
-                .atMost(LabRun.TIMEOUT)
+                .atMost(LabRun.TIMEOUT.plusMinutes(2))
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
