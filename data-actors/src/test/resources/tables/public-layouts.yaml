@@ -1,0 +1,489 @@
+# Column layouts of public data sets, each with the task it is commonly used for. Only names, order, types, classes
+# and approximate lengths follow the originals; all rows are invented. PublicLayout describes the keys.
+#
+# A column is a generator, or a YAML list of generators. Dots nest fields. A column that starts with $ is not written.
+#   en|question|words|foreign|maths|code|zh|zhwords N   text with a median of N characters, and at most about 2,500
+#   word, uuid, url, hash LENGTH, date PATTERN, counter FIRST, int MIN MAX, float MIN MAX DECIMALS, boolean SHARE
+#   oneof a*3|b             a class, with optional weights      format a{G}b     a constant or a template
+#   copy COLUMN             another column's value              span COLUMN N    about N characters of it
+#   map COLUMN a=x|b=y      a name for each of its values       per COLUMN G     one G for each of its values
+#   when COLUMN a|b G       empty for its other values          like COLUMN en   a text of similar length
+#   run N G                 shared by about N consecutive rows  pool N G         one of N values
+#   empty|missing SHARE G   sometimes "" or null                either SHARE G or G
+#   list|lines MIN MAX G    distinct values, as a list or as lines of text
+#   messages ROLE_KEY TEXT_KEY USER ASSISTANT MAX_EXCHANGES en|zh [COLUMN_WITH_THE_FIRST_MESSAGE]
+
+- name: stanfordnlp/imdb
+  task: sentiment of a review
+  kind: QUESTIONS
+  prompt: [text]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    text: en 970
+    label: oneof neg|pos
+
+- name: GLUE SST-2
+  task: sentiment of a phrase
+  kind: QUESTIONS
+  prompt: [sentence]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    sentence: words 42
+    label: oneof negative*4|positive*5
+    idx: counter 0
+
+- name: DBpedia 14
+  task: class of an article
+  kind: QUESTIONS
+  prompt: [content]
+  optional: [title]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    label: oneof Company|EducationalInstitution|Artist|Athlete|OfficeHolder|MeanOfTransportation|Building|NaturalPlace|
+      Village|Animal|Plant|Album|Film|WrittenWork
+    title: words 18
+    content: en 270
+
+- name: Yahoo! Answers Topics
+  task: topic of a question
+  kind: QUESTIONS
+  prompt: [question_title]
+  optional: [question_content, best_answer]
+  answers: [topic]
+  classLabels: [topic]
+  columns:
+    id: counter 0
+    topic: oneof Society & Culture|Science & Mathematics|Health|Education & Reference|Computers & Internet|Sports|
+      Business & Finance|Entertainment & Music|Family & Relationships|Politics & Government
+    question_title: question 55
+    question_content: empty 0.45 en 190
+    best_answer: empty 0.02 en 260
+
+- name: AG News (Kaggle CSV)
+  task: topic of a news item
+  kind: QUESTIONS
+  prompt: [Description]
+  optional: [Title]
+  answers: [Class Index]
+  columns:
+    Class Index: int 1 4
+    Title: words 41
+    Description: en 185
+
+- name: Twitter US Airline Sentiment (Kaggle CSV)
+  task: sentiment of a tweet
+  kind: QUESTIONS
+  prompt: [text]
+  optional: [airline]
+  answers: [airline_sentiment]
+  columns:
+    tweet_id: int 567000000000000000 571000000000000000
+    airline_sentiment: oneof negative*12|neutral*4|positive*3
+    airline_sentiment_confidence: either 0.7 float 1 1 1 or float 0.33 0.72 4
+    negativereason: when airline_sentiment negative oneof Customer Service Issue*6|Late Flight*3|Can't Tell*2| Cancelled
+      Flight*2|Lost Luggage|Bad Flight|Flight Booking Problems|longlines
+    negativereason_confidence: when airline_sentiment negative float 0.3 1 4
+    airline: oneof United*7|US Airways*6|American*5|Southwest*5|Delta*4|Virgin America
+    airline_sentiment_gold: missing 0.997 copy airline_sentiment
+    name: format {word}{int 1 99}
+    negativereason_gold: missing 0.997 copy negativereason
+    retweet_count: either 0.95 int 0 0 or int 1 4
+    text: format @{copy airline} {en 90}
+    tweet_coord: missing 0.93 format [{float 25 48 6}, {float -122 -71 6}]
+    tweet_created: date yyyy-MM-dd HH:mm:ss -0800
+    tweet_location: missing 0.32 pool 300 words 13
+    user_timezone: missing 0.33 pool 15 words 20
+
+- name: Disaster Tweets (Kaggle CSV)
+  task: whether a tweet reports a disaster
+  kind: QUESTIONS
+  prompt: [text]
+  optional: [keyword, location]
+  answers: [target]
+  columns:
+    id: counter 1
+    keyword: missing 0.01 run 34 word
+    location: missing 0.33 words 13
+    text: either 0.5 en 95 or format {en 70} {url}
+    target: int 0 1
+
+- name: GLUE MRPC
+  task: whether two sentences are paraphrases
+  kind: QUESTIONS
+  prompt: [sentence1, sentence2]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    sentence1: en 115
+    sentence2: like sentence1 en
+    label: oneof not_equivalent|equivalent*2
+    idx: counter 0
+
+- name: GLUE STS-B
+  task: similarity score of two sentences
+  kind: QUESTIONS
+  prompt: [sentence1, sentence2]
+  answers: [label]
+  columns:
+    sentence1: en 50
+    sentence2: like sentence1 en
+    label: float 0 5 1
+    idx: counter 0
+
+- name: GoEmotions (simplified)
+  task: all emotions of a comment
+  kind: QUESTIONS
+  prompt: [text]
+  answers: [labels]
+  classLabels: [labels]
+  columns:
+    text: en 65
+    labels: list 1 2 oneof admiration*3|amusement|anger|annoyance|approval*2|caring|confusion|curiosity|desire|
+      disappointment|disapproval|disgust|embarrassment|excitement|fear|gratitude*2|grief|joy|love|nervousness|
+      optimism|pride|realization|relief|remorse|sadness|surprise|neutral*12
+    id: hash 7
+
+- name: rajpurkar/squad
+  task: answer a question from a passage
+  kind: QUESTIONS
+  prompt: [context, question]
+  optional: [title]
+  answers: [answers.text]
+  columns:
+    id: hash 24
+    title: run 50 format {word}_{word}
+    context: run 5 en 700
+    question: question 57
+    answers.text: [span context 16]
+    answers.answer_start: [int 0 700]
+
+- name: google/boolq
+  task: answer yes or no from a passage
+  kind: QUESTIONS
+  prompt: [question, passage]
+  answers: [answer]
+  columns:
+    question: words 43
+    answer: boolean 0.62
+    passage: en 510
+
+- name: RACE
+  task: letter of the right choice about an article
+  kind: QUESTIONS
+  prompt: [article, question, options]
+  answers: [answer]
+  columns:
+    example_id: run 4 format high{int 1 24000}.txt
+    article: per example_id en 1600
+    answer: oneof A|B|C|D
+    question: question 52
+    options: list 4 4 words 32
+
+- name: CNN/DailyMail
+  task: summarise an article
+  kind: QUESTIONS
+  prompt: [article]
+  answers: [highlights]
+  columns:
+    article: en 3600
+    highlights: en 280
+    id: hash 40
+
+- name: BillSum
+  task: summarise a bill
+  kind: QUESTIONS
+  prompt: [text]
+  optional: [title]
+  answers: [summary]
+  columns:
+    text: en 9000
+    summary: en 1050
+    title: words 100
+
+- name: knkarthick/dialogsum
+  task: summarise a dialogue
+  kind: QUESTIONS
+  prompt: [dialogue]
+  optional: [topic]
+  answers: [summary]
+  columns:
+    id: format train_{counter 0}
+    dialogue: 'lines 2 8 format #Person1#: {question 55} #Person2#: {en 65}'
+    summary: en 125
+    topic: pool 700 words 14
+
+- name: OPUS Books en-fr
+  task: translate, in the order of the columns
+  kind: QUESTIONS
+  prompt: [translation.en]
+  answers: [translation.fr]
+  columns:
+    id: format {counter 0}
+    translation.en: en 100
+    translation.fr: like translation.en foreign
+
+- name: allenai/common_gen
+  task: write a sentence with the given concepts
+  kind: QUESTIONS
+  prompt: [concepts]
+  answers: [target]
+  columns:
+    concept_set_idx: run 2 counter 0
+    concepts: per concept_set_idx list 3 5 word
+    target: en 52
+
+- name: MBPP
+  task: write a function from its description
+  kind: QUESTIONS
+  prompt: [text]
+  optional: [test_list, test_setup_code, challenge_test_list]
+  answers: [code]
+  columns:
+    task_id: counter 601
+    text: en 76
+    code: code 155
+    test_list: list 3 3 format assert {word}_{word}([{int 0 99}, {int 0 99}, {int 0 99}], "{word}") == {int 0 999}
+    test_setup_code: empty 0.995 code 150
+    challenge_test_list: []
+
+- name: b-mc2/sql-create-context
+  task: write a query from a question and a schema
+  kind: QUESTIONS
+  prompt: [question, context]
+  answers: [answer]
+  columns:
+    answer: format SELECT {word} FROM table_{int 1 99999} WHERE {word} = "{words 16}"
+    question: question 62
+    context: format CREATE TABLE table_{int 1 99999} ({word} VARCHAR, {word} {oneof VARCHAR|INTEGER})
+
+- name: ise-uiuc/Magicoder-OSS-Instruct-75K
+  task: solve a programming problem
+  kind: QUESTIONS
+  prompt: [problem]
+  optional: [lang]
+  answers: [solution]
+  columns:
+    lang: oneof python*8|cpp|java|typescript|shell|csharp|rust|php|swift
+    raw_index: int 0 150000
+    index: int 0 40000
+    seed: code 260
+    openai_fingerprint: pool 1 format fp_{hash 10}
+    problem: en 1100
+    solution: format {code 650} {en 300}
+
+- name: MATH (competition_math)
+  task: solve a competition problem
+  kind: QUESTIONS
+  prompt: [problem]
+  optional: [level, type]
+  answers: [solution]
+  columns:
+    problem: maths 170
+    level: format Level {int 1 5}
+    type: oneof Algebra*2|Counting & Probability|Geometry|Intermediate Algebra|Number Theory|Prealgebra|Precalculus
+    solution: maths 440
+
+- name: tatsu-lab/alpaca
+  task: follow an instruction
+  kind: QUESTIONS
+  prompt: [instruction, input]
+  answers: [output]
+  columns:
+    instruction: en 57
+    input: empty 0.6 en 45
+    output: en 210
+    text: 'format {pool 1 en 130} ### Instruction: {copy instruction} ### Input: {copy input} ### Response: {copy
+      output}'
+
+- name: databricks/databricks-dolly-15k
+  task: follow an instruction
+  kind: QUESTIONS
+  prompt: [instruction, context]
+  optional: [category]
+  answers: [response]
+  columns:
+    instruction: question 56
+    context: when category closed_qa|information_extraction|summarization en 900
+    response: en 220
+    category: oneof open_qa*5|general_qa*3|classification*3|closed_qa*2|brainstorming*2|information_extraction*2|
+      summarization*2|creative_writing
+
+- name: garage-bAInd/Open-Platypus
+  task: follow an instruction
+  kind: QUESTIONS
+  prompt: [instruction]
+  optional: [input]
+  answers: [output]
+  columns:
+    input: empty 0.8 pool 2 en 40
+    output: maths 450
+    instruction: en 330
+    data_source: oneof MATH/PRM-800K*12|reclor*4|airoboros*3|scienceqa|leetcode_ne|guanaco|ARB|scibench|theoremqa
+
+- name: Bitext Customer Support
+  task: reply to a customer
+  kind: QUESTIONS
+  prompt: [instruction]
+  optional: [category, intent]
+  answers: [response]
+  columns:
+    flags: oneof BL*5|BLQ*3|BIL*2|BLM|BILQ|BLQZ|BLZ|BKL|BCL|BLMQ|BEL|B
+    instruction: words 46
+    category: per intent pool 11 word
+    intent: pool 27 format {word}_{word}
+    response: en 560
+
+- name: HuggingFaceH4/ultrachat_200k
+  task: continue a conversation
+  kind: CONVERSATIONS
+  columns:
+    prompt: en 350
+    prompt_id: hash 64
+    messages: messages role content user assistant 4 en prompt
+
+- name: HuggingFaceH4/no_robots
+  task: continue a conversation
+  kind: CONVERSATIONS
+  columns:
+    prompt: en 220
+    prompt_id: hash 64
+    messages: messages role content user assistant 1 en prompt
+    category: oneof Generation*12|Open QA*3|Brainstorm*3|Chat*2|Rewrite*2|Summarize|Coding|Classify|Closed QA|Extract
+
+- name: mlabonne/FineTome-100k
+  task: continue a conversation
+  kind: CONVERSATIONS
+  columns:
+    conversations: messages from value human gpt 2 en
+    source: pool 6 format {word}-{word}
+    score: float 3.7 5.2 6
+
+- name: Anthropic/hh-rlhf
+  task: prefer the better end of a dialogue
+  kind: PAIRS
+  columns:
+    $start: question 110
+    chosen: "format \n\nHuman: {copy $start}\n\nAssistant: {en 260}"
+    rejected: "format \n\nHuman: {copy $start}\n\nAssistant: {en 240}"
+
+- name: HuggingFaceFW/fineweb
+  task: pretrain on web pages
+  kind: DOCUMENTS
+  prompt: [text]
+  columns:
+    text: en 1800
+    id: format <urn:uuid:{uuid}>
+    dump: pool 8 format CC-MAIN-{int 2013 2023}-{int 10 51}
+    url: url
+    date: date yyyy-MM-dd'T'HH:mm:ss'Z'
+    file_path: format s3://example/crawl-data/{copy dump}/segments/{int 1300000000000 1700000000000}/warc/{hash 50}.gz
+    language: format en
+    language_score: float 0.65 1 6
+    token_count: int 50 2000
+
+- name: Wikipedia
+  task: pretrain on articles
+  kind: DOCUMENTS
+  prompt: [text]
+  optional: [title]
+  columns:
+    id: format {int 12 70000000}
+    url: url
+    title: words 19
+    text: en 1700
+
+- name: allenai/c4
+  task: pretrain on web pages
+  kind: DOCUMENTS
+  prompt: [text]
+  columns:
+    text: en 1200
+    timestamp: date yyyy-MM-dd'T'HH:mm:ss'Z'
+    url: url
+
+- name: CLUE TNEWS
+  task: topic of a Chinese headline
+  kind: QUESTIONS
+  prompt: [sentence]
+  optional: [keywords]
+  answers: [label, label_desc]
+  columns:
+    label: oneof 100|101|102|103|104|106|107|108|109|110|112|113|114|115|116
+    label_desc: map label 100=news_story|101=news_culture|102=news_entertainment|103=news_sports|104=news_finance|
+      106=news_house|107=news_car|108=news_edu|109=news_tech|110=news_military|112=news_travel|113=news_world|
+      114=news_stock|115=news_agriculture|116=news_game
+    sentence: zh 22
+    keywords: empty 0.3 format {zhwords 3},{zhwords 3},{zhwords 4},{zhwords 3}
+
+- name: CLUE AFQMC
+  task: whether two Chinese questions mean the same
+  kind: QUESTIONS
+  prompt: [sentence1, sentence2]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    sentence1: zhwords 12
+    sentence2: zhwords 12
+    label: oneof 0*7|1*3
+    idx: counter 0
+
+- name: online_shopping_10_cats
+  task: sentiment of a Chinese review
+  kind: QUESTIONS
+  prompt: [review]
+  optional: [cat]
+  answers: [label]
+  columns:
+    cat: oneof 书籍*4|平板*9|手机*2|水果*9|洗发水*9|热水器|蒙牛*2|衣服*9|计算机*4|酒店*9
+    label: int 0 1
+    review: zh 40
+
+- name: C-Eval
+  task: letter of the right choice in a Chinese examination
+  kind: QUESTIONS
+  prompt: [question, A, B, C, D]
+  answers: [answer]
+  columns:
+    id: counter 0
+    question: zh 42
+    A: zhwords 9
+    B: like A zhwords
+    C: like A zhwords
+    D: like A zhwords
+    answer: oneof A|B|C|D
+    explanation: empty 1 zh 100
+
+- name: AdvertiseGen
+  task: write a Chinese advertisement from attributes
+  kind: QUESTIONS
+  prompt: [content]
+  answers: [summary]
+  columns:
+    content: format {pool 1 zhwords 2}#{pool 3 zhwords 2}*{pool 9 zhwords 2}#{zhwords 3}*{zhwords 3}#{zhwords 20}
+    summary: zh 105
+
+- name: BelleGroup/train_0.5M_CN
+  task: follow a Chinese instruction
+  kind: QUESTIONS
+  prompt: [instruction]
+  optional: [input]
+  answers: [output]
+  columns:
+    instruction: zh 48
+    input: empty 1 zh 20
+    output: zh 110
+
+- name: YeungNLP/firefly-train-1.1M
+  task: follow a Chinese instruction
+  kind: QUESTIONS
+  prompt: [input]
+  optional: [kind]
+  answers: [target]
+  columns:
+    kind: oneof BELLE*8|NLI|Summary|Couplet|MusicComment|NER|KeywordRecognition|TextCorrection|SentimentAnalyze|
+      ProductDesc|Cot|OpenQA|AncientPoem|TextMatching|MRC|Translation
+    input: zh 55
+    target: zh 70
