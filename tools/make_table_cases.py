@@ -117,6 +117,20 @@ def columns(out: Path) -> None:
     datasets.DatasetDict(splits).save_to_disk(out / "saved", num_shards={"train": 2, "validation": 1, "test": 1})
 
 
+def class_labels(out: Path) -> None:
+    """Writes a data set with class names, a row without a label, and a test split without any."""
+    label = datasets.ClassLabel(names=["mill", "barn"])
+    features = datasets.Features({"text": datasets.Value("string"), "place": label, "also": datasets.List(label)})
+    for split, places in {"validation": [1, 0] * 5 + [-1], "test": [-1] * 4}.items():
+        rows = [{"text": f"Where is sack {n} kept?", "place": place, "also": [1, 0]} for n, place in enumerate(places)]
+        table = datasets.Dataset.from_list(rows, features)
+        table.to_parquet(out / f"classes/data/{split}-00000-of-00001.parquet")
+        if split == "validation":
+            feather.write_feather(table.data.table, out / "classes.arrow", compression="uncompressed")
+    frame = table.to_pandas()[["text"]].assign(shelf=["top", "low", "far", "near"])
+    frame.set_index("shelf").to_parquet(out / "indexed.parquet")
+
+
 def benchmarks(out: Path) -> None:
     def write(name: str, *rows: dict[str, Any]) -> None:
         (out / name).parent.mkdir(parents=True, exist_ok=True)
@@ -148,6 +162,7 @@ def main(checkout: Path) -> None:
         folder.mkdir(parents=True)
     workbooks(tables)
     columns(tables)
+    class_labels(tables)
     benchmarks(hub)
 
 

@@ -10,11 +10,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.parquet.format.FieldRepetitionType;
 import org.apache.parquet.format.FileMetaData;
 import org.apache.parquet.format.SchemaElement;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DeclaredColumns;
 
 /**
  * The metadata in the footer of a Parquet file.
@@ -44,6 +47,14 @@ record TableFooter(FileMetaData metadata, List<Column> columns) {
     /** The names of the top-level columns. */
     List<String> names() {
         return columns.stream().map(Column::name).toList();
+    }
+
+    DeclaredColumns declaredColumns() {
+        Map<String, String> values = new HashMap<>();
+        if (metadata.isSetKey_value_metadata()) {
+            metadata.getKey_value_metadata().forEach(entry -> values.put(entry.getKey(), entry.getValue()));
+        }
+        return DeclaredColumns.ofMetadata(values::get);
     }
 
     static TableFooter read(Path path) throws IOException {

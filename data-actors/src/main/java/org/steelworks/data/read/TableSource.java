@@ -12,6 +12,7 @@ import org.apache.parquet.format.ColumnChunk;
 import org.apache.parquet.format.ColumnMetaData;
 import org.apache.parquet.format.RowGroup;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DeclaredColumns;
 import org.steelworks.data.read.record.ExpansionLimit;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadOptions;
@@ -33,6 +34,7 @@ final class TableSource implements RecordSource {
     private final FileChannel file;
     private final List<TableFooter.Column> columns;
     private final String createdBy;
+    private final DeclaredColumns declaredColumns;
     private final Iterator<RowGroup> groups;
     private final int maxRowBytes;
     private final long maxDecompressedBytes;
@@ -50,6 +52,7 @@ final class TableSource implements RecordSource {
             throws IOException {
         this.file = file;
         this.columns = columns;
+        this.declaredColumns = footer.declaredColumns();
         this.createdBy = footer.metadata().getCreated_by();
         this.groups = groups(footer, file.size(), options).iterator();
         this.maxRowBytes = options.maxRecordBytes();
@@ -139,6 +142,11 @@ final class TableSource implements RecordSource {
     long bytesRead() {
         columnReaders.forEach(column -> bytesRead += column.takeBytesRead());
         return bytesRead;
+    }
+
+    @Override
+    public DeclaredColumns declaredColumns() {
+        return declaredColumns;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package org.steelworks.data.read.arrow;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import org.apache.arrow.flatbuf.MessageHeader;
 import org.apache.arrow.flatbuf.RecordBatch;
 import org.apache.arrow.flatbuf.Schema;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DeclaredColumns;
 import org.steelworks.data.read.record.ExpansionLimit;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
@@ -36,6 +38,7 @@ public final class ArrowSource implements RecordSource {
     private final Map<Long, Field> dictionaryFields = new HashMap<>();
     private final Map<Long, NavigableMap<Integer, ArrowBatch.Column>> dictionaries = new HashMap<>();
     private final List<ArrowBatch.Column> columns = new ArrayList<>();
+    private DeclaredColumns declaredColumns = DeclaredColumns.NONE;
     private int batchRows;
     private int index;
     private long rows;
@@ -84,6 +87,7 @@ public final class ArrowSource implements RecordSource {
             fields.add(schema.fields(i));
             names.add(String.valueOf(schema.fields(i).name()));
         }
+        declaredColumns = DeclaredColumns.ofMetadata(key -> metadata(schema, key));
         List<Field> all = new ArrayList<>(fields);
         for (int i = 0; i < all.size(); i++) {
             Field field = all.get(i);
@@ -97,6 +101,17 @@ public final class ArrowSource implements RecordSource {
                 dictionaryFields.put(field.dictionary().id(), field);
             }
         }
+    }
+
+    private static String metadata(Schema schema, String key) {
+        for (int i = 0; i < Math.min(schema.customMetadataLength(), MAX_FIELDS); i++) {
+            if (schema.customMetadata(i).keyAsByteBuffer().equals(StandardCharsets.UTF_8.encode(key))) {
+                return StandardCharsets.UTF_8
+                        .decode(schema.customMetadata(i).valueAsByteBuffer())
+                        .toString();
+            }
+        }
+        return null;
     }
 
     /** The names of all columns. */
@@ -186,6 +201,11 @@ public final class ArrowSource implements RecordSource {
     /** The number of bytes read or skipped so far. */
     public long bytesRead() {
         return file.position();
+    }
+
+    @Override
+    public DeclaredColumns declaredColumns() {
+        return declaredColumns;
     }
 
     @Override

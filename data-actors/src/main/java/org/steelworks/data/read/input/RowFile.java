@@ -15,12 +15,14 @@ import java.util.regex.Pattern;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DeclaredColumns;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadOptions;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.sheet.SheetSource;
 import org.steelworks.data.read.sheet.TableLayout;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.text.encoding.Encoding;
@@ -46,6 +48,8 @@ public final class RowFile {
     private final Encoding encoding;
     /** The source of the latest read, or null before the first. */
     private RecordSource source;
+
+    private Predicate<String> classColumns = column -> false;
 
     private RowFile(Path path, TableLayout layout, Container container, Encoding encoding) {
         this.path = path;
@@ -100,6 +104,22 @@ public final class RowFile {
                 : this;
     }
 
+    /** Makes this reader give class names instead of numbers in the columns that pass a test. */
+    public RowFile withClassNamesIn(Predicate<String> columns) {
+        classColumns = columns;
+        return this;
+    }
+
+    /** What the file declares about its columns. Valid once a row has been read. */
+    public DeclaredColumns declaredColumns() {
+        return source.declaredColumns();
+    }
+
+    /** Whether the latest read found tabs between the cells. */
+    public boolean isTabSeparated() {
+        return source instanceof SheetSource sheet && sheet.isTabSeparated();
+    }
+
     public Path path() {
         return path;
     }
@@ -118,6 +138,7 @@ public final class RowFile {
                 OpenRecords.open(path, path.getFileName().toString(), container, List.of(), layout, readOptions);
         try (RecordSource records = open.records()) {
             source = records;
+            DeclaredColumns declared = records.declaredColumns().withClassesOf(classColumns);
             for (RawLine line = records.next(); line != null && count < limit; line = records.next()) {
                 // One record without bytes stands for the rest of a damaged Parquet row group.
                 if (!line.problem().isEmpty() && (line.laterRecordsLost() || line.bytes().length == 0)) {
@@ -126,7 +147,7 @@ public final class RowFile {
                     throw new DamagedInput(DisplayName.of(location(line.number()) + ": " + line.problem())
                             + (hasHint ? "" : "; repair the file, or leave it out"));
                 }
-                consumer.accept(line);
+                consumer.accept(declared.withClassNames(line));
                 count++;
             }
         }

@@ -29,4 +29,9 @@ public interface RecordSource extends Closeable {
     default Optional<String> location(long number) {
         return Optional.empty();
     }
+
+    /** Valid once the first record has been read, and also after closing. */
+    default DeclaredColumns declaredColumns() {
+        return DeclaredColumns.NONE;
+    }
 }

@@ -35,6 +35,11 @@ public enum Split {
         return List.of(name.toLowerCase(Locale.ROOT).split("[-._ /0-9]+", -1));
     }
 
+    /** The name that {@code datasets} gives this split. */
+    public String key() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
     /** Returns whether this is a test or validation split. */
     public boolean isHeldOut() {
         return this == TEST || this == VALIDATION;

@@ -11,8 +11,9 @@ import java.util.Map;
  * @param hasSepLine whether the first line is such a {@code sep=} line
  * @param padded whether most rows have a space after every separator, as typed files do
  * @param crEndsRows whether a carriage return without a line feed ends a row. Otherwise it is part of a cell
+ * @param width the most common number of cells among the rows that have several, or 1
  */
-record CsvDialect(char separator, boolean hasSepLine, boolean padded, boolean crEndsRows) {
+record CsvDialect(char separator, boolean hasSepLine, boolean padded, boolean crEndsRows, int width) {
     private static final String SEPARATORS = ",;\t|";
     private static final int PROBE_ROWS = 50;
 
@@ -24,11 +25,17 @@ record CsvDialect(char separator, boolean hasSepLine, boolean padded, boolean cr
         boolean hasSepLine = rows[0].matches("(?i)sep=(.)\\1*");
         char separator = hasSepLine ? rows[0].charAt(4) : detectSeparator(rows);
         int padded = 0;
+        int width = 1;
+        Map<Integer, Integer> rowsByWidth = new HashMap<>();
         for (int i = 0; i < Math.min(rows.length, PROBE_ROWS); i++) {
             int separators = count(rows[i], String.valueOf(separator));
             padded += separators == 0 ? 0 : count(rows[i], separator + " ") == separators ? 1 : -1;
+            if (separators > 0
+                    && rowsByWidth.merge(separators + 1, 1, Integer::sum) > rowsByWidth.getOrDefault(width, 0)) {
+                width = separators + 1;
+            }
         }
-        return new CsvDialect(separator, hasSepLine, padded > 0, crEndsRows);
+        return new CsvDialect(separator, hasSepLine, padded > 0, crEndsRows, width);
     }
 
     private static char detectSeparator(String[] rows) {

@@ -36,15 +36,15 @@ final class CsvSheet implements Sheet {
     private final BoundedLatin1Reader in;
     private final CSVParser parser;
     private final Iterator<CSVRecord> rows;
-    private final boolean hasSepLine;
+    private final CsvDialect dialect;
     private final boolean numberByLine;
     private long position;
 
-    private CsvSheet(BoundedLatin1Reader in, CSVParser parser, boolean hasSepLine, boolean numberByLine) {
+    private CsvSheet(BoundedLatin1Reader in, CSVParser parser, CsvDialect dialect, boolean numberByLine) {
         this.in = in;
         this.parser = parser;
         this.rows = parser.iterator();
-        this.hasSepLine = hasSepLine;
+        this.dialect = dialect;
         this.numberByLine = numberByLine;
     }
 
@@ -80,7 +80,16 @@ final class CsvSheet implements Sheet {
                 .setIgnoreEmptyLines(false)
                 .get();
         BoundedLatin1Reader characters = new BoundedLatin1Reader(in, maxRowBytes, !dialect.crEndsRows());
-        return new CsvSheet(characters, CSVParser.parse(characters, format), dialect.hasSepLine(), exact);
+        Reader cells = exact || dialect.width() == 1
+                ? characters
+                : new LiteralQuoteReader(
+                        characters, new QuoteRule(format.getDelimiterString().charAt(0), dialect.width()));
+        return new CsvSheet(characters, CSVParser.parse(cells, format), dialect, exact);
+    }
+
+    @Override
+    public boolean isTabSeparated() {
+        return dialect.separator() == '\t';
     }
 
     @Override
@@ -105,10 +114,13 @@ final class CsvSheet implements Sheet {
     private Row row(CSVRecord record) {
         SortedMap<Integer, String> cells = new TreeMap<>();
         String problem = "";
-        boolean isMarkup = (hasSepLine && position == 1)
+        boolean isMarkup = (dialect.hasSepLine() && position == 1)
                 || (record.size() == 1 && CODE_FENCE.matcher(record.get(0)).matches());
         for (int i = 0; i < record.size() && !isMarkup; i++) {
-            byte[] bytes = record.get(i).replace(CR_PLACEHOLDER, '\r').getBytes(StandardCharsets.ISO_8859_1);
+            byte[] bytes = record.get(i)
+                    .replace(CR_PLACEHOLDER, '\r')
+                    .replace(LiteralQuoteReader.PLACEHOLDER, '"')
+                    .getBytes(StandardCharsets.ISO_8859_1);
             if (bytes.length > 0) {
                 try {
                     cells.put(i, StrictUtf8.decode(bytes));

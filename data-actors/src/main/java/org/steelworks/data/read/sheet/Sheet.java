@@ -32,4 +32,8 @@ interface Sheet extends Closeable {
 
     /** The number of the row that is being read, or else of the last one. */
     long position();
+
+    default boolean isTabSeparated() {
+        return false;
+    }
 }

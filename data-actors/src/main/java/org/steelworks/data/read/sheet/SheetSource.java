@@ -5,9 +5,12 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DeclaredColumns;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.data.read.record.RowBytes;
@@ -107,6 +110,11 @@ public final class SheetSource implements RecordSource {
         if (headerIndex == HeaderRule.NONE) {
             columnNames = new TreeMap<>();
             layout.defaultColumns().forEach(name -> columnNames.put(columnNames.size(), name));
+            if (columnNames.isEmpty()
+                    && !bufferedRows.isEmpty()
+                    && !bufferedRows.get(0).cells().isEmpty()) {
+                numberColumns(bufferedRows.get(0));
+            }
             return;
         }
         header = bufferedRows.get(headerIndex);
@@ -118,6 +126,25 @@ public final class SheetSource implements RecordSource {
                     + text.substring(0, text.offsetByCodePoints(0, shown)) + "\"");
         }
         bufferedRows.subList(0, headerIndex + 1).clear();
+    }
+
+    private void numberColumns(Sheet.Row first) {
+        for (int column = 0; column < Math.max(first.width(), first.cells().lastKey() + 1); column++) {
+            columnNames.put(column, HeaderRule.defaultColumnName(column));
+        }
+        notes.add("the first row is an example and not a header, so the columns are named column 1 to column "
+                + columnNames.size());
+    }
+
+    public boolean isTabSeparated() {
+        return sheet.isTabSeparated();
+    }
+
+    @Override
+    public DeclaredColumns declaredColumns() {
+        return columnNames == null
+                ? DeclaredColumns.NONE
+                : new DeclaredColumns(List.copyOf(columnNames.values()), Map.of(), Set.of());
     }
 
     private static String skippedRowsMessage(long count) {

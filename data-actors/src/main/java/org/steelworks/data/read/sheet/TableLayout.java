@@ -12,7 +12,7 @@ import org.steelworks.text.chat.NormalizedKeys;
  * The expected layout of a CSV file or worksheet.
  *
  * @param knownNameCounter counts the recognized column names among a row's normalized cells
- * @param defaultColumns the column names to use if no row has a recognized name. If empty, a header is always assumed
+ * @param defaultColumns the column names to use if no row has a recognized name. If empty, they are numbered
  * @param strict whether CSV cells keep their spaces, empty cells are fields, and CSV rows must be as wide as the header.
  *     CSV rows are then numbered by the line on which they start
  */

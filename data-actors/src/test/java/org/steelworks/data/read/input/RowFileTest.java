@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -14,6 +15,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.Test;
@@ -206,7 +210,7 @@ class RowFileTest {
                 .containsExactly(", row 2: has 3 fields, the first row names 2; quote fields that hold separators");
         assertThat(csv("question,answer,answer\nWhy?,So.,Thus.\n"))
                 .containsExactly("{'question':'Why?','answer':'So.','answer (column 3)':'Thus.'}");
-        assertThatThrownBy(() -> csv("question,answer\nWhy?,\"So.\nHow?,Thus.\n"))
+        assertThatThrownBy(() -> csv("question,answer\nWhy?,\"So.\nAnd so.\nHow?,Thus.\n"))
                 .hasMessageContaining("rows.csv, row 2: a quoted field is not closed");
     }
 
@@ -258,5 +262,68 @@ class RowFileTest {
         }
         assertThatThrownBy(() -> rows(workbook))
                 .hasMessageContainingAll("long.xlsx", "xl/workbook.xml", "more than 16 MiB");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classes/data/validation-00000-of-00001.parquet", "classes.arrow"})
+    void shouldReadDeclaredClassNamesAndMissingLabels(String name) throws IOException {
+        List<String> rows = new ArrayList<>();
+        RowFile.of(TABLES.resolve(name), TableLayout.ofTexts(List.of()))
+                .withClassNamesIn(column -> true)
+                .forEach(row -> rows.add(
+                        RecordParser.json().readTree(row.bytes()).toString().replace('"', '\'')));
+
+        assertThat(rows.get(0)).endsWith("'place':'barn','also':['barn','mill']}");
+        assertThat(rows.get(10)).contains("'place':null");
+    }
+
+    @Test
+    void shouldFindTheIndexOfPandas() throws IOException {
+        assertThat(rows(TABLES.resolve("indexed.parquet"))).hasSize(4);
+        assertThat(file.declaredColumns().indexes()).containsExactly("shelf");
+    }
+
+    /** The marks come after the part of the file from which its dialect is detected. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"'So\t0~x\t1~'Thus\t0", "'So\t0~x\t1~thus'\t0", "'So' it is\t0~x\t1~y\t0", "x\t0~y\t1~'So\t0"})
+    void shouldKeepTheRowsBetweenQuotationMarksThatQuoteNothing(String lines) throws IOException {
+        List<String> rows = csv("text\tlabel\n" + "a plain row\t1\n".repeat(9_000)
+                + lines.replace('~', '\n').replace('\'', '"'));
+
+        assertThat(rows.subList(9_000, rows.size()))
+                .containsExactlyElementsOf(Stream.of(lines.split("~"))
+                        .map(line -> "{'text':'" + line.replace("'", "\\'").replace("\t", "','label':'") + "'}")
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(chars = {',', '\t'})
+    void shouldReadQuotedCellsAsTheyWereWritten(char separator) throws IOException {
+        Random random = new Random(7);
+        List<String> pieces = List.of("mill", " ", "\"", ",", "\n", "\n\t", "\n\n");
+        List<String> texts = Stream.generate(() ->
+                        random.ints(6, 0, pieces.size()).mapToObj(pieces::get).collect(Collectors.joining("", "", ".")))
+                .limit(5_000)
+                .toList();
+        String table = texts.stream()
+                .map(text -> "1" + separator + '"' + text.replace("\"", "\"\"") + "\"\n")
+                .collect(Collectors.joining());
+
+        assertThat(csv("id" + separator + "text\n" + table))
+                .isEqualTo(texts.stream()
+                        .map(text -> ("{'id':'1','text':" + TextNode.valueOf(text) + "}").replace('"', '\''))
+                        .toList());
+    }
+
+    @Test
+    void shouldKeepTheFirstRowOfATableWithoutAHeader() throws IOException {
+        assertThat(csv("question,Who?\nremark,Well.\nquestion,Why?\nremark,So.\n"))
+                .hasSize(4)
+                .startsWith("{'column 1':'question','column 2':'Who?'}");
+        assertThat(file.notes()).singleElement().asString().contains("not a header");
+        assertThat(csv("sentence,act\nWho,question\nWell,remark\nWhy,question\nSo,remark\n"))
+                .hasSize(4)
+                .startsWith("{'sentence':'Who','act':'question'}");
     }
 }
