@@ -16,7 +16,7 @@ import org.steelworks.core.digest.Sha256;
  * <p>Commands read it through a <em>view</em>: a folder in the cache with links to exactly the selected files. The
  * snapshot folder is not suitable, because its content depends on what other commands and tools have downloaded.
  *
- * @param path a file, folder, pattern or configuration; empty for the whole repository
+ * @param path a file, folder, pattern, configuration or split; empty for the whole repository
  */
 public record HubData(HubName name, String path) {
     private static final String SCHEME = "hf://";

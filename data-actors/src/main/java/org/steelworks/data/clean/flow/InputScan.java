@@ -15,6 +15,7 @@ import org.steelworks.data.read.input.DetectedEncodings;
 import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.SeveralSplits;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
@@ -93,6 +94,8 @@ record InputScan(List<InputFile> files, List<String> notes) {
             } catch (NoSuchFileException e) {
                 throw new PrepareFailure(
                         "input set \"" + inputs.name() + "\": " + e.getFile() + " does not exist; check the path", e);
+            } catch (SeveralSplits e) {
+                throw new PrepareFailure(e.getMessage(), e);
             } catch (IOException e) {
                 throw new PrepareFailure(
                         "input set \"" + inputs.name() + "\": " + root + " cannot be read (" + e.getMessage()

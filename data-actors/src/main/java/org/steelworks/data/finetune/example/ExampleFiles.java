@@ -6,7 +6,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.data.finetune.row.ExampleReader;
@@ -23,6 +22,10 @@ import org.steelworks.data.read.sheet.TableLayout;
  * @param notes which files were skipped and why, and which split is used for validation
  */
 record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> notes) {
+    private interface SplitSelector {
+        List<Path> select(DatasetFolder folder) throws IOException;
+    }
+
     /** Resolves each path of {@code data.train} to a file, or to the train split of a folder. */
     static List<ExampleFiles> train(ExamplesSpec spec) throws IOException {
         List<ExampleFiles> resolved = new ArrayList<>();
@@ -76,8 +79,7 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
     }
 
     /** @throws NoSuchFileException if there is no file */
-    private static ExampleFiles of(ExamplesSpec.Source source, Function<DatasetFolder, List<Path>> splitSelector)
-            throws IOException {
+    private static ExampleFiles of(ExamplesSpec.Source source, SplitSelector splitSelector) throws IOException {
         Path path = Path.of(source.path());
         if (Files.isRegularFile(path)) {
             return new ExampleFiles(source, List.of(path), List.of());
@@ -87,7 +89,7 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
         }
         SkippedFiles skipped = new SkippedFiles();
         DatasetFolder folder = DatasetFolder.of(path, skipped);
-        List<Path> files = splitSelector.apply(folder);
+        List<Path> files = splitSelector.select(folder);
         if (files.isEmpty()) {
             boolean hasHeldOutSplit = !folder.of(Split.TEST).isEmpty() || folder.hasValidation();
             throw new NoSuchFileException(path

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -87,7 +86,7 @@ record DatasetCard(List<JsonNode> configs) {
                 for (String path : paths) {
                     if (path.startsWith(prefix)) {
                         Split split = SplitRule.byKeyword(path.substring(prefix.length()));
-                        splits.put(path, split.name().toLowerCase(Locale.ROOT));
+                        splits.put(path, split.key());
                     }
                 }
             } else if (files.isObject()) {

@@ -38,15 +38,20 @@ public final class DatasetFolder {
     private static final int MAX_METADATA_BYTES = 16 << 20;
 
     private final Map<Path, Split> splits = new LinkedHashMap<>();
+    /** The name of each file's split, such as {@code train_sft}. */
+    private final Map<Path, String> splitNames = new LinkedHashMap<>();
+
     /** The excluded files, each with its reason. */
     private final Map<Path, String> excluded = new LinkedHashMap<>();
 
+    private final Path root;
     private final SkippedFiles skippedFiles;
     private Split folderSplit = Split.OTHER;
     /** Whether metadata or shard names identify the folder as a data set, rather than keywords alone. */
     private boolean isDeclaredDataset;
 
-    private DatasetFolder(SkippedFiles skippedFiles) {
+    private DatasetFolder(Path root, SkippedFiles skippedFiles) {
+        this.root = root;
         this.skippedFiles = skippedFiles;
     }
 
@@ -56,8 +61,8 @@ public final class DatasetFolder {
      * @param skippedFiles collects the other files, and later the files of unused splits
      */
     public static DatasetFolder of(Path root, SkippedFiles skippedFiles) throws IOException {
-        DatasetFolder folder = new DatasetFolder(skippedFiles);
-        folder.assignSplits(root, FolderFiles.of(root, DATA_FILE_NAMES, skippedFiles), Map.of());
+        DatasetFolder folder = new DatasetFolder(root, skippedFiles);
+        folder.assignSplits(FolderFiles.of(root, DATA_FILE_NAMES, skippedFiles), Map.of());
         folder.excluded.forEach(skippedFiles::add);
         return folder;
     }
@@ -68,7 +73,7 @@ public final class DatasetFolder {
      * @param depth the maximum depth; 1 lists only direct children
      */
     public static List<Path> dataFiles(Path root, int depth, SkippedFiles skippedFiles) throws IOException {
-        DatasetFolder folder = new DatasetFolder(skippedFiles);
+        DatasetFolder folder = new DatasetFolder(root, skippedFiles);
         List<Path> files = folder.withoutMetadata(FolderFiles.of(root, depth, DATA_FILE_NAMES, skippedFiles));
         folder.excluded.forEach(skippedFiles::add);
         return files;
@@ -83,9 +88,8 @@ public final class DatasetFolder {
         if (!Files.isDirectory(root)) {
             return files;
         }
-        DatasetFolder folder = new DatasetFolder(skippedFiles);
+        DatasetFolder folder = new DatasetFolder(root, skippedFiles);
         folder.assignSplits(
-                root,
                 files.stream()
                         .filter(file -> DATA_FILE_NAMES.accepts(name(file)))
                         .toList(),
@@ -97,8 +101,9 @@ public final class DatasetFolder {
         if (folder.isDeclaredDataset) {
             skipped.put(root.resolve(DatasetCard.NAME), "it describes the data set");
         }
+        Set<Path> kept = Set.copyOf(folder.forCorpus());
         folder.splits.forEach((file, split) -> {
-            if (split.isHeldOut() && split != folder.folderSplit) {
+            if (!kept.contains(file)) {
                 skipped.put(file, skipReason(split));
             }
         });
@@ -112,27 +117,30 @@ public final class DatasetFolder {
      * @param declared the split names by relative path, or empty to infer them
      */
     static DatasetFolder ofListing(Path root, List<Path> files, Map<String, String> declared) throws IOException {
-        DatasetFolder folder = new DatasetFolder(new SkippedFiles());
-        folder.assignSplits(root, files, declared);
+        DatasetFolder folder = new DatasetFolder(root, new SkippedFiles());
+        folder.isDeclaredDataset = true;
+        folder.assignSplits(files, declared);
         return folder;
     }
 
-    private void assignSplits(Path root, List<Path> listed, Map<String, String> declared) throws IOException {
+    private void assignSplits(List<Path> listed, Map<String, String> declared) throws IOException {
         Map<String, Path> files = new LinkedHashMap<>();
         for (Path file : withoutMetadata(listed)) {
             files.put(root.relativize(file).toString().replace('\\', '/'), file);
         }
         Map<String, String> splitNameByPath =
-                files.isEmpty() || !declared.isEmpty() ? declared : declaredSplits(root, List.copyOf(files.keySet()));
+                files.isEmpty() || !declared.isEmpty() ? declared : declaredSplits(List.copyOf(files.keySet()));
         isDeclaredDataset |= !splitNameByPath.isEmpty();
         boolean hasPlainTrain = splitNameByPath.containsValue("train");
         files.forEach((path, file) -> {
             String name = splitNameByPath.get(path);
             if (splitNameByPath.isEmpty()) {
                 splits.put(file, SplitRule.byKeyword(path));
+                splitNames.put(file, splits.get(file).key());
             } else if (name == null) {
                 excluded.put(file, "it is not in the data set's default splits; name the file to read it");
             } else {
+                splitNames.put(file, name);
                 Split split = Split.of(name);
                 splits.put(file, split == Split.TRAIN && hasPlainTrain && !name.equals("train") ? Split.OTHER : split);
             }
@@ -141,9 +149,32 @@ public final class DatasetFolder {
         boolean isKeyword =
                 folderName != null && Split.words(folderName.toString()).size() == 1;
         folderSplit = isKeyword && !has(Split.TRAIN) ? Split.of(folderName.toString()) : Split.OTHER;
+        if (hasSplits() && !Files.exists(root.resolve(SELECTION_FILE))) {
+            excludeOtherFormats();
+        }
     }
 
-    private Map<String, String> declaredSplits(Path root, List<String> paths) throws IOException {
+    private boolean hasSplits() {
+        return isDeclaredDataset || (has(Split.TRAIN) && (has(Split.TEST) || has(Split.VALIDATION)));
+    }
+
+    /** Keeps one format of each split. If only keywords mark the splits, only files of the same name count as copies. */
+    private void excludeOtherFormats() {
+        Map<String, List<Path>> groups = splits.keySet().stream()
+                .collect(Collectors.groupingBy(
+                        file -> isDeclaredDataset ? splitNames.get(file) : SplitRule.withoutFormat(file),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
+        for (List<Path> group : groups.values()) {
+            for (Path file : SplitRule.inOtherFormats(group)) {
+                splits.remove(file);
+                splitNames.remove(file);
+                excluded.put(file, "its split is read in another format; name the file to read it");
+            }
+        }
+    }
+
+    private Map<String, String> declaredSplits(List<String> paths) throws IOException {
         if (Files.isRegularFile(root.resolve(SELECTION_FILE))) {
             Set<String> validation = Set.copyOf(Files.readAllLines(root.resolve(SELECTION_FILE)));
             return paths.stream()
@@ -236,37 +267,74 @@ public final class DatasetFolder {
      *
      * @param usesValidation whether the caller uses the validation split, which is then not reported as skipped
      */
-    public List<Path> forTraining(boolean usesValidation) {
-        boolean hasSplits = isDeclaredDataset || has(Split.TEST) || has(Split.VALIDATION);
-        Predicate<Split> used = has(Split.TRAIN) && hasSplits
-                ? split -> split == Split.TRAIN
-                : split -> !split.isHeldOut() || split == folderSplit;
+    public List<Path> forTraining(boolean usesValidation) throws SeveralSplits {
+        Predicate<Split> used = trainingSplits();
         splits.forEach((file, split) -> {
             if (!used.test(split) && !(usesValidation && split == Split.VALIDATION)) {
                 skippedFiles.add(file, skipReason(split));
             }
         });
-        return of(used);
+        return ofOneName(of(used), Split.TRAIN);
+    }
+
+    private Predicate<Split> trainingSplits() {
+        return has(Split.TRAIN) && hasSplits()
+                ? split -> split == Split.TRAIN
+                : split -> !split.isHeldOut() || split == folderSplit;
     }
 
     /** Returns the files of the validation split, falling back to the test split and then to all files. */
-    public List<Path> forValidation() {
+    public List<Path> forValidation() throws SeveralSplits {
         Split preferredSplit = has(Split.VALIDATION) ? Split.VALIDATION : Split.TEST;
-        Predicate<Split> used =
-                split -> split == preferredSplit || !has(preferredSplit) || (split == Split.OTHER && !has(Split.TRAIN));
+        Predicate<Split> used = split -> split == preferredSplit
+                || !has(preferredSplit)
+                || (split == Split.OTHER && !has(Split.TRAIN) && !isDeclaredDataset);
         of(used.negate()).forEach(file -> skippedFiles.add(file, "it is not in the split that is used for validation"));
-        return of(used);
+        return ofOneName(of(used), preferredSplit);
     }
 
     /** Returns the files of the test split, falling back to {@link #forValidation}. */
-    public List<Path> forTest() {
-        return has(Split.TEST) ? of(Split.TEST) : forValidation();
+    public List<Path> forTest() throws SeveralSplits {
+        return has(Split.TEST) ? ofOneName(of(Split.TEST), Split.TEST) : forValidation();
     }
 
     /** Returns the files that {@link #withoutHeldOut} keeps. */
-    List<Path> forCorpus() {
-        boolean hasSplits = isDeclaredDataset || has(Split.TRAIN);
-        return of(split -> !hasSplits || !split.isHeldOut() || split == folderSplit);
+    List<Path> forCorpus() throws SeveralSplits {
+        return isDeclaredDataset
+                ? ofOneName(of(trainingSplits()), Split.TRAIN)
+                : of(split -> !has(Split.TRAIN) || !split.isHeldOut() || split == folderSplit);
+    }
+
+    /** Keeps declared splits apart. Of several, only the one with the standard name is chosen without the user. */
+    private List<Path> ofOneName(List<Path> files, Split preferred) throws SeveralSplits {
+        List<String> names = namesOf(files);
+        if (names.size() < 2) {
+            return files;
+        }
+        if (!names.contains(preferred.key())) {
+            throw new SeveralSplits(root, names, named(names.get(0)).get(0));
+        }
+        files.stream()
+                .filter(file -> !splitNames.get(file).equals(preferred.key()))
+                .forEach(file -> skippedFiles.add(
+                        file, "it is not in the " + preferred.key() + " split; name the file to read it"));
+        return named(preferred.key());
+    }
+
+    /** The names of the splits to which these files belong. */
+    List<String> namesOf(List<Path> files) {
+        return files.stream()
+                .map(splitNames::get)
+                .filter(name -> !name.equals(Split.OTHER.key()))
+                .distinct()
+                .toList();
+    }
+
+    /** The files of the split with exactly this name. */
+    List<Path> named(String name) {
+        return splitNames.keySet().stream()
+                .filter(file -> splitNames.get(file).equals(name))
+                .toList();
     }
 
     /** The files of one split. */

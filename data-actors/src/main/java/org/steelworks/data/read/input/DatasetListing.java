@@ -2,9 +2,11 @@ package org.steelworks.data.read.input;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,10 +33,13 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
 
     private static final int MAX_SHOWN_NAMES = 8;
 
-    /** @param validation those of the files that validate a run on the others */
-    public record Selection(List<String> files, List<String> validation) {
+    /**
+     * @param validation those of the files that validate a run on the others
+     * @param splits the names of the selected splits
+     */
+    public record Selection(List<String> files, List<String> validation, List<String> splits) {
         public Selection(List<String> files) {
-            this(files, List.of());
+            this(files, List.of(), List.of());
         }
     }
 
@@ -42,6 +47,9 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
     public List<String> metadata() {
         if (!named().isEmpty()) {
             return List.of();
+        }
+        if (mayNameSplit()) {
+            return parent().metadata();
         }
         List<String> cards =
                 List.of(DatasetCard.NAME, prefix() + DatasetCard.NAME, prefix() + DatasetFolder.DATASET_DICT_FILE);
@@ -70,35 +78,83 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
                         .toList();
     }
 
-    /** @throws HubException if no file is selected, or the user has to choose a configuration */
+    private boolean mayNameSplit() {
+        return inFolder().isEmpty() && !data.path().isEmpty();
+    }
+
+    /** The listing for the URL without its last segment. */
+    private DatasetListing parent() {
+        return new DatasetListing(
+                root,
+                files,
+                new HubData(
+                        data.name(),
+                        data.path().substring(0, Math.max(0, data.path().lastIndexOf('/')))));
+    }
+
+    /** @throws HubException if no file is selected, or the user has to choose a configuration or a split */
     public Selection select(Kind kind) throws IOException {
         if (!named().isEmpty()) {
             return new Selection(named());
         }
         DatasetCard card = DatasetCard.withAllConfigs(root, new SkippedFiles());
+        Optional<Scope> scope = scope(card);
+        if (scope.isEmpty()) {
+            return namedSplit(card);
+        }
+        if (kind == Kind.SHARDS) {
+            return shards(scope.get().files());
+        }
+        List<String> readable = readable(scope.get().files());
+        try {
+            return kind == Kind.ALL
+                    ? new Selection(readable)
+                    : ofSplits(kind, folder(kind, scope.get()), readable.get(0));
+        } catch (SeveralSplits e) {
+            throw unusable(e.reason(), "name one, as in " + url(prefix() + e.firstName()));
+        }
+    }
+
+    /** The files of a configuration or a folder. */
+    private record Scope(String prefix, List<String> files, DatasetCard card) {}
+
+    private Optional<Scope> scope(DatasetCard card) {
         DatasetCard chosen = card.filter(config -> config.names().contains(data.path()));
         List<String> ofConfig = List.copyOf(chosen.splits(files).keySet());
         if (!ofConfig.isEmpty()) {
-            return select(kind, "", ofConfig, chosen);
+            return Optional.of(new Scope("", ofConfig, chosen));
         }
-        if (inFolder().isEmpty() && !data.path().isEmpty()) {
-            throw unusable(
-                    "the data set has no file, folder or configuration " + data.path(),
-                    "name one of " + abbreviate(card.configs().size() > 1 ? card.names() : topNames(files)));
-        }
-        return select(kind, prefix(), inFolder(), card);
+        return mayNameSplit() ? Optional.empty() : Optional.of(new Scope(prefix(), inFolder(), card));
     }
 
-    private Selection select(Kind kind, String prefix, List<String> scope, DatasetCard card) throws IOException {
-        if (kind == Kind.SHARDS) {
-            return shards(scope);
+    private Selection namedSplit(DatasetCard card) throws IOException {
+        Optional<Scope> scope = parent().scope(card);
+        String split = name(data.path());
+        List<String> choices = new ArrayList<>();
+        if (scope.isPresent()
+                && scope.get().files().stream().anyMatch(READABLE::accepts)
+                && (!scope.get().prefix().isEmpty()
+                        || scope.get().card().defaults().configs().size() < 2)) {
+            DatasetFolder folder = parent().folder(Kind.TRAIN, scope.get());
+            if (!folder.named(split).isEmpty()) {
+                return new Selection(relative(folder.named(split)), List.of(), List.of(split));
+            }
+            Stream.of(Split.values())
+                    .flatMap(kind -> folder.namesOf(folder.of(kind)).stream())
+                    .forEach(name -> choices.add(parent().prefix() + name));
         }
-        List<String> readable = readable(scope);
-        if (kind == Kind.ALL) {
-            return new Selection(readable);
-        }
-        DatasetCard configs =
-                card.filter(config -> !config.splits(readable).isEmpty()).defaults();
+        choices.addAll(card.configs().size() > 1 ? card.names() : topNames(files));
+        throw unusable(
+                "the data set has no split, file, folder or configuration " + data.path(),
+                "name one of " + abbreviate(choices));
+    }
+
+    private DatasetFolder folder(Kind kind, Scope scope) throws IOException {
+        String prefix = scope.prefix();
+        List<String> readable = readable(scope.files());
+        DatasetCard configs = scope.card()
+                .filter(config -> !config.splits(readable).isEmpty())
+                .defaults();
         boolean converted = data.path().isEmpty()
                 && configs.configs().isEmpty()
                 && readable.stream().allMatch(CONVERTED.asMatchPredicate());
@@ -107,19 +163,16 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
         configs.splits(readable).forEach((file, split) -> declared.put(file.substring(prefix.length()), split));
         boolean onlyRows =
                 kind != Kind.TEXT && declared.isEmpty() && readable.stream().anyMatch(ROWS::accepts);
-        return ofSplits(
-                kind,
-                DatasetFolder.ofListing(
-                        root.resolve(prefix),
-                        readable.stream()
-                                .filter(file -> !onlyRows || ROWS.accepts(file))
-                                .map(root::resolve)
-                                .toList(),
-                        declared),
-                readable.get(0));
+        return DatasetFolder.ofListing(
+                root.resolve(prefix),
+                readable.stream()
+                        .filter(file -> !onlyRows || ROWS.accepts(file))
+                        .map(root::resolve)
+                        .toList(),
+                declared);
     }
 
-    private Selection ofSplits(Kind kind, DatasetFolder folder, String example) throws HubException {
+    private Selection ofSplits(Kind kind, DatasetFolder folder, String example) throws IOException {
         List<String> selected = relative(
                 switch (kind) {
                     case VALIDATION -> folder.forValidation();
@@ -133,8 +186,9 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
         List<String> validation = kind == Kind.TRAIN_AND_VALIDATION && folder.hasValidation()
                 ? relative(folder.of(Split.VALIDATION))
                 : List.of();
+        List<String> all = Stream.concat(selected.stream(), validation.stream()).toList();
         return new Selection(
-                Stream.concat(selected.stream(), validation.stream()).toList(), validation);
+                all, validation, folder.namesOf(all.stream().map(root::resolve).toList()));
     }
 
     private static Selection shards(List<String> scope) throws HubException {
@@ -151,6 +205,7 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
     private List<String> readable(List<String> scope) throws HubException {
         List<String> readable = scope.stream()
                 .filter(file -> READABLE.accepts(file)
+                        && !("/" + file).contains("/__MACOSX/")
                         && !DatasetFolder.METADATA.contains(name(file))
                         && !DOCUMENTATION.matcher(name(file)).matches())
                 .toList();
@@ -189,7 +244,7 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
         return paths.stream().map(file -> file.split("/", 2)[0]).distinct().toList();
     }
 
-    private static String abbreviate(List<String> names) {
+    static String abbreviate(List<String> names) {
         return names.stream()
                 .limit(MAX_SHOWN_NAMES)
                 .map(DisplayName::of)

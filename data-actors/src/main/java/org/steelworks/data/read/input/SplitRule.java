@@ -1,7 +1,11 @@
 package org.steelworks.data.read.input;
 
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,7 +18,34 @@ import org.steelworks.data.read.record.Split;
 final class SplitRule {
     private static final Pattern SHARD = Pattern.compile("data/(\\w+(?:\\.\\w+)*)-[0-9]{5}-of-[0-9]{5}[^/]*");
 
+    private static final Pattern FORMAT =
+            Pattern.compile("(?i)\\.(parquet|arrow|feather|json|csv|tsv|xls)[lxm]?(\\.tar)?(\\.(gz|zst|bz2|xz|zip))?$");
+
+    /** The order in which {@code datasets} prefers formats that are equally frequent, and then the formats that it lacks. */
+    private static final List<String> PREFERRED_FORMATS =
+            List.of("parquet", "arrow", "json", "csv", "tsv", "feather", "xls");
+
     private SplitRule() {}
+
+    /** Returns the tables and JSON files of one split that are not in its most frequent format. */
+    static List<Path> inOtherFormats(List<Path> files) {
+        List<String> formats = files.stream().map(SplitRule::format).toList();
+        String best = Collections.max(
+                PREFERRED_FORMATS, Comparator.comparingInt(format -> Collections.frequency(formats, format)));
+        return files.stream()
+                .filter(file -> !format(file).isEmpty() && !format(file).equals(best))
+                .toList();
+    }
+
+    private static String format(Path file) {
+        Matcher suffix = FORMAT.matcher(file.toString());
+        return suffix.find() ? suffix.group(1).toLowerCase(Locale.ROOT) : "";
+    }
+
+    /** The name that the copies of a file in several formats share. */
+    static String withoutFormat(Path file) {
+        return FORMAT.matcher(file.toString()).replaceFirst("");
+    }
 
     /** The split names of files such as {@code data/train-00000-of-00002.parquet}. Other files are omitted. */
     static Map<String, String> ofShards(List<String> paths) {

@@ -35,6 +35,8 @@ class DatasetFolderTest {
     @CsvSource({
         "a.jsonl contest.csv latest.json, a.jsonl contest.csv latest.json, ''",
         "my_train1.csv dev.csv Test.csv extra.csv, my_train1.csv, dev.csv",
+        "train.csv train.jsonl train_2.csv dev.csv dev.parquet, train.jsonl train_2.csv, dev.parquet",
+        "a.csv a.jsonl, a.csv a.jsonl, ''",
         "extra.jsonl train.jsonl, extra.jsonl train.jsonl, ''",
         "held_out.jsonl train.jsonl, train.jsonl, ''",
         "trainset.jsonl testset.jsonl devset.jsonl holdout.csv held-out.csv testData.json, trainset.jsonl, devset.jsonl",
@@ -125,5 +127,15 @@ class DatasetFolderTest {
 
     private String corpusFileNames() throws IOException {
         return names(DatasetFolder.withoutHeldOut(folder, FolderFiles.of(folder, NameRule.ANY, skipped), skipped));
+    }
+
+    @Test
+    void shouldRefuseToMergeDeclaredSplits() throws IOException {
+        createFiles("data/train_sft-00000-of-00001.jsonl data/train_gen-00000-of-00001.jsonl");
+
+        assertThatThrownBy(() -> DatasetFolder.of(folder, skipped).forTraining(true))
+                .hasMessageContaining("(train_gen, train_sft)");
+        createFiles("data/train-00000-of-00001.jsonl");
+        assertThat(corpusFileNames()).isEqualTo("data/train-00000-of-00001.jsonl");
     }
 }

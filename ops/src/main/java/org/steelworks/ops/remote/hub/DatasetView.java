@@ -23,9 +23,9 @@ record DatasetView(CachedRepository cache, HubData data, DataPart part) {
         return data.localPath(snapshot(), part);
     }
 
-    /** Lists the view's files. It is written last. */
+    /** Lists the view's files. It is written last. Its number changes with the rules of selection. */
     private Path manifest() {
-        return data.view(snapshot(), part).resolve(".complete");
+        return data.view(snapshot(), part).resolve(".complete-2");
     }
 
     boolean isComplete() throws IOException {

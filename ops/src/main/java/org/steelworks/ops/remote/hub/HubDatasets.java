@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubException;
@@ -20,6 +21,7 @@ import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.data.read.input.DatasetListing;
 import org.steelworks.data.read.input.DatasetListing.Selection;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.eval.source.BenchmarkFiles;
 
 /** Downloads the files of a data set that a command will read. Blocks on network and disk I/O. Thread-safe. */
@@ -95,7 +97,10 @@ public final class HubDatasets {
         }
         progress.note(view.data() + ": using " + selection.files().size() + " of "
                 + listing.files().size() + " files, " + Hub.formatSize(bytes) + " (" + Hub.formatSize(missingBytes)
-                + " not yet cached)");
+                + " not yet cached)"
+                + selection.splits().stream()
+                        .map(split -> ", split " + DisplayName.of(split))
+                        .collect(Collectors.joining()));
         return selection;
     }
 

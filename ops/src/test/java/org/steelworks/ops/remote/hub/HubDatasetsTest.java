@@ -121,6 +121,7 @@ class HubDatasetsTest {
         "'', VALIDATION," + VALIDATION,
         "@main/data/, TEST," + TEST,
         "/data/test-*, TRAIN," + TEST,
+        "/validation, TRAIN," + VALIDATION,
         "/extra.csv, TRAIN, extra.csv"
     })
     void shouldStateTheSizeAndThenDownloadOnlyWhatIsRead(String suffix, Kind kind, String expected) throws IOException {
@@ -301,5 +302,35 @@ class HubDatasetsTest {
             process.destroyForcibly();
         }
         return Files.readString(log).strip();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "train.csv train.jsonl, train.jsonl",
+        "rejected.jsonl train.jsonl, train.jsonl",
+        "corpus.jsonl test.jsonl, corpus.jsonl",
+        "__MACOSX/a.jsonl b.jsonl, b.jsonl"
+    })
+    void shouldReadOneSplitInOneFormat(String files, String expected) throws IOException {
+        push(FIRST_COMMIT, "A card", files);
+
+        assertThat(trainedOn(fetch("", Kind.TEXT))).isEqualTo(expected);
+    }
+
+    @Test
+    void shouldAskForOneOfSeveralTrainSplits() throws IOException {
+        push(FIRST_COMMIT, "A card", "data/train_sft-00000-of-00001.jsonl data/train_gen-00000-of-00001.jsonl");
+
+        assertThatThrownBy(() -> fetch("", Kind.TRAIN)).hasMessageContainingAll("train_sft", URL + "/train_gen");
+        assertThat(trainedOn(fetch("/train_sft", Kind.TRAIN))).isEqualTo("data/train_sft-00000-of-00001.jsonl");
+        assertThat(notes).singleElement().asString().contains("split train_sft");
+    }
+
+    @Test
+    void shouldReadASplitOfAConfiguration() throws IOException {
+        push(FIRST_COMMIT, CARD, CONFIGURED);
+
+        assertThat(trainedOn(fetch("/english/validation", Kind.TEST))).isEqualTo("en/b.csv");
+        assertThatThrownBy(() -> fetch("/english/dev", Kind.TEST)).hasMessageContaining("english/validation");
     }
 }
