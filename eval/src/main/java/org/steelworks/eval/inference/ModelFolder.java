@@ -240,7 +240,8 @@ public final class ModelFolder implements Closeable {
             throw new IOException(
                     tokenizerToCheck + " has ids up to " + tokenizerToCheck.largestId() + ", but the model " + name
                             + " has vocab_size " + spec.vocabSize()
-                            + ": they do not match; specify the model's own tokenizer with --tokenizer");
+                            + ": they do not match. If tokens were added, resize the model's embeddings, as resize_token_embeddings"
+                            + " of transformers does. Otherwise use the model's own tokenizer");
         }
         if (tokenizerDigest != null && !tokenizerToCheck.hasDigest(tokenizerDigest)) {
             throw new IOException(tokenizerToCheck + " has digest " + tokenizerToCheck.digest() + ", the model " + name

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Sha256;
@@ -118,6 +119,11 @@ final class BitsPerByteRun implements LikelihoodRun {
                 StrictMath.exp(nats / bytes));
         Map<String, Boolean> higherIsBetter = Map.of(ScoreReport.BITS_PER_BYTE, false, "byte_perplexity", false);
         return new TaskScore(name(), name(), metrics, higherIsBetter, documentCount, totalDocuments, 0);
+    }
+
+    @Override
+    public Optional<String> note(List<ObjectNode> lines) {
+        return LikelihoodRun.lookaheadWarning(name(), model);
     }
 
     @Override

@@ -2,8 +2,11 @@ package org.steelworks.eval.run;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.eval.inference.GenerationQueue;
+import org.steelworks.eval.inference.LanguageModel;
 
 /** A task that scores given text, one sample at a time, and generates nothing. */
 interface LikelihoodRun extends TaskRun {
@@ -16,5 +19,14 @@ interface LikelihoodRun extends TaskRun {
         // Generations from an earlier task may still hold device memory.
         queue.finish();
         sink.accept(compute(sample, cancelled));
+    }
+
+    /** Warns if the model sees the tokens that it is asked to predict. */
+    static Optional<String> lookaheadWarning(String task, LanguageModel model) {
+        FeedForwardSpec layer = model.spec().feedForward();
+        return layer.mixesPositions()
+                ? Optional.of("warning: the model's " + layer.kind().key() + " layers see later tokens, so " + task
+                        + " may look too good. Compare it only with models of the same variant")
+                : Optional.empty();
     }
 }

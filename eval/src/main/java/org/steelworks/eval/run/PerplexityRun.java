@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.data.shard.ShardIndex;
@@ -150,6 +151,11 @@ final class PerplexityRun implements LikelihoodRun {
         metrics.put("loss_per_token", sum / targets);
         Map<String, Boolean> higherIsBetter = Map.of(LOSS, false, "perplexity", false, "loss_per_token", false);
         return new TaskScore(name(), name(), metrics, higherIsBetter, lines.size(), totalBlocks, 0);
+    }
+
+    @Override
+    public Optional<String> note(List<ObjectNode> lines) {
+        return LikelihoodRun.lookaheadWarning(name(), model);
     }
 
     @Override

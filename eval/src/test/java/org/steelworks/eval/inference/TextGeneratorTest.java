@@ -195,7 +195,7 @@ class TextGeneratorTest {
         Path large = TinyModel.home().resolve("data-actors/src/main/resources/quickstart/tokenizer");
         assertThatThrownBy(() -> LanguageModel.load(folder.resolve("model"), large, ModelDevice.cpu(1)))
                 .hasMessageContaining("vocab_size 512")
-                .hasMessageContaining("--tokenizer");
+                .hasMessageContaining("the model's own tokenizer");
     }
 
     private static int[] goldenPrompt(int number) throws IOException {

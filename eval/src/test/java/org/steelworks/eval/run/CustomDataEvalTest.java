@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -154,5 +155,29 @@ class CustomDataEvalTest {
         assertThatThrownBy(() -> run(EvalTask.EXAMPLES, "b.csv", "question,answer\n" + "x".repeat(300) + ",y\n"))
                 .hasMessageContainingAll("b.csv, row", "no room for an answer");
         assertThatThrownBy(() -> run(EvalTask.BITS_PER_BYTE, "c.txt", "")).hasMessageContaining("has no text");
+    }
+
+    @Test
+    void shouldWarnIfAModelSeesTheTokensThatItPredicts() throws IOException {
+        assertThat(run(EvalTask.BITS_PER_BYTE, "text.txt", "A mill.").notes())
+                .noneMatch(note -> note.contains("later tokens"));
+        for (String file : List.of("config.json", "model.safetensors")) {
+            Files.copy(
+                    TinyModel.golden("softmoe_v2_raw_slots2/" + file),
+                    model.resolve(file),
+                    StandardCopyOption.REPLACE_EXISTING);
+        }
+
+        assertThat(run(EvalTask.BITS_PER_BYTE, "text.txt", "A mill.").notes())
+                .anyMatch(note -> note.contains("later tokens"));
+    }
+
+    @Test
+    void shouldAdviseResizingIfATokenWasAdded() throws IOException {
+        Path vocabulary = model.resolve("vocab.json");
+        Files.writeString(vocabulary, Files.readString(vocabulary).replaceFirst("\\{", "{\"refund\": 900, "));
+
+        assertThatThrownBy(() -> run(EvalTask.BITS_PER_BYTE, "text.txt", "A mill."))
+                .hasMessageContaining("resize the model's embeddings");
     }
 }

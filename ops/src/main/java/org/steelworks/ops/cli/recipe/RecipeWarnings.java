@@ -96,6 +96,7 @@ public final class RecipeWarnings {
         long parameters = ParameterTable.of(run.model().spec().base()).elements();
         Stream.of(
                         warmupWarning(run),
+                        zeroRateWarning(run),
                         SettingsRule.checkNoDecay(
                                 train, ParameterTable.of(run.model().spec())),
                         SettingsRule.checkLearningRate(
@@ -116,6 +117,19 @@ public final class RecipeWarnings {
                         prefix + warning.key(),
                         warning.problem(),
                         warning.hint()));
+    }
+
+    private static Optional<Warning> zeroRateWarning(RunSpec.Training run) {
+        try {
+            // Counting the rows is only worth its time if the recipe ends the decay itself.
+            return run.train().schedule().decaySteps() == 0
+                    ? Optional.empty()
+                    : SettingsRule.checkZeroRate(
+                            ExampleCount.withEstimatedSteps(run).train());
+        } catch (IOException e) {
+            // The run reports what is wrong with its files.
+            return Optional.empty();
+        }
     }
 
     private static Optional<Warning> warmupWarning(RunSpec.Training run) {

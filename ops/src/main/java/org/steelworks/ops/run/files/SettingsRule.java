@@ -83,6 +83,24 @@ public final class SettingsRule {
                 format("Set it to %d, or another small part of the run", steps / 10));
     }
 
+    /** Warns if the rate reaches 0 before the run's last step. Other trainers mean a length by decay steps. */
+    public static Optional<Warning> checkZeroRate(TrainSpec train) {
+        TrainSpec.Schedule schedule = train.schedule();
+        long idleSteps = train.steps() - Math.max(schedule.decaySteps(), schedule.warmupSteps());
+        if (schedule.name() == TrainSpec.Schedule.Shape.CONSTANT
+                || schedule.minLr() > 0
+                || schedule.decaySteps() == 0
+                || idleSteps <= 0) {
+            return Optional.empty();
+        }
+        return warning(
+                "train.schedule.decay_steps",
+                format(
+                        "it is the step at which the decay ends, so the last %,d of %,d steps have a learning rate of 0",
+                        idleSteps, train.steps()),
+                "Remove it, or set min_lr. With wsd, decay_fraction sets the length of the decay");
+    }
+
     /** Warns of a learning rate that is likely to cause catastrophic forgetting. */
     public static Optional<Warning> checkLearningRate(RunKind kind, double lr, long parameters) {
         return checkLearningRate(kind, lr, parameters, false);

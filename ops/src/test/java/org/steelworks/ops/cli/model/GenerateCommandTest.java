@@ -238,7 +238,7 @@ class GenerateCommandTest {
                 "--tokenizer",
                 TinyModel.home().resolve("data-actors/src/main/resources/quickstart/tokenizer"));
         assertThat(wrongTokenizer.exitCode()).isEqualTo(1);
-        assertThat(wrongTokenizer.err()).contains("vocab_size 512").contains("--tokenizer");
+        assertThat(wrongTokenizer.err()).contains("vocab_size 512").contains("own tokenizer");
         CliRun longPrompt = CliRun.of("generate", "--model", model, "--prompt", "x".repeat(300));
         assertThat(longPrompt.exitCode()).isEqualTo(2);
         assertThat(longPrompt.err()).contains("300 tokens").contains("max_position_embeddings is 256");

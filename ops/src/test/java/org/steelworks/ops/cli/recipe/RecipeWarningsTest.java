@@ -93,6 +93,16 @@ class RecipeWarningsTest {
     }
 
     @Test
+    void shouldWarnOfStepsAtARateOfZero() {
+        Cpus busy = new Cpus(1, 1, 1);
+
+        assertThat(warnings(busy, NO_WARMUP, "train.schedule.decay_steps=3")).contains("the last 7 of 10 steps");
+        assertThat(warnings(busy, NO_WARMUP, "train.schedule.decay_steps=10")).isEmpty();
+        assertThat(warnings(busy, NO_WARMUP, "train.schedule.decay_steps=3", "train.schedule.min_lr=1e-6"))
+                .isEmpty();
+    }
+
+    @Test
     void shouldWarnOfAWarmupThatIsLongerThanTheRun() {
         Cpus busy = new Cpus(1, 1, 1);
 
