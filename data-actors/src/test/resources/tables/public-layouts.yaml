@@ -487,3 +487,240 @@
       ProductDesc|Cot|OpenQA|AncientPoem|TextMatching|MRC|Translation
     input: zh 55
     target: zh 70
+
+- name: PolyAI/banking77
+  task: intent of a request, among 77 (the class names are invented)
+  kind: QUESTIONS
+  prompt: [text]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    text: question 50
+    label: pool 77 format {word}_{word}_{word}
+
+- name: Amazon Fine Food Reviews (Kaggle CSV)
+  task: rating of a review
+  kind: QUESTIONS
+  prompt: [Text]
+  optional: [Summary]
+  answers: [Score]
+  columns:
+    Id: counter 1
+    ProductId: run 7 format B00{hash 7}
+    UserId: format A{hash 13}
+    ProfileName: words 12
+    HelpfulnessNumerator: either 0.55 int 0 0 or int 1 5
+    HelpfulnessDenominator: either 0.8 copy HelpfulnessNumerator or int 5 12
+    Score: either 0.64 int 5 5 or int 1 4
+    Time: int 940000000 1351000000
+    Summary: words 21
+    Text: en 320
+
+- name: SMS Spam Collection (Kaggle CSV)
+  task: whether a message is spam
+  kind: QUESTIONS
+  prompt: [v2]
+  answers: [v1]
+  columns:
+    v1: oneof ham*13|spam*2
+    v2: en 65
+    "Unnamed: 2": missing 0.99 words 40
+    "Unnamed: 3": missing 0.998 words 25
+    "Unnamed: 4": missing 0.999 words 15
+
+- name: stanfordnlp/snli
+  task: relation of a hypothesis to a premise
+  kind: QUESTIONS
+  prompt: [premise, hypothesis]
+  answers: [label]
+  classLabels: [label]
+  columns:
+    premise: run 3 en 62
+    hypothesis: en 35
+    label: missing 0.002 oneof entailment|neutral|contradiction
+
+- name: Quora Question Pairs (Kaggle CSV)
+  task: whether two questions are duplicates
+  kind: QUESTIONS
+  prompt: [question1, question2]
+  answers: [is_duplicate]
+  columns:
+    id: counter 0
+    qid1: int 1 537000
+    qid2: int 2 537000
+    question1: question 53
+    question2: question 53
+    is_duplicate: either 0.63 int 0 0 or int 1 1
+
+- name: MedQuAD (Kaggle CSV)
+  task: answer a medical question
+  kind: QUESTIONS
+  prompt: [question]
+  optional: [focus_area]
+  answers: [answer]
+  columns:
+    question: format {words 18} {copy focus_area} ?
+    answer: en 900
+    source: oneof GHR*8|GARD*8|NIDDK*2|NINDS*2|MPlusHealthTopics|NIHSeniorHealth|CancerGov|NHLBI|CDC
+    focus_area: run 4 words 24
+
+- name: tau/commonsense_qa
+  task: letter of the right choice
+  kind: QUESTIONS
+  prompt: [question, choices.text]
+  optional: [choices.label, question_concept]
+  answers: [answerKey]
+  columns:
+    id: hash 32
+    question: question 66
+    question_concept: span question 8
+    choices.label: [format A, format B, format C, format D, format E]
+    choices.text: list 5 5 words 10
+    answerKey: oneof A|B|C|D|E
+
+- name: cais/mmlu
+  task: letter of the right choice
+  kind: QUESTIONS
+  prompt: [question, choices]
+  optional: [subject]
+  answers: [answer]
+  classLabels: [answer]
+  columns:
+    question: question 160
+    subject: pool 57 format {word}_{word}
+    choices: list 4 4 words 32
+    answer: oneof A|B|C|D
+
+- name: WMT16 de-en
+  task: translate, in the order of the columns
+  kind: QUESTIONS
+  prompt: [translation.de]
+  answers: [translation.en]
+  columns:
+    translation.de: foreign 140
+    translation.en: like translation.de en
+
+- name: E2E NLG
+  task: describe a record
+  kind: QUESTIONS
+  prompt: [meaning_representation]
+  answers: [human_reference]
+  columns:
+    meaning_representation: run 3 format name[{pool 30 words 12}], food[{pool 7 word}], priceRange[{pool 6 words 10}],
+      area[{pool 2 word}], near[{pool 19 words 14}]
+    human_reference: en 108
+
+- name: openai/gsm8k
+  task: solve a word problem
+  kind: QUESTIONS
+  prompt: [question]
+  answers: [answer]
+  columns:
+    question: format {maths 170} {question 50}
+    answer: 'format {maths 250} #### {int 1 900}'
+
+- name: meta-math/MetaMathQA
+  task: solve a rephrased problem
+  kind: QUESTIONS
+  prompt: [query]
+  answers: [response]
+  columns:
+    type: oneof GSM_AnsAug*5|GSM_Rephrased*5|GSM_SV*3|GSM_FOBAR*3|MATH_AnsAug*5|MATH_Rephrased*3|MATH_SV|MATH_FOBAR
+    query: either 0.4 copy original_question or maths 220
+    original_question: maths 190
+    response: maths 450
+
+- name: Open-Orca/OpenOrca
+  task: follow an instruction
+  kind: QUESTIONS
+  prompt: [question]
+  optional: [system_prompt]
+  answers: [response]
+  columns:
+    id: format {oneof t0*5|flan*4|niv|cot}.{int 1 2000000}
+    system_prompt: empty 0.1 pool 16 en 150
+    question: en 600
+    response: en 350
+
+- name: HuggingFaceH4/ultrafeedback_binarized
+  task: prefer the better reply
+  kind: PAIRS
+  columns:
+    prompt: en 380
+    prompt_id: hash 64
+    chosen: messages role content user assistant 1 en prompt
+    rejected: messages role content user assistant 1 en prompt
+    messages: copy chosen
+    score_chosen: float 7 10 0
+    score_rejected: float 2 7 0
+
+- name: Intel/orca_dpo_pairs
+  task: prefer the better reply
+  kind: PAIRS
+  columns:
+    system: empty 0.1 pool 16 en 150
+    question: en 550
+    chosen: en 450
+    rejected: en 750
+
+- name: bigcode/the-stack-smol
+  task: pretrain on source files
+  kind: DOCUMENTS
+  prompt: [content]
+  columns:
+    content: code 1900
+    avg_line_length: float 10 60 6
+    max_line_length: int 30 300
+    alphanum_fraction: float 0.4 0.8 6
+    licenses: [oneof MIT*6|Apache-2.0*3|BSD-3-Clause]
+    repository_name: format {word}/{word}-{word}
+    path: format {word}/{word}/{word}.{copy lang}
+    size: int 100 30000
+    lang: pool 30 word
+
+- name: EdinburghNLP/xsum
+  task: summarise an article in a sentence
+  kind: QUESTIONS
+  prompt: [document]
+  answers: [summary]
+  columns:
+    document: en 1800
+    summary: en 122
+    id: format {int 10000000 41000000}
+
+- name: CMRC 2018
+  task: answer a Chinese question from a passage
+  kind: QUESTIONS
+  prompt: [context, question]
+  answers: [answers.text]
+  columns:
+    id: format TRAIN_{counter 0}_QUERY_{int 0 4}
+    context: run 4 zh 460
+    question: format {zhwords 14}？
+    answers.text: [span context 10]
+    answers.answer_start: [int 0 450]
+
+- name: Chinese Medical Dialogue Data
+  task: answer a patient's question in Chinese
+  kind: QUESTIONS
+  prompt: [ask]
+  optional: [title, department]
+  answers: [answer]
+  columns:
+    department: pool 15 format {zhwords 3}科
+    title: zhwords 15
+    ask: zh 65
+    answer: zh 150
+
+- name: WuDaoCorpora
+  task: pretrain on Chinese web pages
+  kind: DOCUMENTS
+  prompt: [content]
+  optional: [title]
+  columns:
+    id: counter 1
+    uniqueKey: hash 32
+    titleUkey: hash 32
+    dataType: pool 12 zhwords 2
+    title: zhwords 20
+    content: zh 800

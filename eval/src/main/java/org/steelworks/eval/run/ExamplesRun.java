@@ -31,6 +31,7 @@ import org.steelworks.eval.score.SampleMean;
 import org.steelworks.eval.score.TaskScore;
 import org.steelworks.eval.source.CustomExamples;
 import org.steelworks.eval.source.InvalidTaskData;
+import org.steelworks.eval.source.ModelLabels;
 import org.steelworks.eval.source.UnusableRows;
 import org.steelworks.eval.task.EvalTask;
 import org.steelworks.eval.task.reward.ExactMatch;
@@ -73,7 +74,8 @@ final class ExamplesRun implements TaskRun {
             ExampleOptions options,
             PromptMappers mappers)
             throws IOException {
-        this.data = data;
+        ModelLabels labels = new ModelLabels(data, model.classes());
+        this.data = labels.respelled();
         this.model = model;
         this.reward = reward;
         this.mappers = mappers;
@@ -96,16 +98,16 @@ final class ExamplesRun implements TaskRun {
             prompts.add(prompt);
         }
         this.overlongWarning = overlong.check(prompts.size(), "are too long and get an empty answer");
-        this.baseline = options.baseline() == null ? Optional.empty() : Optional.of(trainBaseline(options));
+        this.baseline = options.baseline() == null ? Optional.empty() : Optional.of(trainBaseline(options, labels));
     }
 
-    private BagOfWords trainBaseline(ExampleOptions options) throws IOException {
+    private BagOfWords trainBaseline(ExampleOptions options, ModelLabels labels) throws IOException {
         if (!Files.exists(options.baseline())) {
             throw new NoSuchFileException(
                     options.baseline() + ": there is no such file or folder; give the training data with --baseline");
         }
         return BagOfWords.train(
-                DataLayout.of(List.of(options.baseline()), options.columns(), false)
+                DataLayout.of(List.of(options.baseline()), labels.trainingColumns(options.columns()), false)
                         .spec(),
                 model.classes());
     }
@@ -137,6 +139,7 @@ final class ExamplesRun implements TaskRun {
         return Sha256.of(reward.name()
                 + (classes.isPresent() ? model.classes() : "")
                 + question.row()
+                + (question.accepted().texts().size() > 1 ? question.accepted().texts() : "")
                 + Arrays.toString(prompts.get((int) sample).ids()));
     }
 
@@ -148,6 +151,9 @@ final class ExamplesRun implements TaskRun {
         String target = question.target();
         ObjectNode doc = JsonNodeFactory.instance.objectNode();
         doc.put("question", question.messages().stream().map(ChatMessage::text).collect(Collectors.joining("\n\n")));
+        if (question.accepted().texts().size() > 1) {
+            question.accepted().texts().forEach(doc.putArray("references")::add);
+        }
         ObjectNode line = SampleLine.of(sample, doc.put("answer", target), target, promptHash(sample));
         question.pair().ifPresent(pair -> putPreference(messages(question), pair, line, cancelled));
         if (fillsContext(prompt)) {
@@ -162,12 +168,18 @@ final class ExamplesRun implements TaskRun {
                 sink.accept(grade(question, line));
             });
         } else {
-            int maxTokens = isExactMatch()
-                    ? 2 * model.tokenizer().encodeLiterally(question.expected()).length + MARGIN_TOKENS
-                    : MAX_ANSWER_TOKENS;
+            int maxTokens = isExactMatch() ? 2 * longestReference(question) + MARGIN_TOKENS : MAX_ANSWER_TOKENS;
             new ChatAnswers(model, maxTokens)
                     .enqueue(prompt, line, queue, completedLine -> sink.accept(grade(question, completedLine)));
         }
+    }
+
+    private int longestReference(CustomExamples.Question question) throws IOException {
+        int tokens = 0;
+        for (String reference : question.accepted().texts()) {
+            tokens = Math.max(tokens, model.tokenizer().encodeLiterally(reference).length);
+        }
+        return tokens;
     }
 
     private void putPreference(
@@ -182,7 +194,9 @@ final class ExamplesRun implements TaskRun {
 
     private ObjectNode grade(CustomExamples.Question question, ObjectNode line) throws IOException {
         String answer = ChatAnswers.answer(line);
-        double value = reward.score(question.row(), isExactMatch() ? answer : ChatAnswers.response(line));
+        double value = isExactMatch() && question.accepted().accepts(answer)
+                ? 1
+                : reward.score(question.row(), isExactMatch() ? answer : ChatAnswers.response(line));
         ChatAnswers.putVerdict(line, answer.strip(), "", !answer.isBlank(), value > 0);
         return line.put(REWARD, value);
     }
@@ -222,7 +236,7 @@ final class ExamplesRun implements TaskRun {
             for (int i = 0; i < lines.size(); i++) {
                 chrF.add(
                         ChatAnswers.answer(lines.get(i)),
-                        data.questions().get(i).expected());
+                        data.questions().get(i).accepted().texts());
             }
             metrics.put("chrf", chrF.score());
         }

@@ -1,6 +1,9 @@
 package org.steelworks.eval.score;
 
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -16,6 +19,15 @@ public final class ChrF {
     private final long[] answerGrams = new long[ORDERS];
     private final long[] referenceGrams = new long[ORDERS];
     private final long[] matches = new long[ORDERS];
+
+    /** Counts the reference that suits the answer best, or the first of several such. */
+    public void add(String answer, List<String> references) {
+        add(answer, Collections.max(references, Comparator.comparingDouble(reference -> {
+            ChrF single = new ChrF();
+            single.add(answer, reference);
+            return single.score();
+        })));
+    }
 
     public void add(String answer, String reference) {
         int[] answerCharacters = characters(answer);

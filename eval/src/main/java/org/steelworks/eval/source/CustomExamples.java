@@ -7,20 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.steelworks.core.spec.FieldRole;
+import org.steelworks.data.finetune.column.AcceptedAnswers;
+import org.steelworks.data.finetune.column.AnswerColumn;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.row.Example;
-import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.DamagedInput;
-import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
@@ -33,13 +30,29 @@ import org.steelworks.text.chat.ChatMessage;
  * @param available the total number of questions in the files
  * @param notes which columns were used, and which rows were left out
  */
-public record CustomExamples(List<Question> questions, long available, List<String> notes) {
+public record CustomExamples(
+        List<Question> questions, long available, List<String> notes, Optional<AnswerColumn> answerColumn) {
     /**
      * @param messages the conversation before the last answer
      * @param row all fields, with the last question in {@code prompt} and the reference in {@code answer}
      * @param pair the row as a preference pair, if it is one
      */
-    public record Question(String location, List<ChatMessage> messages, ObjectNode row, Optional<Example.Pair> pair) {
+    public record Question(
+            String location,
+            List<ChatMessage> messages,
+            ObjectNode row,
+            Optional<Example.Pair> pair,
+            AcceptedAnswers accepted) {
+        Question accepting(List<String> more) {
+            return new Question(location, messages, row, pair, accepted.with(more));
+        }
+
+        /** Replaces the reference with another spelling. */
+        Question expecting(String answer) {
+            return new Question(
+                    location, messages, row.deepCopy().put("answer", answer), pair, accepted.map(text -> answer));
+        }
+
         /** The reference answer as text, with its reasoning. */
         public String target() {
             JsonNode reference = row.path("answer");
@@ -48,7 +61,7 @@ public record CustomExamples(List<Question> questions, long available, List<Stri
 
         /** The reference answer without its reasoning. */
         public String expected() {
-            return row.path("answer").isContainerNode() ? target() : FinalAnswer.of(target());
+            return accepted.texts().get(0);
         }
     }
 
@@ -60,26 +73,42 @@ public record CustomExamples(List<Question> questions, long available, List<Stri
     public static CustomExamples read(
             Path path, Map<FieldRole, String> columns, ExampleReward reward, long limit, SkippedFiles skipped)
             throws IOException {
-        List<Path> files = files(path, skipped);
+        DatasetFolder folder = Files.isDirectory(path) ? DatasetFolder.of(path, skipped) : null;
+        List<Path> files = folder == null ? List.of(path) : folder.forTest();
         if (files.isEmpty()) {
             throw noExample(path);
         }
         try {
-            DataLayout layout = DataLayout.forScoring(files, columns, !(reward instanceof ExactMatch));
+            boolean exact = reward instanceof ExactMatch;
+            DataLayout layout = DataLayout.forScoring(files, columns, !exact);
+            boolean unlabelled = layout.missingLabels().isPresent() || layout.content() == DataLayout.Content.DOCUMENTS;
+            if (exact && unlabelled && folder != null && folder.hasValidation()) {
+                files.forEach(file -> skipped.add(file, "it has no labels, so the validation split is scored"));
+                layout = DataLayout.forScoring(DataLayout.validationFiles(List.of(path)), columns, false);
+            }
+            if (exact && layout.missingLabels().isPresent()) {
+                throw new InvalidTaskData(path + ": " + layout.missingLabels().get()
+                        + "; give a labelled file, or append /validation to the name of a hub data set");
+            }
             if (layout.content() == DataLayout.Content.DOCUMENTS) {
                 throw new InvalidTaskData(path + ": has plain text and no answers; score it with --tasks bpb, or name"
                         + " the columns with --prompt and --answer");
             }
-            return read(path, layout, new QuestionReader(layout.fields(), reward), limit, skipped);
+            return read(
+                    path,
+                    layout,
+                    new QuestionReader(layout, reward, !columns.containsKey(FieldRole.ANSWER)),
+                    new QuestionCollector(limit, exact, layout.hasClasses()),
+                    skipped);
         } catch (DamagedInput e) {
             throw new InvalidTaskData(e.getMessage(), e);
         }
     }
 
     private static CustomExamples read(
-            Path path, DataLayout layout, QuestionReader reader, long limit, SkippedFiles skipped) throws IOException {
-        List<Question> questions = new ArrayList<>();
-        AtomicLong available = new AtomicLong();
+            Path path, DataLayout layout, QuestionReader reader, QuestionCollector collector, SkippedFiles skipped)
+            throws IOException {
+
         UnusableRows invalid = new UnusableRows();
         long rows = 0;
         for (Path source : layout.paths()) {
@@ -90,8 +119,8 @@ public record CustomExamples(List<Question> questions, long available, List<Stri
                     if (question.isEmpty()) {
                         skipped.addPartialSkip(
                                 source, "row " + line.number() + " is labelled as undesirable and is skipped");
-                    } else if (available.getAndIncrement() < limit) {
-                        questions.add(question.get());
+                    } else {
+                        collector.add(question.get());
                     }
                 } catch (InvalidTaskData e) {
                     invalid.add(e.getMessage());
@@ -99,27 +128,19 @@ public record CustomExamples(List<Question> questions, long available, List<Stri
             });
             file.notes().forEach(note -> skipped.addPartialSkip(source, note));
         }
-        List<String> notes = new ArrayList<>();
-        new TreeMap<>(layout.fields())
-                .forEach((role, column) -> notes.add("used " + InputReport.escapeControlCharacters(column) + " as "
-                        + role.name().toLowerCase(Locale.ROOT)));
+        List<String> notes = new ArrayList<>(layout.roles().lines());
+        notes.addAll(collector.notes());
+        List<Question> questions = collector.questions();
         invalid.check(rows, "are not valid examples and are left out").ifPresent(notes::add);
         if (questions.isEmpty()) {
             throw noExample(path);
         }
         reader.requireColumns(path);
-        return new CustomExamples(questions, available.get(), notes);
+        return new CustomExamples(questions, collector.available(), notes, layout.answer());
     }
 
     private static InvalidTaskData noExample(Path path) {
         return new InvalidTaskData(
                 path + ": has no example; give a JSON Lines, CSV, Parquet or Excel file with questions and answers");
-    }
-
-    private static List<Path> files(Path path, SkippedFiles notes) throws IOException {
-        if (!Files.isDirectory(path)) {
-            return List.of(path);
-        }
-        return DatasetFolder.of(path, notes).forTest();
     }
 }

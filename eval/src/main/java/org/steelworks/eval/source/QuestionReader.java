@@ -11,6 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.column.AcceptedAnswers;
+import org.steelworks.data.finetune.column.AnswerColumn;
+import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleFormat;
 import org.steelworks.data.finetune.row.ExampleReader;
@@ -19,6 +22,7 @@ import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.eval.task.reward.ExactMatch;
 import org.steelworks.eval.task.reward.ExampleReward;
 import org.steelworks.text.chat.ChatMessage;
@@ -31,11 +35,20 @@ final class QuestionReader {
     private final FieldMap fields;
     private final ExampleReward reward;
     private final boolean mapsAnswer;
+    private final boolean hasClasses;
+    private final List<String> furtherReferences;
 
     /** The mapped columns that no row has had so far. */
     private final Set<String> missingColumns = new TreeSet<>();
 
-    QuestionReader(Map<FieldRole, String> columns, ExampleReward reward) {
+    /** @param allReferences whether other columns with references count too */
+    QuestionReader(DataLayout layout, ExampleReward reward, boolean allReferences) {
+        Map<FieldRole, String> columns = layout.fields();
+        this.hasClasses = layout.hasClasses();
+        this.furtherReferences = layout.answer()
+                .filter(column -> allReferences)
+                .map(AnswerColumn::furtherReferences)
+                .orElse(List.of());
         this.fields = new FieldMap(columns);
         this.reward = reward;
         this.mapsAnswer = columns.containsKey(FieldRole.ANSWER);
@@ -70,8 +83,12 @@ final class QuestionReader {
         }
         Optional<Example.Pair> pair =
                 mapsAnswer ? Optional.empty() : tryRead(RunKind.DPO, row).map(Example.Pair.class::cast);
-        return Optional.of(
-                new CustomExamples.Question(location, prompt.conversation().messages(), prompt.fields(), pair));
+        JsonNode reference = prompt.fields().path("answer");
+        String expected = reference.isContainerNode() ? reference.toString() : FinalAnswer.of(reference.asText(""));
+        AcceptedAnswers accepted =
+                AcceptedAnswers.of(expected, row, fields, hasClasses).withColumns(furtherReferences, row);
+        return Optional.of(new CustomExamples.Question(
+                location, prompt.conversation().messages(), prompt.fields(), pair, accepted));
     }
 
     /** Refuses a mapped column that no row had. Such rows are read by their standard columns instead. */

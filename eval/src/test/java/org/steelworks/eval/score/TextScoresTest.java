@@ -42,4 +42,14 @@ class TextScoresTest {
         assertThat(new Accuracy(correct, total).low()).isCloseTo(low, within(ROUNDING));
         assertThat(new Accuracy(correct, total).high()).isCloseTo(high, within(ROUNDING));
     }
+
+    /** The expected value is from sacreBLEU 2.6.0. */
+    @Test
+    void shouldUseTheBestReferenceAsSacreBleuDoes() {
+        ChrF chrF = new ChrF();
+        chrF.add("a cheap pub", List.of("low prices", "It is a cheap pub."));
+        chrF.add("the mill turns", List.of("a mill turns", "wheels go round"));
+
+        assertThat(chrF.score()).isCloseTo(69.58891854459763, within(ROUNDING));
+    }
 }

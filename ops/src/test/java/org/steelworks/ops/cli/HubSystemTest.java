@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +92,19 @@ class HubSystemTest {
         assertThat(folder.resolve("copy/README.md")).content().contains(REPO_ID + "@" + FIRST_COMMIT);
         assertThat(steel(CommandFailure.NOT_FOUND, "chat runs/typo"))
                 .contains("runs/typo: there is no such folder, and ", "no public model");
+    }
+
+    @Test
+    void aDryRunOfFinetuneDownloadsNoWeights() throws Exception {
+        Files.write(
+                folder.resolve("sums.csv"),
+                IntStream.range(0, 20)
+                        .mapToObj(i -> "Is " + i + " an odd number?," + i % 2)
+                        .toList());
+
+        assertThat(steel(0, "finetune " + REPO_ID + " --data sums.csv --dry-run"))
+                .contains("Column column 2: answer", "«");
+        assertThat(server.downloads()).isNotEmpty().noneMatch(LocalHub.RecordedRequest::cdn);
     }
 
     /** The fast counterparts are in {@code HubJobsTest} and {@code FolderDigestTest}. */

@@ -6,43 +6,39 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
-import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.Thinking;
-import org.steelworks.data.finetune.row.Example;
+import org.steelworks.data.finetune.column.AnswerColumn;
+import org.steelworks.data.finetune.column.ColumnRoles;
+import org.steelworks.data.finetune.column.RoleReport;
+import org.steelworks.data.finetune.row.FieldMap;
+import org.steelworks.data.finetune.row.InputReport;
+import org.steelworks.data.finetune.row.RowValue;
 import org.steelworks.data.pack.DocumentTexts;
+import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.RowFile;
-import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.JsonRow;
-import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.ReadingRules;
-import org.steelworks.text.chat.NormalizedKeys;
-import org.steelworks.text.chat.Turns;
+import org.steelworks.data.read.record.Split;
 
 /**
  * The kind of data in a user's files, detected without a recipe.
  *
  * @param fields the value for {@code data.fields}. For a table of documents, the prompt role names the text column.
  */
-public record DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
-    private static final Pattern TABLE =
-            Pattern.compile("(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)(\\.(gz|zst|bz2|xz|zip))?");
-
-    /**
-     * The maximum sample size. A large input yields at least half this many rows. They are evenly spaced, because files
-     * are often sorted.
-     */
-    private static final int SAMPLE_ROWS = 512;
-
+public record DataLayout(
+        List<Path> paths,
+        Content content,
+        Map<FieldRole, String> fields,
+        RoleReport roles,
+        Optional<AnswerColumn> answer) {
     /** The kinds of data. */
     public enum Content {
         QUESTIONS,
@@ -56,70 +52,60 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         fields = Map.copyOf(fields);
     }
 
+    /** A layout without an account of its columns. */
+    DataLayout(List<Path> paths, Content content, Map<FieldRole, String> fields) {
+        this(paths, content, fields, RoleReport.NONE, Optional.empty());
+    }
+
     /**
      * Detects the layout from a sample of the files' rows.
      *
      * @param userColumns the columns specified by the user
      * @param usesReward whether the rows are prompts for a reward function, which need no answer
+     * @throws IllegalArgumentException if two columns could equally well be the answer
      */
     public static DataLayout of(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward)
             throws IOException {
-        return detect(paths, userColumns, usesReward, false);
+        return new LayoutDetector(
+                        paths, userColumns, usesReward ? ColumnRoles.Purpose.REWARD : ColumnRoles.Purpose.TRAINING)
+                .detect();
     }
 
-    /** Detects the layout as {@link #of} does, but also accepts reference answers that only a reward reads, such as {@code ground_truth} or a JSON object. */
+    /** Detects the layout as {@link #of} does, but also accepts references such as {@code ground_truth} or a JSON object. */
     public static DataLayout forScoring(List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward)
             throws IOException {
-        return detect(paths, userColumns, usesReward, true);
+        return new LayoutDetector(
+                        paths, userColumns, usesReward ? ColumnRoles.Purpose.REWARD : ColumnRoles.Purpose.SCORING)
+                .detect();
     }
 
-    private static DataLayout detect(
-            List<Path> paths, Map<FieldRole, String> userColumns, boolean usesReward, boolean acceptsReferences)
-            throws IOException {
-        ExamplesSpec spec = new DataLayout(paths, Content.QUESTIONS, userColumns).spec();
-        List<RawLine> lines = sample(spec);
-        List<JsonNode> rows = lines.stream()
-                .map(line -> JsonRow.of(line, ReadingRules.CORRECTED).object())
-                .filter(Objects::nonNull)
-                .toList();
-        Optional<Content> standardContent = standardContent(spec, lines, usesReward ? RunKind.GRPO : RunKind.SFT);
-        if (standardContent.isEmpty() && acceptsReferences && haveReferences(spec, lines)) {
-            standardContent = Optional.of(Content.QUESTIONS);
-        }
-        boolean omitsContextColumns = userColumns.isEmpty()
-                && standardContent.equals(Optional.of(Content.QUESTIONS))
-                && ColumnRule.hasContext(rows);
-        if (standardContent.isPresent() && !omitsContextColumns) {
-            return new DataLayout(paths, standardContent.get(), userColumns);
-        }
-        if (userColumns.isEmpty() && (!allTabular(spec) || paths.stream().anyMatch(DataLayout::isPrepared))) {
-            return new DataLayout(paths, Content.DOCUMENTS, Map.of());
-        }
-        ColumnRule.Roles roles = ColumnRule.of(rows, userColumns.get(FieldRole.ANSWER));
-        if (roles.prompt() == null || isMalformedExamples(rows, roles, userColumns)) {
-            // Treat the rows as questions, so that the row reader reports the error.
-            return new DataLayout(paths, Content.QUESTIONS, userColumns);
-        }
-        Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
-        fields.put(FieldRole.PROMPT, roles.prompt());
-        if (roles.answer() != null) {
-            fields.put(FieldRole.ANSWER, roles.answer());
-        }
-        fields.putAll(userColumns);
-        boolean documents = roles.answer() == null && userColumns.isEmpty() && !usesReward;
-        return new DataLayout(paths, documents ? Content.DOCUMENTS : Content.QUESTIONS, fields);
+    /** The user's columns that ask for documents: a prompt without an answer. */
+    public static Map<FieldRole, String> documentsIn(String column) {
+        return Map.of(FieldRole.PROMPT, column, FieldRole.ANSWER, "");
     }
 
-    /**
-     * Returns whether the rows are questions without answers or malformed conversations, which must not be treated as
-     * documents.
-     */
-    private static boolean isMalformedExamples(
-            List<JsonNode> rows, ColumnRule.Roles roles, Map<FieldRole, String> userColumns) {
-        boolean isQuestionColumn = Turns.QUESTION_FIELDS.contains(NormalizedKeys.normalize(roles.prompt()));
-        return userColumns.isEmpty()
-                && ((roles.answer() == null && isQuestionColumn)
-                        || NormalizedKeys.of(rows.get(0)).hasAny(Turns.MESSAGE_LIST_FIELDS));
+    /** Replaces each data set folder with the files of its validation split. */
+    public static List<Path> validationFiles(List<Path> paths) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (Path path : paths) {
+            DatasetFolder folder = Files.isDirectory(path) ? DatasetFolder.of(path, new SkippedFiles()) : null;
+            boolean hasHeldOut = folder != null
+                    && (folder.hasValidation() || !folder.of(Split.TEST).isEmpty());
+            files.addAll(hasHeldOut ? folder.forValidation() : List.of(path));
+        }
+        return files;
+    }
+
+    /** Whether the answers are classes or sets of classes. */
+    public boolean hasClasses() {
+        return answer.filter(AnswerColumn::isClass).isPresent();
+    }
+
+    /** Says so if the answer's column has no labels. */
+    public Optional<String> missingLabels() {
+        return answer.filter(AnswerColumn::isUnlabelled)
+                .map(column -> "the column " + InputReport.escapeControlCharacters(column.name())
+                        + " has no labels, because all its sampled cells are empty or -1");
     }
 
     /** Opens one of the files. */
@@ -160,12 +146,12 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         }
         AtomicLong withoutText = new AtomicLong();
         ExamplesSpec spec = spec();
-        for (Path file : files(spec)) {
+        String column = new FieldMap(fields).columns().get(FieldRole.PROMPT).get(0);
+        for (Path file : files()) {
             ExampleFiles.open(spec, file).forEach(line -> {
                 JsonNode row = JsonRow.of(line, ReadingRules.CORRECTED).object();
-                String text = row == null
-                        ? ""
-                        : row.path(fields.get(FieldRole.PROMPT)).asText("");
+                RowValue cell = row == null ? null : RowValue.of(row).at(column);
+                String text = cell == null ? "" : FieldMap.lines(cell);
                 if (text.isBlank()) {
                     withoutText.incrementAndGet();
                 } else {
@@ -176,91 +162,14 @@ public record DataLayout(List<Path> paths, Content content, Map<FieldRole, Strin
         return withoutText.get();
     }
 
-    /** Returns the most common kind of row, or empty unless more than half of the rows are in a standard format. */
-    private static Optional<Content> standardContent(ExamplesSpec spec, List<RawLine> lines, RunKind kind) {
-        Map<Content, Integer> counts = new EnumMap<>(Content.class);
-        RowReader pairReader = new RowReader(spec, RunKind.DPO, AnswerKeyRule.NONE);
-        RowReader exampleReader = new RowReader(spec, kind, AnswerKeyRule.NONE);
-        for (RawLine line : lines) {
-            ExampleSplit.example(pairReader, line)
-                    .filter(pair -> kind == RunKind.SFT && !spec.fields().containsKey(FieldRole.ANSWER))
-                    .or(() -> ExampleSplit.example(exampleReader, line))
-                    .ifPresent(example -> counts.merge(content(example), 1, Integer::sum));
-        }
-        int valid = counts.values().stream().mapToInt(Integer::intValue).sum();
-        return counts.entrySet().stream()
-                .max(Map.Entry.comparingByValue())
-                .filter(mostCommon -> 2 * valid > lines.size())
-                .map(Map.Entry::getKey);
-    }
-
-    /** Whether more than half of the rows are prompts with a reference answer. */
-    private static boolean haveReferences(ExamplesSpec spec, List<RawLine> lines) {
-        RowReader reader = new RowReader(spec, RunKind.GRPO, AnswerKeyRule.NONE);
-        long withReference = lines.stream()
-                .flatMap(line -> ExampleSplit.example(reader, line).stream())
-                .filter(example -> !ExampleSplit.Question.of(example).answer().isEmpty())
-                .count();
-        return 2 * withReference > lines.size();
-    }
-
-    private static Content content(Example example) {
-        return switch (example.format()) {
-            case PREFERENCE -> Content.PAIRS;
-            case MESSAGES, SHAREGPT -> Content.CONVERSATIONS;
-            case ALPACA, PROMPT -> Content.QUESTIONS;
-        };
-    }
-
-    private static boolean allTabular(ExamplesSpec spec) throws IOException {
-        List<Path> files = files(spec);
-        return !files.isEmpty() && files.stream().allMatch(DataLayout::isTable);
-    }
-
-    /** Whether {@code steel prepare} wrote this folder, so that it holds reports beside its documents. */
-    private static boolean isPrepared(Path path) {
-        return Files.exists(path.resolve("report.json")) && Files.exists(path.resolve("report.html"));
-    }
-
-    private static boolean isTable(Path file) {
-        return TABLE.matcher(file.getFileName().toString()).matches();
-    }
-
     /** Lists the training files. Returns an empty list if a path is missing or contains no dataset files. */
-    private static List<Path> files(ExamplesSpec spec) throws IOException {
+    List<Path> files() throws IOException {
         try {
-            return ExampleFiles.train(spec).stream()
+            return ExampleFiles.train(spec()).stream()
                     .flatMap(source -> source.paths().stream())
                     .toList();
         } catch (NoSuchFileException e) {
             return List.of();
         }
-    }
-
-    private static List<RawLine> sample(ExamplesSpec spec) throws IOException {
-        List<RawLine> sample = new ArrayList<>();
-        AtomicLong seen = new AtomicLong();
-        AtomicLong stride = new AtomicLong(1);
-        for (Path file : files(spec)) {
-            try {
-                ExampleFiles.open(spec, file).forFirst(isTable(file) ? Long.MAX_VALUE : SAMPLE_ROWS, line -> {
-                    if (seen.getAndIncrement() % stride.get() == 0) {
-                        sample.add(line);
-                    }
-                    if (sample.size() == SAMPLE_ROWS) {
-                        for (int i = SAMPLE_ROWS - 1; i > 0; i -= 2) {
-                            sample.remove(i);
-                        }
-                        stride.set(2 * stride.get());
-                    }
-                });
-            } catch (DamagedInput e) {
-                // A non-tabular file is read as a plain document later.
-                if (isTable(file)) {
-                    throw e;
-                }
-            }
-        }
-        return sample;
     }
 }

@@ -60,9 +60,12 @@ record ExampleFiles(ExamplesSpec.Source source, List<Path> paths, List<String> n
      * first array element is a message.
      */
     static RowFile open(ExamplesSpec spec, Path path) throws IOException {
-        List<String> columns = new FieldMap(spec.fields())
-                .columns().values().stream().flatMap(List::stream).toList();
-        return RowFile.of(path, TableLayout.ofTexts(columns)).asLinesIf(ExampleReader::isMessage);
+        FieldMap fields = new FieldMap(spec.fields());
+        List<String> columns =
+                fields.columns().values().stream().flatMap(List::stream).toList();
+        return RowFile.of(path, TableLayout.ofTexts(columns))
+                .asLinesIf(ExampleReader::isMessage)
+                .withClassNamesIn(fields::showsClassName);
     }
 
     /** Counts the rows in the files, stopping at {@code limit}. */

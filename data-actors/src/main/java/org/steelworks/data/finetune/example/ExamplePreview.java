@@ -2,8 +2,11 @@ package org.steelworks.data.finetune.example;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Previews a run's examples as the model will see them, without writing any files. */
@@ -38,20 +41,29 @@ public final class ExamplePreview {
         ExamplesSpec spec = request.examples();
         ExampleStream stream =
                 ExampleStream.encoding(request, tokenizer, Runtime.getRuntime().availableProcessors());
+        List<ExampleFiles> validation = ExampleFiles.validation(spec);
+        ValidationOverlap overlap = new ValidationOverlap(!validation.isEmpty());
         for (ExampleFiles source : ExampleFiles.train(spec)) {
-            read(stream, source, spec.validationShare(), viewer);
+            read(stream, source, spec.validationShare(), overlap, viewer);
         }
-        for (ExampleFiles source : ExampleFiles.validation(spec)) {
-            read(stream, source, 1, viewer);
+        for (ExampleFiles source : validation) {
+            read(stream, source, 1, overlap, viewer);
         }
+        overlap.warning().ifPresent(tally::note);
         return tally.counts();
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, double validationFraction, Viewer viewer)
+    private void read(
+            ExampleStream stream,
+            ExampleFiles files,
+            double validationFraction,
+            ValidationOverlap overlap,
+            Viewer viewer)
             throws IOException {
         stream.forEach(files, tally, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
                 boolean isTrain = !QuestionHash.isHeldOut(example.questionHash(), validationFraction);
+                overlap.add(example.questionHash(), isTrain);
                 for (List<int[]> rows : example.samples()) {
                     viewer.example(new Sample(isTrain, file.path(), example.line(), rows, example.rewardInputs()));
                 }
@@ -82,5 +94,22 @@ public final class ExamplePreview {
         String problem =
                 new DatasetRejectionRule(request.examples().maxBad(), counts, firstInvalidRow).rejectionReason();
         return problem.isEmpty() && counts.used() == 0 ? "no example is left" : problem;
+    }
+
+    /** Decodes each span of target or masked tokens as a whole, because one character may take several tokens. */
+    public static String withLossMarkers(Tokenizer tokenizer, int[] row) {
+        StringBuilder decoded = new StringBuilder();
+        for (int from = 0; from < row.length; ) {
+            boolean isTarget = MarkedToken.isTarget(row[from]);
+            int to = from;
+            while (to < row.length && MarkedToken.isTarget(row[to]) == isTarget) {
+                to++;
+            }
+            int[] ids = Arrays.stream(row, from, to).map(MarkedToken::id).toArray();
+            String piece = tokenizer.decode(ids, false);
+            decoded.append(isTarget ? "«" + piece + "»" : piece);
+            from = to;
+        }
+        return decoded.toString();
     }
 }

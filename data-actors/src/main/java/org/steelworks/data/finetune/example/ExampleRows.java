@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.steelworks.core.example.PairSample;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.row.ValidationOverlap;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.text.tokens.Tokenizer;
@@ -128,18 +130,32 @@ public final class ExampleRows {
         ExampleStream stream = ExampleStream.encoding(request, tokenizer, threads);
         List<ExampleFiles> trainFiles = ExampleFiles.train(spec);
         List<ExampleFiles> validationFiles = ExampleFiles.validation(spec);
+        ValidationOverlap overlap = new ValidationOverlap(!validationFiles.isEmpty());
         try (InvalidRowsFile rejects = new InvalidRowsFile(out)) {
             for (int i = 0; i < spec.train().size(); i++) {
                 ExamplesSpec.Source source = spec.train().get(i);
                 RowSink train = concatenateSources && i > 0 ? parts.get(0).sink() : sink(source, true, i);
                 RowSink heldOut = spec.validationShare() > 0 ? sink(source, false, i) : train;
-                read(stream, trainFiles.get(i), rejects, train, heldOut);
+                read(
+                        stream,
+                        trainFiles.get(i),
+                        rejects,
+                        train,
+                        heldOut,
+                        example -> overlap.add(example.questionHash(), true));
             }
             for (int i = 0; i < validationFiles.size(); i++) {
                 ExamplesSpec.Source source = validationFiles.get(i).source();
                 RowSink sink = sink(source, false, i);
-                read(stream, validationFiles.get(i), rejects, sink, sink);
+                read(
+                        stream,
+                        validationFiles.get(i),
+                        rejects,
+                        sink,
+                        sink,
+                        example -> overlap.add(example.questionHash(), false));
             }
+            overlap.warning().ifPresent(tally::note);
             ExampleCounts counts = tally.counts();
             String unknownColumnError = DatasetRejectionRule.unknownColumnError(spec.fields(), counts.input());
             if (!unknownColumnError.isEmpty()) {
@@ -172,12 +188,19 @@ public final class ExampleRows {
         return sink;
     }
 
-    private void read(ExampleStream stream, ExampleFiles files, InvalidRowsFile rejects, RowSink train, RowSink heldOut)
+    private void read(
+            ExampleStream stream,
+            ExampleFiles files,
+            InvalidRowsFile rejects,
+            RowSink train,
+            RowSink heldOut,
+            Consumer<RowOutcome.Used> onExample)
             throws IOException {
         double validationFraction = request.examples().validationShare();
         long examplesBefore = train.examples();
         stream.forEach(files, tally, progress, (file, outcome) -> {
             if (outcome instanceof RowOutcome.Used example) {
+                onExample.accept(example);
                 (QuestionHash.isHeldOut(example.questionHash(), validationFraction) ? heldOut : train)
                         .add(example, new ProvenanceFile.Source(name(files, file), example.line()));
             } else if (outcome instanceof RowOutcome.Invalid row) {

@@ -17,12 +17,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.data.finetune.column.AcceptedAnswers;
+import org.steelworks.data.finetune.column.LabelSpellings;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.ExampleReader;
+import org.steelworks.data.finetune.row.FieldMap;
 import org.steelworks.data.finetune.row.FieldUse;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.data.read.input.RowFile;
@@ -51,7 +55,17 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
      *
      * @param answer the last answer, or empty for a prompt without a reference answer
      */
-    public record Question(List<ChatMessage> prompt, String answer) {
+    public record Question(List<ChatMessage> prompt, String answer, AcceptedAnswers accepted) {
+        public Question(List<ChatMessage> prompt, String answer) {
+            this(prompt, answer, new AcceptedAnswers(List.of(answer), AcceptedAnswers.Comparison.EXACT));
+        }
+
+        private Question withAnswersOf(RawLine line, FieldMap fields) {
+            JsonNode row = JsonRow.of(line, ReadingRules.CORRECTED, ExampleReader::isBareList)
+                    .object();
+            return new Question(prompt, answer, AcceptedAnswers.of(answer, row, fields, false));
+        }
+
         static Question of(Example example) {
             List<ChatMessage> messages = example.conversation().messages();
             if (example instanceof Example.Pair pair) {
@@ -77,6 +91,11 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
      */
     public static ExampleSplit write(DataLayout layout, List<Path> validation, RunKind kind, Path folder)
             throws IOException {
+        if (kind != RunKind.GRPO && layout.missingLabels().isPresent()) {
+            throw new IllegalArgumentException(
+                    layout.missingLabels().get()
+                            + ": give labelled rows, name another column with --answer, or train on the texts with --text-field");
+        }
         Path spool = folder.resolve("rows.tmp");
         try (FileChannel file = FileChannel.open(
                 spool,
@@ -84,15 +103,21 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 StandardOpenOption.DELETE_ON_CLOSE)) {
-            RowCollector collector = new RowCollector(layout.spec(), kind, file);
-            collector.read();
+            LabelSpellings spellings = new LabelSpellings();
+            RowCollector collector =
+                    new RowCollector(layout.spec(), kind, file, layout.hasClasses() ? spellings::add : answer -> {});
+            collector.read(ExampleFiles.train(layout.spec()));
             collector.requireValidRows(
                     "rows are not valid examples: fix them, or name the columns with --prompt and --answer.");
-            List<String> report = collector.report();
+            List<String> report = collector.report(layout);
             HoldOutRule.Splits splits = validation.isEmpty()
                     ? HoldOutRule.split(collector.rows.values())
-                    : collector.holdOut(new DataLayout(validation, layout.content(), layout.fields()), report);
+                    : collector.holdOut(
+                            new DataLayout(
+                                    validation, layout.content(), layout.fields(), layout.roles(), layout.answer()),
+                            report);
             collector.check(splits);
+            spellings.warning().ifPresent(report::add);
             copy(file, splits.train(), folder.resolve(TRAIN));
             copy(file, splits.heldOut(), folder.resolve(HELD_OUT));
             return new ExampleSplit(
@@ -108,7 +133,8 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             for (Path path : source.paths()) {
                 ExampleFiles.open(spec, path).forEach(line -> example(reader, line)
                         .filter(example -> example.conversation().tools() == null)
-                        .ifPresent(example -> questions.add(Question.of(example))));
+                        .ifPresent(example -> questions.add(Question.of(example)
+                                .withAnswersOf(line, reader.reader().fields()))));
             }
         }
         return questions;
@@ -139,6 +165,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private final RunKind kind;
         private final RowReader reader;
         private final FileChannel spool;
+        private final Consumer<String> onAnswer;
         private final ExampleTally tally = new ExampleTally();
         private final Map<Long, HoldOutRule.Row> rows = new LinkedHashMap<>();
 
@@ -148,15 +175,16 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
         private long duplicates;
         private String firstInvalid = "";
 
-        RowCollector(ExamplesSpec spec, RunKind kind, FileChannel spool) {
+        RowCollector(ExamplesSpec spec, RunKind kind, FileChannel spool, Consumer<String> onAnswer) {
+            this.onAnswer = onAnswer;
             this.spec = spec;
             this.kind = kind;
             this.reader = new RowReader(spec, kind, AnswerKeyRule.NONE);
             this.spool = spool;
         }
 
-        void read() throws IOException {
-            for (ExampleFiles source : ExampleFiles.train(spec)) {
+        void read(List<ExampleFiles> sources) throws IOException {
+            for (ExampleFiles source : sources) {
                 source.notes().forEach(tally::note);
                 for (Path path : source.paths()) {
                     RowFile file = ExampleFiles.open(spec, path);
@@ -188,6 +216,7 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         private void add(Example example, RawLine line) throws IOException {
             Question question = Question.of(example);
+            onAnswer.accept(question.answer());
             String prompt = question.prompt().stream().map(ChatMessage::text).collect(Collectors.joining("\0"));
             String rejected = example instanceof Example.Pair pair
                     ? pair.rejected().withInlineReasoning().text()
@@ -234,13 +263,14 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
 
         /** Reads the user's held-out files, and adds their lines to the report. */
         HoldOutRule.Splits holdOut(DataLayout validation, List<String> report) throws IOException {
-            RowCollector heldOut = new RowCollector(validation.spec(), kind, spool);
-            heldOut.read();
+            RowCollector heldOut = new RowCollector(validation.spec(), kind, spool, onAnswer);
+            heldOut.read(ExampleFiles.validation(
+                    spec.withSources(List.of(), validation.spec().train())));
             heldOut.requireValidRows("rows of --validation are not valid examples: give them the columns of --data.");
             if (heldOut.rows.isEmpty()) {
                 throw new IllegalArgumentException("--validation has no examples: add some, or omit the option");
             }
-            heldOut.report().forEach(line -> report.add("--validation: " + line));
+            heldOut.report(validation).forEach(line -> report.add("--validation: " + line));
             HoldOutRule.Splits splits = HoldOutRule.withHeldOut(rows.values(), heldOut.rows.values());
             int shared = rows.size() - splits.train().size();
             if (shared > 0 && splits.distinctPrompts() < HoldOutRule.MIN_EXAMPLES) {
@@ -286,10 +316,11 @@ public record ExampleSplit(List<String> report, int train, int heldOut) {
             }
         }
 
-        List<String> report() {
+        List<String> report(DataLayout layout) {
             ExampleCounts counts = tally.counts();
             List<String> lines = new ArrayList<>();
-            for (String line : counts.input().lines()) {
+            for (String line :
+                    counts.input().withoutUnused(layout.roles()::explainsUnused).lines()) {
                 lines.add(line.replace("data.fields maps a field to a role", "--prompt and --answer name the columns"));
             }
             if (duplicates > 0) {

@@ -4,20 +4,42 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.steelworks.core.spec.FieldRole;
 import org.steelworks.text.chat.InvalidConversation;
+import org.steelworks.text.chat.NormalizedKeys;
+import org.steelworks.text.chat.Turns;
 
 /**
  * A recipe's {@code data.fields}, which maps each field role (prompt, answer and so on) to a dataset column or to a
  * format string over columns. Immutable.
  */
 public final class FieldMap {
-    /** Matches an escaped (doubled) brace, or a column placeholder with an optional {@code :letters} format. */
-    private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{|}}|\\{([^{}\\n]+?)(:letters)?}");
+    /** Writes a list as the lines "A. ...", "B. ...", and an index as its letter. */
+    public static final String LETTERS = ":letters";
+
+    /** Writes the different elements of a list in sorted order, one on each line. */
+    public static final String SET = ":set";
+
+    /** Writes the first element of a list of accepted answers. */
+    public static final String ANY = ":any";
+
+    /** Keeps the number of a class that has a declared name. */
+    public static final String NUMBER = ":number";
+
+    /** The text of an empty {@link #SET} or {@link #ANY}. */
+    public static final String NONE = "none";
+
+    /** Matches an escaped (doubled) brace, or a column placeholder with an optional format. */
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile("\\{\\{|}}|\\{([^{}\\n]+?)(:letters|:set|:any|:number)?}");
 
     private static final int MAX_CHOICES = 26;
     private static final Set<FieldRole> REQUIRED =
@@ -45,6 +67,35 @@ public final class FieldMap {
 
     private static boolean isTemplate(String text) {
         return PLACEHOLDER.matcher(text).find();
+    }
+
+    /** Whether two paths are equal, or one leads into the other. */
+    public static boolean overlap(String path, String other) {
+        String first = NormalizedKeys.normalize(path).replace('[', '.') + ".";
+        String second = NormalizedKeys.normalize(other).replace('[', '.') + ".";
+        return first.startsWith(second) || second.startsWith(first);
+    }
+
+    /** Whether a column becomes text for the model, so that a class should have its name and not its number. */
+    public boolean showsClassName(String column) {
+        boolean needsNumber = mappings.values().stream()
+                .flatMap(text -> PLACEHOLDER.matcher(text).results())
+                .anyMatch(match -> (LETTERS.equals(match.group(2)) || NUMBER.equals(match.group(2)))
+                        && overlap(match.group(1), column));
+        Stream<String> shown = Stream.concat(
+                columns.entrySet().stream()
+                        .filter(role -> role.getKey() != FieldRole.LABEL)
+                        .flatMap(role -> role.getValue().stream()),
+                columns.containsKey(FieldRole.ANSWER) ? Stream.empty() : Turns.ANSWER_FIELDS.stream());
+        return !needsNumber && shown.anyMatch(path -> overlap(path, column));
+    }
+
+    /** The answer's column, if the answer consists of one placeholder with this format. */
+    public Optional<String> answerColumn(String format) {
+        Matcher placeholder = PLACEHOLDER.matcher(mappings.getOrDefault(FieldRole.ANSWER, ""));
+        return placeholder.matches() && format.equals(placeholder.group(2))
+                ? Optional.of(placeholder.group(1))
+                : Optional.empty();
     }
 
     /** Returns the columns that each role's mapping references. */
@@ -99,13 +150,37 @@ public final class FieldMap {
             }
             RowValue value = column(role, match.group(1), row, true);
             parts.add(value);
-            return Matcher.quoteReplacement(match.group(2) == null ? lines(value) : formatChoices(value));
+            return Matcher.quoteReplacement(format(value, Objects.toString(match.group(2), "")));
         });
         return RowValue.combined(text, role.recipeKey(), parts);
     }
 
+    private static String format(RowValue value, String format) {
+        if (format.equals(LETTERS)) {
+            return formatChoices(value);
+        }
+        if (!(format.equals(SET) || format.equals(ANY))
+                || !value.parsed().node().isArray()) {
+            return lines(value);
+        }
+        List<String> elements = elements(value);
+        if (elements.isEmpty()) {
+            return NONE;
+        }
+        return format.equals(ANY) ? elements.get(0) : String.join("\n", new TreeSet<>(elements));
+    }
+
+    /** The texts in a list, or the value itself if it is no list. Blank ones are left out. */
+    public static List<String> elements(RowValue value) {
+        return (value.parsed().node().isArray() ? value.parsed().children() : List.of(value))
+                .stream()
+                        .map(element -> lines(element).strip())
+                        .filter(text -> !text.isEmpty())
+                        .toList();
+    }
+
     /** Formats a value as text, with one line per element for a list. */
-    private static String lines(RowValue value) {
+    public static String lines(RowValue value) {
         if (!value.node().isArray()) {
             return value.node().isObject() ? value.node().toString() : value.scalar();
         }

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -39,6 +40,17 @@ public record InputReport(List<File> files, long moreFiles, List<String> notes, 
         files = List.copyOf(files);
         notes = List.copyOf(notes);
         fields = List.copyOf(fields);
+    }
+
+    /** Leaves out the unused fields that pass a test. */
+    public InputReport withoutUnused(Predicate<String> names) {
+        return new InputReport(
+                files,
+                moreFiles,
+                notes,
+                fields.stream()
+                        .filter(field -> field.use() != null || !names.test(field.name()))
+                        .toList());
     }
 
     /** The report as lines without control characters. */

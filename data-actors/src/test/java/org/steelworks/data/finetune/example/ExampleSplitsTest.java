@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.FieldRole;
 
 /**
  * Tests the use of a dataset's predefined train, validation and test splits. The dataset comes from
@@ -57,5 +62,28 @@ class ExampleSplitsTest {
 
         assertThat(requests.samples(test)).hasSize(1);
         assertThatThrownBy(() -> requests.samples(folder)).hasMessageContainingAll("has no train split", "test.jsonl");
+    }
+
+    @Test
+    void shouldWarnAboutValidationRowsThatAreTrainedOn() throws IOException {
+        requests.validation.addAll(List.of(SAVED_DATASET.resolve("train"), SAVED_DATASET.resolve("test")));
+
+        RowsReport report = ExampleRows.write(
+                requests.build(SAVED_DATASET), DataSpec.Order.PERMUTED, folder, null, RowsProgress.NONE);
+
+        assertThat(report.examples().input().lines())
+                .anyMatch(line -> line.startsWith("warning: 2 of 4 validation rows"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"place, barn mill", "{place:number}, -1 0 1", "{place:letters}, A B"})
+    void shouldTrainOnClassNamesUnlessTheRecipeNeedsTheirNumbers(String answer, String classes) throws IOException {
+        ExamplesSpec recipe = new DataLayout(
+                        List.of(SAVED_DATASET.resolveSibling("classes.arrow")),
+                        DataLayout.Content.QUESTIONS,
+                        Map.of(FieldRole.PROMPT, "text", FieldRole.ANSWER, answer))
+                .spec();
+
+        assertThat(AnswerClasses.of(recipe)).containsExactly(classes.split(" "));
     }
 }

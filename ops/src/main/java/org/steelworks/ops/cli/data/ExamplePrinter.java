@@ -29,28 +29,11 @@ record ExamplePrinter(Tokenizer tokenizer, PrintWriter out) {
                             + (isPair ? ", " + PAIR_LABELS.get(i) : "")
                             + (example.isTrain() ? "" : ", held out") + ": " + row.length + " tokens, " + targetTokens
                             + " in the loss");
-            out.println(SampleText.escaped(decodeWithLossMarkers(row)));
+            out.println(SampleText.escaped(ExamplePreview.withLossMarkers(tokenizer, row)));
         }
         if (example.fields() != null) {
             out.println("── reward input: " + SampleText.escaped(example.fields()));
         }
-    }
-
-    /** Decodes each span of target or masked tokens as a whole, because one character may take several tokens. */
-    private String decodeWithLossMarkers(int[] row) {
-        StringBuilder decoded = new StringBuilder();
-        for (int from = 0; from < row.length; ) {
-            boolean isTarget = MarkedToken.isTarget(row[from]);
-            int to = from;
-            while (to < row.length && MarkedToken.isTarget(row[to]) == isTarget) {
-                to++;
-            }
-            int[] ids = Arrays.stream(row, from, to).map(MarkedToken::id).toArray();
-            String piece = tokenizer.decode(ids, false);
-            decoded.append(isTarget ? "«" + piece + "»" : piece);
-            from = to;
-        }
-        return decoded.toString();
     }
 
     void printJson(ExamplePreview.Sample example) {

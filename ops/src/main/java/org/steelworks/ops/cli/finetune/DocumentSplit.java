@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.FieldRole;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.pack.PackRules;
@@ -60,8 +61,9 @@ record DocumentSplit(Path folder, long droppedCount) {
         Path documentsFile = folder.resolve("documents.tmp");
         Set<UUID> seen = new HashSet<>();
         // The held-out documents come first, so that their copies in the training text count as duplicates.
-        long dropped =
-                validation.isEmpty() ? 0 : copyValidation(validation, seen, folder.resolve(ExampleSplit.HELD_OUT));
+        long dropped = validation.isEmpty()
+                ? 0
+                : copyValidation(layout, validation, seen, folder.resolve(ExampleSplit.HELD_OUT));
         dropped += copy(layout, seen, documentsFile);
         if (Files.size(documentsFile) < MIN_CORPUS_BYTES) {
             throw new IllegalArgumentException(String.format(
@@ -82,8 +84,15 @@ record DocumentSplit(Path folder, long droppedCount) {
         return new DocumentSplit(folder, dropped);
     }
 
-    private static long copyValidation(List<Path> validation, Set<UUID> seen, Path to) throws IOException {
-        DataLayout layout = DataLayout.of(validation, Map.of(), false);
+    private static long copyValidation(DataLayout training, List<Path> validation, Set<UUID> seen, Path to)
+            throws IOException {
+        List<Path> files = DataLayout.validationFiles(validation);
+        DataLayout layout = DataLayout.of(files, Map.of(), false);
+        if (layout.content() != DataLayout.Content.DOCUMENTS
+                && !training.fields().isEmpty()) {
+            layout = DataLayout.of(
+                    files, DataLayout.documentsIn(training.fields().get(FieldRole.PROMPT)), false);
+        }
         long dropped = layout.content() == DataLayout.Content.DOCUMENTS ? copy(layout, seen, to) : 0;
         if (seen.isEmpty()) {
             throw new IllegalArgumentException(

@@ -22,8 +22,10 @@ import org.steelworks.text.tokens.Tokenizer;
  * @param sortedLengths the lengths in ascending order; a preference pair counts its longer side
  * @param meanTargetTokens the mean number of tokens that count in the loss
  * @param sharedPrefix the number of leading tokens that SFT computes once per micro-batch
+ * @param firstExample the text of the first example with its loss marked; a preference pair has two
  */
-record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int sharedPrefix) {
+record ExampleLengths(
+        List<Integer> sortedLengths, double meanTargetTokens, int sharedPrefix, List<String> firstExample) {
     private static final int UNLIMITED = 1 << 28;
 
     /** @throws IllegalArgumentException if training would refuse the examples */
@@ -47,10 +49,14 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int 
                 limited.referenceAnswerRule());
         List<Integer> lengths = new ArrayList<>();
         IntSummaryStatistics answers = new IntSummaryStatistics();
+        List<String> first = new ArrayList<>();
         SftTokenCounts counts = new SftTokenCounts();
         ExamplePreview view = new ExamplePreview(request);
         try (Tokenizer tokenizer = Tokenizer.open(request.tokenizer())) {
             view.forEach(tokenizer, example -> {
+                if (first.isEmpty()) {
+                    example.rows().forEach(row -> first.add(ExamplePreview.withLossMarkers(tokenizer, row)));
+                }
                 lengths.add(example.rows().stream()
                         .mapToInt(row -> row.length)
                         .max()
@@ -69,7 +75,7 @@ record ExampleLengths(List<Integer> sortedLengths, double meanTargetTokens, int 
                                     : view.rejectionReason()));
         }
         Collections.sort(lengths);
-        return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix());
+        return new ExampleLengths(lengths, answers.getAverage(), counts.sharedPrefix(), first);
     }
 
     double mean() {

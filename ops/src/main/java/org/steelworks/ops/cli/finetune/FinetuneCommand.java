@@ -22,13 +22,16 @@ import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ApiClient;
@@ -97,7 +100,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                     + DataArguments.HELP)
     private List<Path> validation = new ArrayList<>();
 
-    @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output folder.")
+    @Option(names = "--out", paramLabel = "DIR", description = "Output folder. Required without --dry-run.")
     private Path out;
 
     @Option(
@@ -114,6 +117,17 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     @Mixin
     private ColumnOptions columns;
+
+    @Option(
+            names = "--text-field",
+            paramLabel = "COLUMN",
+            description = "Continue pretraining on the documents in this column, and ignore the other columns.")
+    private String textField;
+
+    @Option(
+            names = "--dry-run",
+            description = "Print the role of each column and one example, and stop. Downloads no weights.")
+    private boolean dryRun;
 
     @Option(
             names = "--reward",
@@ -149,6 +163,12 @@ public final class FinetuneCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        if (dryRun) {
+            return preview();
+        }
+        if (out == null) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "Missing required option: '--out=DIR'");
+        }
         boolean local = !spec.commandLine().getParseResult().hasMatchedOption("--cluster");
         if (!local && notify.isGiven()) {
             throw new IllegalArgumentException(
@@ -156,6 +176,27 @@ public final class FinetuneCommand implements Callable<Integer> {
                             + " remove it, and ask the administrator to add the URL to steel.notify.webhooks-file");
         }
         return notify.around(spec, out, training, () -> finetune(local));
+    }
+
+    private int preview() throws Exception {
+        Request request = request();
+        requireInputs(request);
+        OutputFolder scratch = new OutputFolder(Files.createTempDirectory("steel-dry-run"));
+        try {
+            Files.createDirectory(scratch.split());
+            new Planner(
+                            spec,
+                            request,
+                            scratch,
+                            Hardware.ofThisMachine(List.of()),
+                            false,
+                            training.overrides(),
+                            clockFrom(0))
+                    .preview();
+        } finally {
+            Disk.delete(scratch.dir());
+        }
+        return 0;
     }
 
     private int finetune(boolean local) throws Exception {
@@ -168,6 +209,10 @@ public final class FinetuneCommand implements Callable<Integer> {
         Consumer<String> log = spec.commandLine().getErr()::println;
         if (folder.isPlanned()) {
             requireResumable(folder, request);
+            folder.changedInputs(request)
+                    .forEach(path -> log.accept("warning: " + DisplayName.of(path)
+                            + " has changed since this run began, and the run keeps its earlier rows. To train on"
+                            + " the new rows, name another folder with --out"));
             TrainSpec.Device originalDevice = device.requireSame(folder.recipe(), "--out");
             if (local) {
                 DeviceChoice.gpus(Optional.of(originalDevice), log);
@@ -193,6 +238,10 @@ public final class FinetuneCommand implements Callable<Integer> {
         if (lora && full) {
             throw new IllegalArgumentException("--lora and --full exclude each other: give one of them, or neither");
         }
+        if (textField != null && (!columns.byRole().isEmpty() || reward != null)) {
+            throw new IllegalArgumentException(
+                    "--text-field trains on documents: give it without --prompt, --answer and --reward");
+        }
         if (!(minutes > 0) || Double.isInfinite(minutes)) {
             throw new IllegalArgumentException("--minutes is " + minutes + ": give a number above 0");
         }
@@ -211,7 +260,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 (onHub ? model : absolute(model)).toString(),
                 data.stream().map(FinetuneCommand::absolute).distinct().toList(),
                 validation.stream().map(FinetuneCommand::absolute).distinct().toList(),
-                columns.byRole(),
+                textField == null ? columns.byRole() : DataLayout.documentsIn(textField),
                 rewardCommand(),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
@@ -283,6 +332,7 @@ public final class FinetuneCommand implements Callable<Integer> {
     private static void plan(OutputFolder folder, Request request, Planner planner) throws Exception {
         folder.begin(request);
         try {
+            folder.recordInputs(request);
             planner.plan();
         } finally {
             if (!folder.isPlanned()) {

@@ -14,6 +14,7 @@ import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
+import org.steelworks.data.finetune.column.AcceptedAnswers;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.eval.inference.AnswerBudget;
 import org.steelworks.eval.inference.LanguageModel;
@@ -147,17 +148,12 @@ record HeldOutAnswers(
         }
     }
 
-    /** Counts the answers that equal the expected one, ignoring reasoning and surrounding white space. */
+    /** Counts the answers that equal an accepted one, ignoring reasoning and surrounding white space. */
     long exactMatches(List<ExampleSplit.Question> questions) {
+        List<AcceptedAnswers> accepted = HeldOutScoring.accepted(questions, classes.isEmpty());
         return answers.stream()
-                .filter(answer ->
-                        matches(answer.text(), questions.get(answer.question()).answer()))
+                .filter(answer -> accepted.get(answer.question()).accepts(FinalAnswer.of(answer.text())))
                 .count();
-    }
-
-    private static boolean matches(String output, String expected) {
-        String answer = FinalAnswer.of(output).strip();
-        return !answer.isEmpty() && answer.equals(FinalAnswer.of(expected).strip());
     }
 
     /** The median probability of the answers, or 0 if there are none. */

@@ -3,12 +3,16 @@ package org.steelworks.ops.cli.finetune;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.column.AcceptedAnswers;
 import org.steelworks.data.finetune.example.ExampleScan;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.finetune.row.Example;
@@ -22,7 +26,9 @@ import org.steelworks.eval.score.ChrF;
 import org.steelworks.eval.task.answer.FinalAnswer;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
+import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** Measures a model on held-out classes, free text and preference pairs. */
 final class HeldOutScoring {
@@ -78,6 +84,27 @@ final class HeldOutScoring {
         return indexes.stream().limit(answers.size()).map(answers::get).toList();
     }
 
+    /**
+     * Returns the accepted answers of each question, without reasoning.
+     *
+     * @param joinsRows whether all rows with the same prompt give references
+     */
+    static List<AcceptedAnswers> accepted(List<ExampleSplit.Question> questions, boolean joinsRows) {
+        Map<List<ChatMessage>, AcceptedAnswers> byPrompt = new HashMap<>();
+        for (ExampleSplit.Question question : questions) {
+            if (joinsRows && question.accepted().isFreeText()) {
+                byPrompt.merge(
+                        question.prompt(),
+                        question.accepted().map(FinalAnswer::of),
+                        (known, more) -> known.with(more.texts()));
+            }
+        }
+        return questions.stream()
+                .map(question -> byPrompt.getOrDefault(
+                        question.prompt(), question.accepted().map(FinalAnswer::of)))
+                .toList();
+    }
+
     /** Computes chrF. References are cut to the token limit of the answers, so that a perfect model scores 100. */
     static double chrF(
             LanguageModel model,
@@ -86,14 +113,19 @@ final class HeldOutScoring {
             int maxTokens)
             throws IOException {
         ChrF chrF = new ChrF();
+        Tokenizer tokenizer = model.tokenizer();
+        UnaryOperator<String> cut = reference -> {
+            int[] ids = tokenizer.encodeLiterally(reference);
+            return ids.length > maxTokens ? tokenizer.decode(Arrays.copyOf(ids, maxTokens), false) : reference;
+        };
+        List<AcceptedAnswers> accepted = accepted(questions, true);
+        Set<List<ChatMessage>> scored = new HashSet<>();
         for (HeldOutAnswers.Answer answer : answers) {
-            String reference = FinalAnswer.of(questions.get(answer.question()).answer());
-            int[] ids = model.tokenizer().encodeLiterally(reference);
-            chrF.add(
-                    FinalAnswer.of(answer.text()),
-                    ids.length > maxTokens
-                            ? model.tokenizer().decode(Arrays.copyOf(ids, maxTokens), false)
-                            : reference);
+            if (scored.add(questions.get(answer.question()).prompt())) {
+                chrF.add(
+                        FinalAnswer.of(answer.text()),
+                        accepted.get(answer.question()).map(cut).texts());
+            }
         }
         return chrF.score();
     }

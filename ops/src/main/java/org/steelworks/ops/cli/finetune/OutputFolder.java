@@ -1,14 +1,22 @@
 package org.steelworks.ops.cli.finetune;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.SkippedFiles;
+import org.steelworks.data.read.record.ReadingRules;
 
 /**
  * The layout of the {@code --out} folder. The recipe is the last file that planning writes, so a folder with a recipe
@@ -56,6 +64,45 @@ record OutputFolder(Path dir) {
     /** The stored request. Its presence also shows that this command created the split folder. */
     private Path request() {
         return split().resolve("request.txt");
+    }
+
+    /** The digests of the request's local inputs, one on each line. Earlier releases did not store them. */
+    private Path inputDigests() {
+        return split().resolve("inputs.sha256");
+    }
+
+    /** The local inputs whose content differs from what the run was planned with. */
+    List<Path> changedInputs(Request request) throws IOException {
+        List<String> stored = Files.exists(inputDigests()) ? Files.readAllLines(inputDigests()) : List.of();
+        List<Path> inputs = request.inputs().toList();
+        List<Path> changed = new ArrayList<>();
+        for (int i = 0; i < Math.min(stored.size(), inputs.size()); i++) {
+            if (Files.exists(inputs.get(i)) && !stored.get(i).equals(digest(inputs.get(i)))) {
+                changed.add(inputs.get(i));
+            }
+        }
+        return changed;
+    }
+
+    void recordInputs(Request request) throws IOException {
+        List<String> digests = new ArrayList<>();
+        for (Path input : request.inputs().toList()) {
+            digests.add(Files.exists(input) ? digest(input) : "");
+        }
+        Files.write(inputDigests(), digests);
+    }
+
+    private static String digest(Path input) throws IOException {
+        StringBuilder digests = new StringBuilder();
+        for (Path file :
+                FolderFiles.of(input, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), new SkippedFiles())) {
+            if (Files.isReadable(file)) {
+                try (FileChannel content = FileChannel.open(file)) {
+                    digests.append(Sha256.of(content, bytes -> {}));
+                }
+            }
+        }
+        return Sha256.of(digests.toString());
     }
 
     boolean isPlanned() {

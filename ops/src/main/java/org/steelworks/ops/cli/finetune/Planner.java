@@ -112,17 +112,39 @@ final class Planner {
         this.log = command.commandLine().getErr()::println;
     }
 
-    /** Writes the data and the recipe. */
-    void plan() throws Exception {
+    /** Shows how the data would be read. It needs the model's tokenizer, but not its weights. */
+    void preview() throws IOException {
+        DataLayout layout = detectLayout();
+        if (kind == RunKind.PRETRAIN) {
+            DocumentSplit split = DocumentSplit.write(layout, validation(), folder.split());
+            log.accept("Data:   plain text, so continued pretraining");
+            FirstExample.ofDocuments(split).forEach(log);
+        } else {
+            ExampleSplit split = splitExamples(layout);
+            FirstExample.ofExamples(
+                            withEmptySystem(ExampleLengths.of(sampleRecipe().training()), split))
+                    .forEach(log);
+        }
+    }
+
+    private DataLayout detectLayout() throws IOException {
         List<Path> data = DataArguments.local(command, request.data(), DataPart.Kind.TRAIN, folder.split());
-        List<Path> validation =
-                DataArguments.local(command, request.validation(), DataPart.Kind.VALIDATION, folder.split());
         DataLayout layout =
                 DataLayout.of(data, request.columns(), !request.reward().isEmpty());
+        layout.roles().lines().forEach(log);
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
-        FinetuneRule rule =
-                kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation) : prepareExamples(layout, validation);
+        return layout;
+    }
+
+    private List<Path> validation() throws IOException {
+        return DataArguments.local(command, request.validation(), DataPart.Kind.VALIDATION, folder.split());
+    }
+
+    /** Writes the data and the recipe. */
+    void plan() throws Exception {
+        DataLayout layout = detectLayout();
+        FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation()) : prepareExamples(layout);
         StepCosts costs = costs();
         double startupSeconds = OverheadPlan.seconds(
                 4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
@@ -247,6 +269,7 @@ final class Planner {
                 split.droppedCount() == 0
                         ? ""
                         : ", and " + split.droppedCount() + " duplicate or unreadable documents are left out"));
+        FirstExample.ofDocuments(split).forEach(log);
         int length = index.blockLength() - 1;
         // The index also counts the blocks that only fill up the last of several shards.
         long blocks = (index.tokens() + length) / index.blockLength();
@@ -256,9 +279,8 @@ final class Planner {
                 new FinetuneRule.Data(kind, blocks, shards.heldOut().blocks(), List.of(length), length));
     }
 
-    private FinetuneRule prepareExamples(DataLayout layout, List<Path> validation)
-            throws IOException, InterruptedException {
-        ExampleSplit split = ExampleSplit.write(layout, validation, kind, folder.split());
+    private ExampleSplit splitExamples(DataLayout layout) throws IOException {
+        ExampleSplit split = ExampleSplit.write(layout, validation(), kind, folder.split());
         split.report().forEach(log);
         log.accept(String.format(
                 Locale.ROOT,
@@ -271,12 +293,23 @@ final class Planner {
                 .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
         new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
         addObjective();
+        return split;
+    }
+
+    /** Chooses the template, and returns a recipe on a sample of the training examples. */
+    private Recipe sampleRecipe() throws IOException {
         writeSample();
         probeOverrides =
                 List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = measuringRecipe(SAMPLE);
         HubRecipes.downloadTokenizer(command, recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
+        return recipe;
+    }
+
+    private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
+        ExampleSplit split = splitExamples(layout);
+        Recipe recipe = sampleRecipe();
         ExampleLengths lengths = ExampleLengths.of(recipe.training());
         ModelSpec model = recipe.training().model().spec();
         chooseDevice(model);
@@ -291,9 +324,8 @@ final class Planner {
             lengths = ExampleLengths.of(recipe.training());
             untrainedEos = Optional.empty();
         }
-        if (kind == RunKind.SFT && split.train() >= MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
-            lengths = withEmptySystem(lengths);
-        }
+        lengths = withEmptySystem(lengths, split);
+        FirstExample.ofExamples(lengths).forEach(log);
         boolean trainedOnChatTokens = untrainedEos.isEmpty()
                 && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
                         || StartingModel.of(recipe.training().model())
@@ -382,7 +414,10 @@ final class Planner {
      * Empties the default system prompt if that saves enough tokens. It teaches nothing, and can be half of a short
      * example. The export keeps the empty prompt.
      */
-    private ExampleLengths withEmptySystem(ExampleLengths original) throws IOException {
+    private ExampleLengths withEmptySystem(ExampleLengths original, ExampleSplit split) throws IOException {
+        if (kind != RunKind.SFT || split.train() < MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
+            return original;
+        }
         RecipeDraft emptySystemDraft = draft.withText("data.system", "");
         ExampleLengths shorter;
         try {

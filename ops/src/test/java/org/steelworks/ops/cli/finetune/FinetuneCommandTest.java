@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -109,5 +111,46 @@ class FinetuneCommandTest {
         assertThat(Files.readAllLines(folder.resolve("corrections-test.jsonl")))
                 .hasSize(100)
                 .doesNotContainAnyElementsOf(Files.readAllLines(folder.resolve("corrections.jsonl")));
+    }
+
+    @Test
+    void shouldShowRolesAndAnExampleInADryRun() throws IOException {
+        CliRun run = finetune(20, "Say #,#", "--dry-run");
+
+        assertThat(run.err())
+                .contains("Column question: prompt", "Column answer: answer", "so SFT")
+                .containsPattern("(?s)Say ([0-9]+)<.*«\\1<");
+        assertThat(run.exitCode()).isZero();
+        assertThat(folder.resolve("out")).doesNotExist();
+    }
+
+    @Test
+    void shouldReadOneColumnAsDocumentsOnRequest() throws IOException {
+        assertThat(finetune(200, "The mill ground # sacks,#", "--dry-run", "--text-field=question")
+                        .err())
+                .contains("Column answer: unused", "continued pretraining", "| The mill ground");
+    }
+
+    @Test
+    void shouldRefuseATextFieldThatDoesNotExist() throws IOException {
+        assertRefused(finetune(20, "Say #,#", "--text-field=body"), "its columns are question, answer");
+    }
+
+    @Test
+    void shouldNoticeThatTheDataOfARunHasChanged() throws IOException {
+        Path data = Files.writeString(folder.resolve("rows.csv"), "a,1");
+        Request request = new Request(
+                "model", List.of(data), List.of(), Map.of(), List.of(), FinetuneRule.Method.AUTO, 1, List.of());
+        OutputFolder out = new OutputFolder(folder.resolve("out"));
+        out.begin(request);
+        assertThat(out.changedInputs(request))
+                .as("a folder of an earlier release")
+                .isEmpty();
+        out.recordInputs(request);
+
+        Files.writeString(data, "a,1");
+        assertThat(out.changedInputs(request)).isEmpty();
+        Files.writeString(data, "a,2");
+        assertThat(out.changedInputs(request)).containsExactly(data);
     }
 }

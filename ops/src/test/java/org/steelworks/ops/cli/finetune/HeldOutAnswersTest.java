@@ -36,7 +36,8 @@ class HeldOutAnswersTest {
                 .training();
         String reasoning = "<think>" + "Hm. ".repeat(40) + "</think>\n\n";
         List<ExampleSplit.Question> questions = Stream.of("ok", reasoning + "ok", reasoning + "n")
-                .map(answer -> new ExampleSplit.Question(List.of(new ChatMessage("user", "1?")), answer))
+                .map(answer -> new ExampleSplit.Question(
+                        List.of(new ChatMessage("user", answer.endsWith("ok") ? "1?" : "2?")), answer))
                 .toList();
 
         HeldOutAnswers answers = HeldOutAnswers.generateBeforeTraining(
@@ -44,6 +45,12 @@ class HeldOutAnswersTest {
 
         assertThat(answers.scored()).isTrue();
         assertThat(answers.exactMatches(questions)).isEqualTo(2);
+        List<ExampleSplit.Question> onePrompt = questions.stream()
+                .map(question -> new ExampleSplit.Question(questions.get(0).prompt(), question.answer()))
+                .toList();
+        assertThat(answers.exactMatches(onePrompt))
+                .as("rows with one prompt share their references")
+                .isEqualTo(3);
         assertThat(answers.answers().get(0).text()).startsWith(expectedPrefix);
     }
 
