@@ -59,6 +59,8 @@ final class EventStream {
         return HttpResponse.create()
                 .withEntity(HttpEntities.createChunked(TYPE, bytes))
                 .addHeader(Connection.create("close"))
+                // nginx, and so most Ingresses, would otherwise hold the events back.
+                .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
                 .addHeader(RawHeader.create("Cache-Control", "no-store"));
     }
 

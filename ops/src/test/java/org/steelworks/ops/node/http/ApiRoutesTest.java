@@ -409,6 +409,7 @@ class ApiRoutesTest {
         }
         HttpResponse<InputStream> response =
                 server.client().send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
+        assertThat(response.headers().firstValue("X-Accel-Buffering")).contains("no");
         assertThat(response.statusCode()).isEqualTo(200);
         return response;
     }
