@@ -12,6 +12,7 @@ import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.ops.admin.join.Certificates.Issuer;
 
@@ -147,11 +148,15 @@ public final class CertificateAuthority {
     }
 
     /** Generates a key pair and certificate for the machine at {@code host}, a DNS name or IP address. */
-    Credentials issue(String name, String host) throws IOException {
+    Credentials issue(String name, String host, String... aliases) throws IOException {
         try {
             KeyPair pair = Certificates.generateKeyPair();
             X509Certificate machineCertificate = Certificates.machine(
-                    issuer(), Certificates.name(name, List.of()), pair.getPublic(), host, Instant.now());
+                    issuer(),
+                    Certificates.name(name, List.of()),
+                    pair.getPublic(),
+                    Stream.concat(Stream.of(host), Stream.of(aliases)).toList(),
+                    Instant.now());
             return Credentials.of(pair.getPrivate(), dataKey, machineCertificate, certificate);
         } catch (GeneralSecurityException e) {
             throw new IOException("no certificate for " + host + " can be made: " + e.getMessage(), e);

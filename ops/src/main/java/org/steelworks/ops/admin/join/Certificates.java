@@ -78,8 +78,8 @@ final class Certificates {
         return signed(builder, issuer);
     }
 
-    /** Creates the certificate for the machine at {@code host}, a DNS name or IP address. */
-    static X509Certificate machine(Issuer issuer, X500Name subject, PublicKey key, String host, Instant issued)
+    /** Creates the certificate for the machine with these DNS names or IP addresses. */
+    static X509Certificate machine(Issuer issuer, X500Name subject, PublicKey key, List<String> hosts, Instant issued)
             throws GeneralSecurityException, IOException {
         JcaX509v3CertificateBuilder builder = builder(issuer, subject, key, issued);
         builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false));
@@ -87,12 +87,19 @@ final class Certificates {
         // a node both accepts and opens connections
         KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
         builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
-        boolean isIpAddress = host.matches("[0-9.]+") || host.contains(":");
         builder.addExtension(
                 Extension.subjectAlternativeName,
                 false,
-                new GeneralNames(new GeneralName(isIpAddress ? GeneralName.iPAddress : GeneralName.dNSName, host)));
+                new GeneralNames(hosts.stream()
+                        .distinct()
+                        .map(Certificates::alternativeName)
+                        .toArray(GeneralName[]::new)));
         return signed(builder, issuer);
+    }
+
+    private static GeneralName alternativeName(String host) {
+        boolean isIpAddress = host.matches("[0-9.]+") || host.contains(":");
+        return new GeneralName(isIpAddress ? GeneralName.iPAddress : GeneralName.dNSName, host);
     }
 
     private static JcaX509v3CertificateBuilder builder(Issuer issuer, X500Name subject, PublicKey key, Instant issued)

@@ -38,7 +38,7 @@ public final class EnrolmentRule {
                 || registry.named().contains(name)
                 || members.contains(name)) {
             return "the name " + name + " belongs to another machine: choose another with --name, or free it with"
-                    + " steel cert revoke " + name;
+                    + " steel cert revoke " + name + " and then make a new invitation";
         }
         return "";
     }

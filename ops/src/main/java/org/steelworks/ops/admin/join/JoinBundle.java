@@ -82,9 +82,10 @@ public record JoinBundle(
             int dataPort,
             List<String> roles,
             List<String> control,
-            JobStorage jobs)
+            JobStorage jobs,
+            String... aliases)
             throws IOException {
-        CertificateAuthority.Credentials identity = authority.issue(node, host);
+        CertificateAuthority.Credentials identity = authority.issue(node, host, aliases);
         return new JoinBundle(
                 FORMAT,
                 node,
@@ -193,7 +194,8 @@ public record JoinBundle(
         }
         HostLocation location = HostLocation.of(host);
         if (!location.resolved()) {
-            return "it is for the machine " + host + ", a name that cannot be resolved here";
+            return "it is for the machine " + host + ", a name that cannot be resolved here: if the name is published"
+                    + " only after the node has started, add --bind with this machine's address";
         }
         if (!location.local()) {
             return "it is for the machine at " + host + ", and this one has " + location.localAddressesText()

@@ -9,6 +9,7 @@ import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -63,6 +64,17 @@ public final class JoinKeys {
         SSLContext context = SSLContext.getInstance("TLSv1.3");
         context.init(keys, trustManagers.getTrustManagers(), null);
         return context;
+    }
+
+    /** All names and addresses for which the certificate is valid. */
+    List<String> hosts() throws IOException {
+        try {
+            return certificate.getSubjectAlternativeNames().stream()
+                    .map(name -> name.get(1).toString())
+                    .toList();
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the names in the certificate cannot be read: " + e.getMessage(), e);
+        }
     }
 
     /** The start of the certificate's validity. */

@@ -154,7 +154,7 @@ final class Registrar {
                 Certificates.Issuer.of(issuer, signingKey),
                 Certificates.name(name, machine.roles()),
                 key,
-                enrol.host(),
+                List.of(enrol.host()),
                 machine.issued());
         LOG.info("Machine {} at {} enrolled with invitation {}", name, enrol.host(), machine.invitation());
         return new Enrolled(

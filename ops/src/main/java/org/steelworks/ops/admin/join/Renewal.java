@@ -42,7 +42,8 @@ public final class Renewal {
                             old.dataPort(),
                             old.roles(),
                             old.control(),
-                            old.jobs())
+                            old.jobs(),
+                            JoinKeys.of(old).hosts().toArray(String[]::new))
                     .write(entry.getKey());
         }
         return List.copyOf(bundles.keySet());

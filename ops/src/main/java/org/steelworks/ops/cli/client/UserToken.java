@@ -9,6 +9,7 @@ import java.util.UUID;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.Secrets;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.platform.machine.UserConfig;
 
 /** The token in the user's config folder, {@code ~/.config/steel/token} (mode 0600). */
@@ -58,7 +59,13 @@ public final class UserToken {
      * @return a notice for the user, or null
      */
     public static String save(Path source) throws IOException {
-        return save(Files.readString(source), file());
+        String token = Files.readString(source);
+        try {
+            return save(token, file());
+        } catch (IOException e) {
+            return "warning: the token was not copied to " + file() + " ("
+                    + FailureMessage.of(e).text() + "). Give commands --token-file " + source;
+        }
     }
 
     /** Nodes that start at the same time may share a home folder, and move each other's files. The loser tries again. */

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.bouncycastle.util.IPAddress;
 import org.steelworks.core.node.CertificateRule;
 import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.admin.join.EnrolmentRule;
@@ -160,6 +161,13 @@ public final class CertCommand implements Runnable {
                                     "Address or host name at which other machines reach the control node. With three, separated"
                                             + " by commas, jobs and runs survive the loss of any one.")
                     List<String> hosts,
+            @Option(
+                            names = "--alias",
+                            split = ",",
+                            paramLabel = "NAME",
+                            description = "Further names or addresses at which HTTPS clients reach the control nodes,"
+                                    + " such as that of a load balancer.")
+                    List<String> aliasOption,
             @Mixin PortOptions ports,
             @Option(
                             names = "--name",
@@ -176,6 +184,8 @@ public final class CertCommand implements Runnable {
                     Path dir)
             throws IOException {
         hosts.forEach(CertCommand::requireHost);
+        List<String> aliases = aliasOption == null ? List.of() : aliasOption;
+        aliases.forEach(CertCommand::requireAlias);
         if (hosts.size() == 2 || hosts.stream().distinct().count() < hosts.size()) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
@@ -206,7 +216,8 @@ public final class CertCommand implements Runnable {
                     ports.dataPort,
                     List.of("control", "data", "gpu"),
                     controlAddresses,
-                    storage);
+                    storage,
+                    aliases.toArray(String[]::new));
             write(dir, bundle, i == 0);
         }
         return 0;
@@ -425,6 +436,16 @@ public final class CertCommand implements Runnable {
         String refusal = HostRule.validationError(host);
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "--host " + refusal);
+        }
+    }
+
+    private static void requireAlias(String alias) {
+        if (!alias.matches("[A-Za-z0-9._-]{1,253}")
+                || !HostRule.validationError(alias).isEmpty()
+                || (alias.matches("[0-9.]+") && !IPAddress.isValidIPv4(alias))) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--alias is " + alias + ": give a host name or an IPv4 address, without a port");
         }
     }
 }

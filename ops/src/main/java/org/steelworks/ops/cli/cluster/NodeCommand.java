@@ -2,6 +2,7 @@ package org.steelworks.ops.cli.cluster;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetSocketAddress;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.steelworks.ops.admin.hosts.HealthPort;
 import org.steelworks.ops.admin.hosts.Readiness;
 import org.steelworks.ops.admin.hosts.ReadinessSocket;
 import org.steelworks.ops.admin.join.BindAddress;
@@ -107,6 +110,12 @@ public final class NodeCommand implements Callable<Integer> {
                     + " kept as F.1 to F.4 (default: standard error).")
     private Path logFile;
 
+    @Option(
+            names = "--health-port",
+            paramLabel = "P",
+            description = "Answer /healthz and /readyz over plain HTTP on this port of the node's address.")
+    private Integer healthPort;
+
     @Mixin
     private InvitationOptions invitationOptions;
 
@@ -124,6 +133,9 @@ public final class NodeCommand implements Callable<Integer> {
         if (joinFile == null && bind != null) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--bind requires --join; with --config F alone, set steel.node.bind in F");
+        }
+        if (healthPort != null) {
+            CommandFailure.checkRange("--health-port", healthPort, 1, 65_535);
         }
         LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
         Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
@@ -250,6 +262,7 @@ public final class NodeCommand implements Callable<Integer> {
             Path file, NodeFile settings, CompletableFuture<Integer> shutdown, Consumer<LocalNode> onStarted)
             throws IOException, InterruptedException, ExecutionException {
         try (LocalNode node = LocalNode.start(settings.options());
+                HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             onStarted.accept(node);
             PrintWriter out = spec.commandLine().getOut();
@@ -280,6 +293,7 @@ public final class NodeCommand implements Callable<Integer> {
     private int runWorkerNode(NodeFile settings, CompletableFuture<Integer> shutdown)
             throws IOException, InterruptedException, ExecutionException {
         try (JoinedNode node = JoinedNode.start(settings);
+                HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.description());
@@ -290,6 +304,20 @@ public final class NodeCommand implements Callable<Integer> {
                 Invocation.of(spec).note("The workers have left their runs.");
             }
             return exitCode;
+        }
+    }
+
+    /** Returns null without {@code --health-port}. */
+    private HealthPort openHealthPort(NodeFile settings, Supplier<Readiness> readiness) {
+        try {
+            return healthPort == null
+                    ? null
+                    : new HealthPort(new InetSocketAddress(settings.bindAddress(), healthPort), readiness);
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    CommandFailure.FAILED,
+                    "--health-port " + healthPort + " cannot be opened (" + e.getMessage() + "): choose a free port",
+                    e);
         }
     }
 

@@ -226,4 +226,10 @@ public final class NodeFile {
                         : ", listens at " + mergedConfig.getString(NodeSettings.BIND))
                 + (settings.seedNodes().isEmpty() ? "" : ", joins " + String.join(", ", settings.seedNodes()));
     }
+
+    /** The local address at which the node listens. */
+    public String bindAddress() {
+        String bind = mergedConfig.getString(NodeSettings.BIND);
+        return bind.isEmpty() ? settings.host() : bind;
+    }
 }

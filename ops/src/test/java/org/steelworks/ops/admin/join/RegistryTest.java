@@ -205,6 +205,7 @@ class RegistryTest {
         for (String taken : List.of("a", "node-1", "later")) {
             assertRefused(invitation, taken, null, "the name " + taken + " belongs to another machine");
         }
+        assertRefused(invitation, "a", null, "and then make a new invitation");
         assertRefused(invitation, "b", "::1", "IPv6");
         assertRefused(invitation, "b", "192.0.2.7", "is not this machine");
         assertThatThrownBy(() -> enrol(untrusted, "a")).hasMessageContaining("holds a node of another cluster");

@@ -2,8 +2,11 @@ package org.steelworks.ops.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -131,5 +134,23 @@ class CertCommandTest {
 
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(bundle("node-1").jobs().password()).isEqualTo("p@ss/word");
+    }
+
+    @Test
+    void shouldKeepAliasesWhenRenewing() throws Exception {
+        assertThat(cert("init", "--host=10.0.0.1", "--alias=https://steel.example")
+                        .err())
+                .contains("without a port");
+        assertThat(cert("init", "--host=10.0.0.1", "--alias=steel.example,192.0.2.9")
+                        .exitCode())
+                .isZero();
+        assertThat(cert("renew").exitCode()).isZero();
+
+        KeyStore keys = KeyStore.getInstance("PKCS12");
+        keys.load(
+                new ByteArrayInputStream(bundle("node-1").keyStore()),
+                bundle("node-1").password().toCharArray());
+        assertThat(((X509Certificate) keys.getCertificate(keys.aliases().nextElement())).getSubjectAlternativeNames())
+                .containsExactly(List.of(7, "10.0.0.1"), List.of(2, "steel.example"), List.of(7, "192.0.2.9"));
     }
 }
