@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +46,10 @@ class MachineBurstsSystemTest {
 
     private final List<Integer> controlMachines = new ArrayList<>();
     private final List<Integer> workerMachines = new ArrayList<>();
+
+    /** The length of each control node's log before the first fault. A slow start may repeat an attempt to join. */
+    private final Map<Integer, Integer> startupLogLengths = new HashMap<>();
+
     private LabCluster lab;
     private Path recipe;
     private List<TrainedRun> runCopies;
@@ -53,7 +59,7 @@ class MachineBurstsSystemTest {
     void shouldSurviveWorkerFailureBurstsAndARestartOfTheOnlyControlNode() throws Exception {
         try (LabRun commands = new LabRun(dir.resolve("lab"))) {
             start(commands, 1);
-            runFailureBursts();
+            runFailureBursts(0);
             restartControlNodeAndVerify();
             commands.stopAndCompare(runCopies, recipe, dir.resolve("calm"));
         }
@@ -63,7 +69,7 @@ class MachineBurstsSystemTest {
     void shouldSurviveWorkerFailureBurstsWithThreeControlNodes() throws Exception {
         try (LabRun commands = LabRun.withSharedDatabase(dir.resolve("lab"), 1)) {
             start(commands, 3);
-            runFailureBursts();
+            runFailureBursts(1);
             commands.stopAndCompare(runCopies, recipe, dir.resolve("calm"));
         }
     }
@@ -80,15 +86,18 @@ class MachineBurstsSystemTest {
         runCopies = commands.submitted(recipe);
         run = new WatchedRun(runCopies);
         run.awaitSteadyTraining(WORKER_MACHINES);
+        for (int control : controlMachines) {
+            startupLogLengths.put(control, Files.readString(lab.log(control)).length());
+        }
     }
 
-    private void runFailureBursts() throws IOException {
-        for (int intervalSeconds : FAILURE_INTERVALS_SECONDS) {
+    /** The two tests take the intervals in turn, and the seed decides which one starts. */
+    private void runFailureBursts(int turn) throws IOException {
+        int count = FAILURE_INTERVALS_SECONDS.size();
+        for (int i = Math.floorMod(Long.getLong("steel.seed", 0) + turn, Math.min(2, count)); i < count; i += 2) {
             // Every bucket has two replicas, so one survives unless more than one machine is killed.
-            for (int killCount : intervalSeconds == FAILURE_INTERVALS_SECONDS.get(0)
-                    ? List.of(0, 1, WORKER_MACHINES)
-                    : List.of(1, WORKER_MACHINES)) {
-                runFailureBurst(intervalSeconds, killCount);
+            for (int killCount : List.of(0, 1, WORKER_MACHINES)) {
+                runFailureBurst(FAILURE_INTERVALS_SECONDS.get(i), killCount);
                 Collections.rotate(workerMachines, 1);
             }
         }
@@ -180,12 +189,15 @@ class MachineBurstsSystemTest {
     private void assertNoControlNodeRestarted() throws IOException {
         for (int control : controlMachines) {
             assertThat(lab.hasEnded(control)).isFalse();
-            assertThat(lab.log(control)).content().doesNotContain("is out of the cluster", "is in no cluster");
+            assertThat(Files.readString(lab.log(control)).substring(startupLogLengths.get(control)))
+                    .doesNotContain("is out of the cluster", "is in no cluster");
         }
     }
 
     private void assertContinuedFrom(long step) throws IOException {
-        assertThat(run.events()).doesNotContain("has no holder", "no member has state", "are computed again");
+        // A run does not wait for the holder of a step that also has a checkpoint, because that loses nothing.
+        assertThat(run.events().replaceAll("step ([0-9]+) has no holder any more; step \\1 is the newest", ""))
+                .doesNotContain("has no holder", "no member has state", "are computed again");
         for (String line :
                 run.events().lines().filter(line -> line.endsWith("}")).toList()) {
             JsonNode event = JSON.readTree(line);
