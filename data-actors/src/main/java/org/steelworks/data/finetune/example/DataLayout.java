@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -106,6 +107,21 @@ public record DataLayout(
         return answer.filter(AnswerColumn::isUnlabelled)
                 .map(column -> "the column " + InputReport.escapeControlCharacters(column.name())
                         + " has no labels, because all its sampled cells are empty or -1");
+    }
+
+    /** Whether a file's first row has the columns of this layout's prompt. */
+    public boolean hasColumnsIn(Path file) throws IOException {
+        List<JsonNode> first = new ArrayList<>();
+        if (Files.isRegularFile(file) && LayoutDetector.isNamedAsTable(file)) {
+            open(file)
+                    .forFirst(
+                            1,
+                            line -> first.add(
+                                    JsonRow.of(line, ReadingRules.CORRECTED).object()));
+        }
+        List<String> columns = new FieldMap(fields).columns().get(FieldRole.PROMPT);
+        return first.stream().filter(Objects::nonNull).map(RowValue::of).anyMatch(row -> columns.stream()
+                .allMatch(column -> row.at(column) != null));
     }
 
     /** Opens one of the files. */

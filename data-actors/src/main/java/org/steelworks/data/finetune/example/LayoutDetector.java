@@ -20,7 +20,12 @@ import org.steelworks.data.finetune.column.ColumnRoles;
 import org.steelworks.data.finetune.column.RowSample;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.Use;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.input.RowFile;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.DamagedInput;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.RawLine;
@@ -31,6 +36,7 @@ final class LayoutDetector {
     private static final Pattern TABLE =
             Pattern.compile("(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)(\\.(gz|zst|bz2|xz|zip))?");
     private static final int TRIAL_ROWS = 512;
+    private static final int TRIAL_FILES = 8;
 
     /** The share of a text file's lines that must have several cells for it to be a table. */
     private static final double MIN_TABULAR_SHARE = 0.8;
@@ -56,6 +62,7 @@ final class LayoutDetector {
         Trial standard = trial(given.fields());
         DataLayout plainText = new DataLayout(given.paths(), DataLayout.Content.DOCUMENTS, Map.of());
         if (standard.content().isEmpty() && given.fields().isEmpty() && !allTables) {
+            refuseTablesInTextFolders();
             return plainText;
         }
         ColumnRoles roles = ColumnRoles.choose(
@@ -78,6 +85,32 @@ final class LayoutDetector {
                 roles.fields(),
                 roles.describe(chosen.uses()),
                 roles.answerColumn());
+    }
+
+    /** A folder's {@code .txt} files count as documents, which would lose the labels of tab-separated ones. */
+    private void refuseTablesInTextFolders() throws IOException {
+        for (Path folder : given.paths().stream().filter(Files::isDirectory).toList()) {
+            List<Path> texts =
+                    FolderFiles.of(folder, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), new SkippedFiles())
+                            .stream()
+                            .limit(TRIAL_FILES)
+                            .toList();
+            List<Path> tables = new ArrayList<>();
+            for (Path file : texts) {
+                if (file.toString().endsWith(".txt")
+                        && Files.isReadable(file)
+                        && new LayoutDetector(List.of(file), Map.of(), purpose)
+                                .detect()
+                                .answer()
+                                .isPresent()) {
+                    tables.add(file);
+                }
+            }
+            if (2 * tables.size() > texts.size()) {
+                throw new IllegalArgumentException(DisplayName.of(folder) + " holds tables in .txt files, such as "
+                        + DisplayName.of(tables.get(0).getFileName()) + ": name the files instead of their folder");
+            }
+        }
     }
 
     /** Returns whether the file is a table. */
@@ -161,7 +194,7 @@ final class LayoutDetector {
         return Files.exists(path.resolve("report.json")) && Files.exists(path.resolve("report.html"));
     }
 
-    private static boolean isNamedAsTable(Path file) {
+    static boolean isNamedAsTable(Path file) {
         return TABLE.matcher(file.getFileName().toString()).matches();
     }
 }

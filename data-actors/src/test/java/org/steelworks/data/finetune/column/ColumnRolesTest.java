@@ -175,6 +175,8 @@ class ColumnRolesTest {
         assertThat(DataLayout.of(List.of(write("a.txt", "text\tlabel", "@9\t<a/b>")), Map.of(), false)
                         .fields())
                 .containsEntry(FieldRole.ANSWER, "label");
+        assertThatThrownBy(() -> DataLayout.of(List.of(folder), Map.of(), false))
+                .hasMessageContaining("holds tables in .txt files");
         for (String line : List.of("\t@9", "#\t@9")) {
             assertThat(DataLayout.of(List.of(write("b.txt", null, line)), Map.of(), false)
                             .fields())

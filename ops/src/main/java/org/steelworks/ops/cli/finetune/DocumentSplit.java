@@ -87,12 +87,10 @@ record DocumentSplit(Path folder, long droppedCount) {
     private static long copyValidation(DataLayout training, List<Path> validation, Set<UUID> seen, Path to)
             throws IOException {
         List<Path> files = DataLayout.validationFiles(validation);
-        DataLayout layout = DataLayout.of(files, Map.of(), false);
-        if (layout.content() != DataLayout.Content.DOCUMENTS
-                && !training.fields().isEmpty()) {
-            layout = DataLayout.of(
-                    files, DataLayout.documentsIn(training.fields().get(FieldRole.PROMPT)), false);
-        }
+        // A table is read by the training data's column, whatever its own few rows suggest.
+        boolean sameColumn = !training.fields().isEmpty() && training.hasColumnsIn(files.get(0));
+        DataLayout layout = DataLayout.of(
+                files, sameColumn ? DataLayout.documentsIn(training.fields().get(FieldRole.PROMPT)) : Map.of(), false);
         long dropped = layout.content() == DataLayout.Content.DOCUMENTS ? copy(layout, seen, to) : 0;
         if (seen.isEmpty()) {
             throw new IllegalArgumentException(

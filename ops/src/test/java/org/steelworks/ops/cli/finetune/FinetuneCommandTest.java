@@ -153,4 +153,22 @@ class FinetuneCommandTest {
         Files.writeString(data, "a,2");
         assertThat(out.changedInputs(request)).containsExactly(data);
     }
+
+    @Test
+    void shouldReadTheTextFieldOfValidationDataToo() throws IOException {
+        Path heldOut = Files.writeString(
+                folder.resolve("own.csv"),
+                "question,topic,intent\n"
+                        + "The barn is full,a,x\nThe cart is gone,b,x\nThe hay is dry,a,y\nThe loaf is warm,b,y\n");
+
+        assertThat(finetune(
+                                200,
+                                "The mill ground # sacks,#",
+                                "--dry-run",
+                                "--text-field=question",
+                                "--validation",
+                                heldOut)
+                        .err())
+                .contains("continued pretraining");
+    }
 }
