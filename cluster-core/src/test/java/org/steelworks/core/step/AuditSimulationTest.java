@@ -42,6 +42,17 @@ class AuditSimulationTest {
         assertCoverage("repaired runs", repaired.get(), SCHEDULES / 10);
     }
 
+    /** In this schedule, the wrong device trains on alone while the others roll back, and its state is then adopted. */
+    @Test
+    void shouldDoubtTheStepsOfADeviceThatTrainedWithoutItsCoordinator() {
+        SimWorld world = new SimWorld(108_500_224);
+        world.devices.inject(Fault.GRADIENTS);
+
+        world.run();
+
+        assertThat(world.devices.admitsDoubt()).isTrue();
+    }
+
     @Test
     void shouldLoseNothingIfTheCoordinatorDiesDuringAnAuditOrItsRollback() {
         forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {

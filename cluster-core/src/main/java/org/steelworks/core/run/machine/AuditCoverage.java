@@ -53,26 +53,48 @@ final class AuditCoverage {
                 hadQuorum);
     }
 
-    /** Notes that only these workers compute the steps after {@code step}. */
+    /**
+     * Notes that only these workers compute the steps after {@code step}. A worker whose steps are all computed again keeps
+     * an empty span, because its state may still return.
+     */
     void onMembers(List<WorkerId> workers, long step) {
-        List<Span> earlier = through(step, unchecked.values());
-        unchecked.clear();
-        earlier.forEach(span -> unchecked.put(span.worker(), span));
+        unchecked.replaceAll((name, span) -> endingAt(step, span));
         addMembers(workers, step);
+    }
+
+    /**
+     * Notes that the run continues from the state of a generation that it had given up. That generation may have trained on
+     * without a coordinator, so any known worker may have computed the unchecked steps through {@code step}.
+     */
+    void onStateReturned(List<WorkerId> workers, long step) {
+        long from = AuditRecord.stepBefore(unchecked.values()).orElse(step) + 1;
+        if (from <= step) {
+            addMembers(workers, step);
+            unchecked.replaceAll(
+                    (name, span) -> new Span(name, from, span.to() == null ? null : Math.max(step, span.to())));
+        }
+    }
+
+    private static Span endingAt(long step, Span span) {
+        return new Span(span.worker(), span.from(), span.to() == null ? step : Math.min(step, span.to()));
+    }
+
+    private static boolean hasSteps(Span span) {
+        return span != null && (span.to() == null || span.from() <= span.to());
     }
 
     void addMembers(List<WorkerId> workers, long step) {
         hadQuorum |= workers.size() >= AuditRule.QUORUM;
         for (WorkerId worker : workers) {
             unchecked.compute(
-                    worker.toString(), (name, span) -> new Span(name, span == null ? step + 1 : span.from(), null));
+                    worker.toString(), (name, span) -> new Span(name, hasSteps(span) ? span.from() : step + 1, null));
         }
     }
 
     private static List<Span> through(long step, Collection<Span> spans) {
         return spans.stream()
-                .filter(span -> span.from() <= step)
-                .map(span -> new Span(span.worker(), span.from(), span.to() == null ? step : Math.min(step, span.to())))
+                .map(span -> endingAt(step, span))
+                .filter(AuditCoverage::hasSteps)
                 .toList();
     }
 
@@ -87,7 +109,9 @@ final class AuditCoverage {
 
     /** Gives up the unchecked steps through {@code step}, and returns them. A run that had one worker has none. */
     List<Span> closeUnchecked(long step) {
-        boolean alwaysAlone = lastCleanStep == 0 && unchecked.size() < 2 && !hadQuorum;
+        boolean alwaysAlone = lastCleanStep == 0
+                && unchecked.values().stream().filter(AuditCoverage::hasSteps).count() < 2
+                && !hadQuorum;
         List<Span> missed = alwaysAlone ? List.of() : through(step, unchecked.values());
         missed.forEach(span -> append(unverified, span));
         unchecked.clear();
@@ -151,6 +175,7 @@ final class AuditCoverage {
         supersededGeneration = lastGeneration;
         rollback = null;
         onMembers(List.of(), step);
+        unchecked.values().removeIf(span -> !hasSteps(span));
         disputed.values().removeIf(span -> span.from() > step);
         List<Span> remaining = through(step, unverified);
         unverified.clear();

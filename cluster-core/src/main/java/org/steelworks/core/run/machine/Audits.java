@@ -41,6 +41,7 @@ final class Audits {
     private AuditRecord stored = AuditRecord.EMPTY;
     private AuditCoverage coverage = new AuditCoverage(stored, 0);
     private long dueStep;
+    private long previousBaseStep;
 
     /** The newest step whose result was handled in this generation. Every member reports it. */
     private long reportedStep;
@@ -76,6 +77,8 @@ final class Audits {
         if (!settings.enabled()) {
             reportUnverified(coverage.closeUnchecked(lastRecordedStep));
         } else if (generations.plan() != null) {
+            // The coordinator may have died after it journaled the plan, and before it stored the record.
+            noteReturnedState();
             coverage.addMembers(
                     workers(),
                     Math.min(lastRecordedStep, generations.plan().base().step()));
@@ -133,9 +136,21 @@ final class Audits {
             dueStep = Math.min(dueStep, firstDueAfter(base.step()));
         }
         if (settings.enabled()) {
+            noteReturnedState();
             coverage.onMembers(workers(), base.step());
             store();
         }
+    }
+
+    private void noteReturnedState() {
+        GenerationPlan plan = generations.plan();
+        boolean skipsAGeneration = plan.decidedIn() > 0 && plan.decidedIn() < generations.number() - 1;
+        if (plan.base().source() == Base.Source.MEMBERS
+                && skipsAGeneration
+                && plan.base().step() > previousBaseStep) {
+            coverage.onStateReturned(workers(), plan.base().step());
+        }
+        previousBaseStep = plan.base().step();
     }
 
     void onChapter(long step) {
