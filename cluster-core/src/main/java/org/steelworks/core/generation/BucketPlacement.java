@@ -7,7 +7,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Assigns the replicas of each bucket to members. The goals, in order, are to spread them over as many machines as
@@ -24,6 +26,7 @@ final class BucketPlacement {
     /** Buckets, largest first. All other fields and methods identify a bucket by its position in this order. */
     private final int[] order;
 
+    private final int[] positions;
     private final int[] sizes;
     private final Machines machines;
     private final int replicas;
@@ -44,6 +47,8 @@ final class BucketPlacement {
                         .thenComparingLong(b -> Integer.toUnsignedLong(b * HASH_MULTIPLIER)))
                 .mapToInt(b -> b)
                 .toArray();
+        this.positions = new int[order.length];
+        IntStream.range(0, order.length).forEach(position -> positions[order[position]] = position);
         this.sizes = Arrays.stream(order).map(b -> elements[b]).toArray();
         this.machines = machines;
         this.replicas = replicas;
@@ -75,10 +80,13 @@ final class BucketPlacement {
     }
 
     private void place(List<BitSet> previous) {
-        assignMissingReplicas((member, bucket) ->
-                heldByMember.get(member).get(bucket) && previous.get(member).get(bucket));
-        assignMissingReplicas((member, bucket) -> heldByMember.get(member).get(bucket));
-        assignMissingReplicas((member, bucket) -> true);
+        List<List<Integer>> holders = HolderPlan.membersByBucket(heldByMember, order.length);
+        IntFunction<Stream<Integer>> holdersByLoad =
+                bucket -> holders.get(bucket).stream().sorted(membersByLoad.comparator());
+        assignMissingReplicas(bucket -> holdersByLoad.apply(bucket).filter(member -> previous.get(member)
+                .get(bucket)));
+        assignMissingReplicas(holdersByLoad);
+        assignMissingReplicas(bucket -> membersByLoad.stream());
         // This terminates, because each move lowers the sum of the squared loads.
         boolean moved = true;
         while (moved) {
@@ -86,25 +94,23 @@ final class BucketPlacement {
         }
     }
 
-    private interface Candidates {
-        boolean include(int member, int bucket);
-    }
-
-    /** Assigns missing replicas to the least loaded candidates. */
-    private void assignMissingReplicas(Candidates candidates) {
+    /** @param candidates the members that may get a bucket, least loaded first */
+    private void assignMissingReplicas(IntFunction<Stream<Integer>> candidates) {
         for (int bucket = 0; bucket < order.length; bucket++) {
-            if (replicaCounts[bucket] == replicas) {
-                continue;
-            }
-            for (int member : List.copyOf(membersByLoad)) {
-                if (replicaCounts[bucket] < replicas
-                        && candidates.include(member, bucket)
-                        && !assignedByMember.get(member).get(bucket)
-                        && machineAllowsCopy(member, bucket)) {
-                    add(member, bucket);
+            while (replicaCounts[bucket] < replicas) {
+                int member = firstAllowed(candidates.apply(bucket), bucket);
+                if (member < 0) {
+                    break;
                 }
+                add(member, bucket);
             }
         }
+    }
+
+    private int firstAllowed(Stream<Integer> members, int bucket) {
+        return members.filter(member -> !assignedByMember.get(member).get(bucket) && machineAllowsCopy(member, bucket))
+                .findFirst()
+                .orElse(-1);
     }
 
     private boolean machineAllowsCopy(int member, int bucket) {
@@ -199,16 +205,14 @@ final class BucketPlacement {
     }
 
     private BitSet toPositions(BitSet buckets) {
-        BitSet positions = new BitSet();
-        IntStream.range(0, order.length)
-                .filter(position -> buckets.get(order[position]))
-                .forEach(positions::set);
-        return positions;
+        BitSet result = new BitSet();
+        buckets.get(0, order.length).stream().forEach(bucket -> result.set(positions[bucket]));
+        return result;
     }
 
-    private BitSet toBuckets(BitSet positions) {
+    private BitSet toBuckets(BitSet atPositions) {
         BitSet buckets = new BitSet();
-        positions.stream().forEach(position -> buckets.set(order[position]));
+        atPositions.stream().forEach(position -> buckets.set(order[position]));
         return buckets;
     }
 }

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.steelworks.core.bucket.UpdateUnits;
 
 /**
@@ -48,13 +49,15 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
             List<BitSet> previousPlacement) {
         List<BitSet> placement =
                 BucketPlacement.of(bucketSizes, machines, replicas, bucketsByMember, previousPlacement);
+        List<List<Integer>> current = membersByBucket(bucketsByMember, bucketSizes.length);
+        List<List<Integer>> placed = membersByBucket(placement, bucketSizes.length);
         List<List<Integer>> readyHolders = new ArrayList<>();
         for (int bucket = 0; bucket < bucketSizes.length; bucket++) {
-            List<Integer> currentHolders = membersWith(bucketsByMember, bucket);
+            List<Integer> currentHolders = current.get(bucket);
             // A bucket without any replica is loaded before the first step.
             readyHolders.add(
                     currentHolders.isEmpty()
-                            ? membersWith(placement, bucket)
+                            ? placed.get(bucket)
                             : copiesToKeep(bucket, currentHolders, placement, machines, replicas));
         }
         int[] primaries = primaries(bucketSizes, readyHolders, bucketsByMember.size());
@@ -62,7 +65,7 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         for (int bucket = 0; bucket < bucketSizes.length; bucket++) {
             List<Integer> orderedHolders = new ArrayList<>(List.of(primaries[bucket]));
             orderedHolders.addAll(readyHolders.get(bucket));
-            orderedHolders.addAll(membersWith(placement, bucket));
+            orderedHolders.addAll(placed.get(bucket));
             holders.add(orderedHolders.stream()
                     .distinct()
                     .mapToInt(member -> member)
@@ -104,9 +107,7 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
         int[] sizes = units.sizes(bucketSizes);
         List<BitSet> unitsByMember =
                 bucketsByMember.stream().map(units::completeIn).toList();
-        List<List<Integer>> currentHolders = IntStream.range(0, sizes.length)
-                .mapToObj(unit -> membersWith(unitsByMember, unit))
-                .toList();
+        List<List<Integer>> currentHolders = membersByBucket(unitsByMember, sizes.length);
         return perBucket(
                 units,
                 IntStream.of(primaries(sizes, currentHolders, bucketsByMember.size()))
@@ -114,11 +115,17 @@ public record HolderPlan(List<int[]> holders, List<BitSet> placement) {
                         .toList());
     }
 
-    private static List<Integer> membersWith(List<BitSet> buckets, int bucket) {
-        return IntStream.range(0, buckets.size())
-                .filter(member -> buckets.get(member).get(bucket))
-                .boxed()
+    /** For each bucket, the members that have it, in ascending order. */
+    static List<List<Integer>> membersByBucket(List<BitSet> bucketsByMember, int bucketCount) {
+        List<List<Integer>> members = Stream.<List<Integer>>generate(ArrayList::new)
+                .limit(bucketCount)
                 .toList();
+        for (int member = 0; member < bucketsByMember.size(); member++) {
+            Integer index = member;
+            bucketsByMember.get(member).get(0, bucketCount).stream()
+                    .forEach(bucket -> members.get(bucket).add(index));
+        }
+        return members;
     }
 
     /**

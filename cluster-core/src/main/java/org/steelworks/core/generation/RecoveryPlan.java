@@ -1,6 +1,7 @@
 package org.steelworks.core.generation;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
@@ -105,14 +106,11 @@ public record RecoveryPlan(
     public List<Member> membersNeedingCopies(Generation next) {
         BitSet available = new BitSet();
         bucketsByMember.forEach(available::or);
-        return next.members().stream()
-                .filter(member -> {
-                    int m = next.indexOf(member);
-                    return available.stream()
-                            .anyMatch(b ->
-                                    next.holds(m, b) && !bucketsByMember.get(m).get(b));
-                })
-                .toList();
+        BitSet needing = new BitSet();
+        available.stream().forEach(bucket -> Arrays.stream(next.holders().get(bucket))
+                .filter(holder -> !bucketsByMember.get(holder).get(bucket))
+                .forEach(needing::set));
+        return needing.stream().mapToObj(next.members()::get).toList();
     }
 
     private static RecoveryPlan unrecoverable(int members, Reason reason) {

@@ -51,9 +51,13 @@ public final class UpdateUnits {
     /** Returns the units that have all their buckets in the given set. */
     public BitSet completeIn(BitSet buckets) {
         BitSet units = new BitSet();
-        units.set(0, starts.length - 1);
-        for (int b = buckets.nextClearBit(0); b < bucketCount(); b = buckets.nextClearBit(b + 1)) {
-            units.clear(unitOf(b));
+        int from = buckets.nextSetBit(0);
+        while (from >= 0 && from < bucketCount()) {
+            int to = buckets.nextClearBit(from);
+            int firstUnit = from == 0 ? 0 : unitOf(from - 1) + 1;
+            int endUnit = to < bucketCount() ? unitOf(to) : starts.length - 1;
+            units.set(firstUnit, Math.max(firstUnit, endUnit));
+            from = buckets.nextSetBit(to);
         }
         return units;
     }
