@@ -81,6 +81,11 @@ public record RankPlan(RankInputs inputs, List<LeafRange> ranges, Reason reason)
         return ranges.stream().mapToInt(LeafRange::size).max().orElseThrow();
     }
 
+    /** The roots that leave all machines together, after each machine has added its members' siblings. */
+    public int machineRoots() {
+        return Arrays.stream(new RankCosts(inputs).machineRoots(ranges)).sum();
+    }
+
     /** The machine that has the least memory left, or lacks the most. */
     public MachineMemory fullestMachine() {
         return Collections.max(

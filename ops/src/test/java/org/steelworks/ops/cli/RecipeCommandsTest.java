@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -234,6 +236,37 @@ class RecipeCommandsTest {
         assertThat(run.err()).contains("after the loss of a machine", "keep a spare machine");
         assertThat(CliRun.of("plan", recipe, "--host-memory", 0).err()).contains("positive number of GiB");
         assertThat(CliRun.of("plan", recipe, "--host-memory", 8).err()).contains("set --machines");
+    }
+
+    @Test
+    void planNamesABatchLayoutThatHalvesTheGradientTraffic() throws IOException {
+        List<Object> threeLeavesEach = List.of(
+                "plan",
+                recipe,
+                "--workers",
+                2,
+                "--machines",
+                2,
+                "--set",
+                "train.global_batch=6",
+                "--set",
+                "train.micro_batch=1");
+        Function<String, CliRun> plan =
+                options -> CliRun.of(Stream.concat(threeLeavesEach.stream(), Stream.of(options.split(" ")))
+                        .toArray());
+
+        assertThat(plan.apply("--set train.accumulate=1").out())
+                .contains("train.global_batch: 6 and train.accumulate: 3", "send 2 partial sums instead of 4");
+        JsonNode before = JSON.readTree(
+                        plan.apply("--json --set train.accumulate=1").out())
+                .path("network");
+        JsonNode after = JSON.readTree(
+                        plan.apply("--json --set train.accumulate=3").out())
+                .path("network");
+        assertThat(before.at("/better_batch/accumulate").asInt()).isEqualTo(3);
+        assertThat(before.path("gradient_bytes").asLong())
+                .isEqualTo(2 * after.path("gradient_bytes").asLong());
+        assertThat(after.has("better_batch")).isFalse();
     }
 
     @Test

@@ -42,6 +42,7 @@ import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.BatchLayoutRule;
 import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.TransportProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
@@ -468,7 +469,14 @@ public final class PlanCommand implements Callable<Integer> {
                 traffic.reduceBytes(),
                 traffic.broadcastBytes(),
                 traffic.totalBytes(),
-                network.seconds(traffic));
+                network.seconds(traffic),
+                BatchLayoutRule.advise(
+                                run.train().globalBatch(),
+                                run.train().microBatch(),
+                                run.train().accumulate(),
+                                layout)
+                        .map(PlanReport.BetterBatch::of)
+                        .orElse(null));
     }
 
     /** Estimates the step time for one machine, and for 0.5, 1 and 2 times the planned number of machines. */

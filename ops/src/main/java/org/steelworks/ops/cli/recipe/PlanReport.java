@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.json.SnakeCase;
+import org.steelworks.ops.run.plan.BatchLayoutRule;
 
 /**
  * The result of {@code steel plan}. Components that do not apply are null and are omitted from the JSON.
@@ -83,7 +84,9 @@ record PlanReport(
             Long hostMemoryBytes,
             Boolean fits) {}
 
+    /** @param betterBatch null if no other batch layout is known to be faster */
     @SnakeCase
+    @JsonInclude(JsonInclude.Include.NON_NULL)
     record Network(
             int machines,
             String reduceDtype,
@@ -92,7 +95,30 @@ record PlanReport(
             long gradientBytes,
             long resultBytes,
             long allBytes,
-            double stepSeconds) {}
+            double stepSeconds,
+            BetterBatch betterBatch) {}
+
+    /** Values of two recipe keys, and their effect. The components that end in "now" are those of the recipe. */
+    @SnakeCase
+    record BetterBatch(
+            int globalBatch,
+            int accumulate,
+            int partialSums,
+            int partialSumsNow,
+            int maxMicroBatches,
+            int maxMicroBatchesNow) {
+        static BetterBatch of(BatchLayoutRule.Advice advice) {
+            BatchLayoutRule.Layout better = advice.better();
+            BatchLayoutRule.Layout now = advice.current();
+            return new BetterBatch(
+                    better.globalBatch(),
+                    better.accumulate(),
+                    better.partialSums(),
+                    now.partialSums(),
+                    better.maxMicroBatches(),
+                    now.maxMicroBatches());
+        }
+    }
 
     @SnakeCase
     record Scaling(int machines, int workers, double stepSeconds) {}

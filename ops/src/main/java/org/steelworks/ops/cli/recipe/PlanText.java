@@ -113,6 +113,9 @@ final class PlanText {
                         + network.machines()
                         + " machines: " + duration(network.stepSeconds()) + " at "
                         + new LinkRate(Math.round(linkRate * Byte.SIZE)));
+        if (network.betterBatch() != null) {
+            printBetterBatch(out, network.betterBatch());
+        }
         if (network.reduceDtype().equals("fp32")) {
             row(out, "", "train.reduce_dtype: bf16 would halve the bytes of the gradients.");
         }
@@ -121,6 +124,17 @@ final class PlanText {
                 "data plane",
                 size((long) dataPlaneRate) + "/s per machine, encrypted (measured here)"
                         + (dataPlaneRate < linkRate ? "; this is slower than the link" : ""));
+    }
+
+    private static void printBetterBatch(PrintWriter out, PlanReport.BetterBatch batch) {
+        String keys =
+                "With train.global_batch: " + batch.globalBatch() + " and train.accumulate: " + batch.accumulate();
+        String effect = batch.partialSums() < batch.partialSumsNow()
+                ? "the machines would send " + batch.partialSums() + " partial sums instead of "
+                        + batch.partialSumsNow()
+                : "the busiest worker would compute " + batch.maxMicroBatches() + " micro-batches instead of "
+                        + batch.maxMicroBatchesNow();
+        row(out, "", keys + ", " + effect + ".");
     }
 
     private static void printScaling(PrintWriter out, List<PlanReport.Scaling> scaling, int plannedMachines) {
