@@ -9,6 +9,11 @@ import org.steelworks.core.id.WorkerId;
  * @param incarnation increases with each start of the slot's process, to distinguish it from earlier processes
  */
 public record Member(WorkerId worker, long incarnation) implements Comparable<Member> {
+    /** Sorts before every process of a slot. */
+    public static Member first(WorkerId worker) {
+        return new Member(worker, Long.MIN_VALUE);
+    }
+
     @Override
     public int compareTo(Member other) {
         int byWorker = worker.compareTo(other.worker);

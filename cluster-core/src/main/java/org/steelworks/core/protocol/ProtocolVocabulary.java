@@ -145,6 +145,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 AuditResult.class,
                 StepNotice.Audited.class,
                 LeafEffort.class,
-                WorkerMemory.class);
+                WorkerMemory.class,
+                SlotProtocol.RepeatPlan.class,
+                SlotProtocol.PlanReceived.class);
     }
 }

@@ -43,6 +43,12 @@ public final class SlotProtocol {
     /** Forwards a message to the process if its incarnation still matches {@code member}. */
     public record Deliver(Member member, WorkerProtocol.ToWorker message) implements ToSlot {}
 
+    /**
+     * Makes the slot forward its copy of a plan to the process again. A slot that lacks the plan of {@code generation}
+     * answers with {@link PlanReceived}.
+     */
+    public record RepeatPlan(Member member, long generation) implements ToSlot {}
+
     /** Kills and restarts the process. */
     public record Expel(Member member, Reason reason) implements ToSlot {}
 
@@ -71,6 +77,13 @@ public final class SlotProtocol {
      * The slot is being drained. Repeated until the run releases it, which happens once no decided step would be lost.
      */
     public record Leaving(ActorRef<ToSlot> slot) implements FromSlot {}
+
+    /**
+     * Acknowledges a delivered plan. The process may enter the generation much later, when its files have been copied.
+     *
+     * @param generation the generation of the plan that the slot keeps for the member, or 0 if it has none
+     */
+    public record PlanReceived(Member member, long generation) implements FromSlot {}
 
     /** Forwards a message from the process. */
     public record Heard(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) implements FromSlot {}

@@ -56,6 +56,7 @@ final class RunDriver implements CoordinatorPort {
     private final Logger log;
     private final CoordinatorMachine stateMachine;
     private final SlotTable slots = new SlotTable();
+    private final PlanDelivery planDelivery = new PlanDelivery();
     private final List<JournalWrite> pendingJournalWrites = new ArrayList<>();
     private final DataStallMonitor dataStalls = new DataStallMonitor(this::publishEvent);
     private final long startNs;
@@ -79,6 +80,9 @@ final class RunDriver implements CoordinatorPort {
     private Reason reportedWaitReason = Reason.NONE;
     private RunUpdate result;
     private RunUpdate.Regrouped reportedMembership;
+    private long reportedMembershipChanges;
+    /** What the run's slots were waiting for at the last tick. */
+    private Reason slotWaitReason = Reason.NONE;
 
     RunDriver(
             RunAssignment assignment,
@@ -159,7 +163,10 @@ final class RunDriver implements CoordinatorPort {
                         : plan == null ? "waiting for workers" : plan.reason());
     }
 
-    /** Publishes state changes to the data loader, storage and the parent actor. Called after each input. */
+    /**
+     * Publishes state changes to the data loader, storage and the parent actor. Called after each input, so it takes
+     * constant time if nothing has changed.
+     */
     void publishChanges() {
         if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
             pendingPlan = null;
@@ -170,6 +177,7 @@ final class RunDriver implements CoordinatorPort {
                 || stateMachine.phase() == CoordinatorMachine.Phase.RUNNING;
         if (plan != null && active && servedGeneration != plan.generation().number()) {
             servedGeneration = plan.generation().number();
+            slots.forgetEndpoints(Set.copyOf(plan.generation().members()));
             dataStalls.generation(servedGeneration);
             ports.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
             ActorRef<RunCoordinator.Command> self = context.getSelf();
@@ -181,6 +189,13 @@ final class RunDriver implements CoordinatorPort {
 
     private void reportMembership() {
         GenerationPlan plan = stateMachine.plan();
+        long generation = plan == null ? 0 : plan.generation().number();
+        if (reportedMembership != null
+                && reportedMembership.generation() == generation
+                && reportedMembershipChanges == stateMachine.membershipChanges()) {
+            return;
+        }
+        reportedMembershipChanges = stateMachine.membershipChanges();
         List<String> members = plan == null
                 ? List.of()
                 : plan.generation().members().stream()
@@ -188,9 +203,7 @@ final class RunDriver implements CoordinatorPort {
                         .map(member -> member.worker().toString())
                         .toList();
         RunUpdate.Regrouped membership = new RunUpdate.Regrouped(
-                plan == null ? 0 : plan.generation().number(),
-                members,
-                assignment.setup().train().device().key());
+                generation, members, assignment.setup().train().device().key());
         if (result == null && !membership.equals(reportedMembership)) {
             reportedMembership = membership;
             parent.tell(membership);
@@ -227,7 +240,7 @@ final class RunDriver implements CoordinatorPort {
         boolean lacksWorkers = withoutWorkersSinceNs >= 0 && now - withoutWorkersSinceNs >= WAITING_REPORT_DELAY_NS;
         Reason reason = stateMachine.blockedReason();
         if (reason.isEmpty() && lacksWorkers) {
-            reason = slots.waitReason(requiredWorkers());
+            reason = slotWaitReason;
         }
         if (!reason.equals(reportedWaitReason)) {
             reportedWaitReason = reason;
@@ -256,7 +269,9 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onSlotMessage(SlotProtocol.FromSlot message) {
-        if (!(message instanceof SlotProtocol.Heard forwarded)) {
+        if (message instanceof SlotProtocol.PlanReceived received) {
+            planDelivery.onReceived(received.member(), received.generation());
+        } else if (!(message instanceof SlotProtocol.Heard forwarded)) {
             roster.onSlotMessage(message);
         } else if (slots.held(forwarded.slot())) {
             onWorkerMessage(forwarded.slot(), forwarded.message());
@@ -345,6 +360,9 @@ final class RunDriver implements CoordinatorPort {
         }
         roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         stateMachine.onTick(nowNs());
+        if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING) {
+            slotWaitReason = slots.waitReason(requiredWorkers());
+        }
         reportLimits();
         pauseWhenDue();
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
@@ -524,7 +542,12 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void sendPlan(Member member, GenerationPlan plan) {
-        deliver(member, new WorkerProtocol.Enter(run, plan, endpoints(plan), feed.endpoint()));
+        long generation = plan.generation().number();
+        switch (planDelivery.next(member, generation, nowNs())) {
+            case PLAN -> deliver(member, new WorkerProtocol.Enter(run, plan, endpoints(plan), feed.endpoint()));
+            case REMINDER -> tellSlot(member, new SlotProtocol.RepeatPlan(member, generation));
+            case NOTHING -> {}
+        }
     }
 
     @Override
@@ -559,9 +582,13 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private void deliver(Member member, WorkerProtocol.ToWorker message) {
+        tellSlot(member, new SlotProtocol.Deliver(member, message));
+    }
+
+    private void tellSlot(Member member, ToSlot message) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
-            slot.tell(new SlotProtocol.Deliver(member, message));
+            slot.tell(message);
         }
     }
 

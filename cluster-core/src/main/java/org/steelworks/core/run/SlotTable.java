@@ -50,8 +50,9 @@ final class SlotTable {
         REFUSED
     }
 
-    private static final class Slot {
+    private final class Slot {
         private final ActorRef<ToSlot> ref;
+        private final boolean hasGpu;
         private ClaimState claim = ClaimState.FREE;
         private long lastClaimSentNs;
         private long stateSinceNs;
@@ -69,6 +70,16 @@ final class SlotTable {
 
         Slot(ActorRef<ToSlot> ref) {
             this.ref = ref;
+            this.hasGpu = SlotProtocol.hasGpu(ref);
+        }
+
+        /** @param next the process that now runs in the slot, or null */
+        void assign(Member next) {
+            slotsByMember.remove(member);
+            member = next;
+            if (next != null) {
+                slotsByMember.put(next, this);
+            }
         }
 
         void transitionTo(ClaimState next, long nowNs) {
@@ -78,7 +89,7 @@ final class SlotTable {
             restNs = 0;
             refusal = Reason.NONE;
             if (next != ClaimState.HELD) {
-                member = null;
+                assign(null);
             }
         }
 
@@ -87,7 +98,7 @@ final class SlotTable {
         }
 
         boolean hasGpu() {
-            return SlotProtocol.hasGpu(ref);
+            return hasGpu;
         }
 
         boolean countsTowardsLimit(long nowNs) {
@@ -97,7 +108,11 @@ final class SlotTable {
     }
 
     private final Map<ActorRef<ToSlot>, Slot> slots = new HashMap<>();
+    private final Map<Member, Slot> slotsByMember = new HashMap<>();
     private final Map<Member, Endpoint> endpoints = new HashMap<>();
+    /** All slots, ordered by their actor paths. */
+    private List<Slot> sortedSlots = List.of();
+
     private double peakFlops = Double.NaN;
     private int maxWithGpu = Integer.MAX_VALUE;
     private int maxWithoutGpu = Integer.MAX_VALUE;
@@ -126,10 +141,16 @@ final class SlotTable {
             boolean gone = !present.contains(slot.ref);
             if (gone && slot.member != null) {
                 lost.add(slot.member);
+                slot.assign(null);
             }
             return gone;
         });
         present.forEach(ref -> slots.computeIfAbsent(ref, Slot::new));
+        sortedSlots = slots.values().stream()
+                .map(slot -> Map.entry(slot.ref.path().toString(), slot))
+                .sorted(Map.Entry.comparingByKey())
+                .map(Map.Entry::getValue)
+                .toList();
         lost.sort(null);
         return lost;
     }
@@ -137,7 +158,7 @@ final class SlotTable {
     /** Returns the slots to claim now so that the run has {@code limit} of them. */
     List<ActorRef<ToSlot>> toClaim(int limit, long nowNs) {
         List<ActorRef<ToSlot>> claims = new ArrayList<>();
-        for (Slot slot : sortedSlots()) {
+        for (Slot slot : sortedSlots) {
             if (slot.claim == ClaimState.REQUESTED && nowNs - slot.stateSinceNs >= BACKOFF_NS) {
                 slot.transitionTo(ClaimState.BACKING_OFF, nowNs);
             } else if (slot.claim == ClaimState.REQUESTED && nowNs - slot.lastClaimSentNs >= CLAIM_RESEND_NS) {
@@ -166,10 +187,15 @@ final class SlotTable {
 
     /** Prefers whole machines: first those that the run already uses, then those that no other run is known to use. */
     private List<Slot> bestFreeSlots(List<Slot> own, int count) {
+        List<Slot> free = sortedSlots.stream()
+                .filter(slot -> slot.claim == ClaimState.FREE)
+                .toList();
+        if (free.isEmpty()) {
+            return free;
+        }
         Map<Address, Long> used = countByMachine(own.stream());
         Map<Address, Long> busy = countByMachine(slots.values().stream().filter(slot -> slot.busyCount > 0));
-        return sortedSlots().stream()
-                .filter(slot -> slot.claim == ClaimState.FREE)
+        return free.stream()
                 .sorted(Comparator.<Slot>comparingInt(slot -> slot.busyCount)
                         .thenComparing(Slot::hasGpu)
                         .thenComparingLong(slot -> -used.getOrDefault(slot.machine(), 0L))
@@ -186,11 +212,14 @@ final class SlotTable {
      * @param holders workers whose state the run may need, which are never surplus
      */
     List<ActorRef<ToSlot>> surplus(int limit, Set<WorkerId> holders, long nowNs) {
-        List<Slot> held = new ArrayList<>(sortedSlots().stream()
+        List<Slot> held = new ArrayList<>(sortedSlots.stream()
                 .filter(slot -> slot.claim == ClaimState.HELD)
                 .toList());
         long activeCount =
                 held.stream().filter(slot -> slot.countsTowardsLimit(nowNs)).count();
+        if (activeCount == held.size() && activeCount <= limit && held.stream().allMatch(withinKindLimits(List.of()))) {
+            return List.of();
+        }
         List<ActorRef<ToSlot>> surplus = new ArrayList<>();
         List<Slot> needed = held.stream()
                 .filter(slot -> holders.contains(slot.worker) && slot.countsTowardsLimit(nowNs))
@@ -278,7 +307,7 @@ final class SlotTable {
 
     /** Returns the number of slots that have a member. */
     int memberCount() {
-        return (int) slots.values().stream().filter(slot -> slot.member != null).count();
+        return slotsByMember.size();
     }
 
     boolean held(ActorRef<ToSlot> ref) {
@@ -292,12 +321,12 @@ final class SlotTable {
         if (slot.member != null && !slot.member.equals(member)) {
             endpoints.remove(slot.member);
         }
-        Slot previousSlot = find(member);
+        Slot previousSlot = slotsByMember.get(member);
         if (previousSlot != null) {
             // The member's node restarted its actor system, and the old slot actor may still be listed.
-            previousSlot.member = null;
+            previousSlot.assign(null);
         }
-        slot.member = member;
+        slot.assign(member);
         endpoints.put(member, endpoint);
         if (Double.isNaN(peakFlops) || devicePeakFlops > peakFlops) {
             peakFlops = devicePeakFlops;
@@ -313,16 +342,16 @@ final class SlotTable {
     }
 
     void exited(Member member, long nowNs) {
-        Slot slot = find(member);
+        Slot slot = slotsByMember.get(member);
         if (slot != null) {
-            slot.member = null;
+            slot.assign(null);
             slot.stateSinceNs = nowNs;
         }
     }
 
     /** Returns a member's slot, or null. */
     ActorRef<ToSlot> slotOf(Member member) {
-        Slot slot = find(member);
+        Slot slot = slotsByMember.get(member);
         return slot == null ? null : slot.ref;
     }
 
@@ -340,9 +369,14 @@ final class SlotTable {
         return endpoint;
     }
 
+    /** Forgets the endpoints of processes that have left their slots, unless they are in {@code stillNeeded}. */
+    void forgetEndpoints(Set<Member> stillNeeded) {
+        endpoints.keySet().removeIf(member -> !slotsByMember.containsKey(member) && !stillNeeded.contains(member));
+    }
+
     /** Returns the slots that are held or have a pending claim. */
     List<ActorRef<ToSlot>> claims() {
-        return sortedSlots().stream()
+        return sortedSlots.stream()
                 .filter(slot -> slot.claim == ClaimState.HELD || slot.claim == ClaimState.REQUESTED)
                 .map(slot -> slot.ref)
                 .toList();
@@ -379,7 +413,7 @@ final class SlotTable {
     }
 
     private Reason refusals() {
-        return Reason.combine(sortedSlots().stream().map(slot -> slot.refusal).toList());
+        return Reason.combine(sortedSlots.stream().map(slot -> slot.refusal).toList());
     }
 
     /** Describes what a run without enough workers is waiting for. */
@@ -387,26 +421,9 @@ final class SlotTable {
         if (slots.isEmpty()) {
             return ReasonCode.NO_SLOTS.of();
         }
-        long memberCount =
-                slots.values().stream().filter(slot -> slot.member != null).count();
         Reason refusals = refusals();
         return ReasonCode.WAITS_FOR_WORKERS
-                .of(memberCount, slots.size(), needed)
+                .of(memberCount(), slots.size(), needed)
                 .and(refusals.isEmpty() ? refusals : ReasonCode.REFUSED.of(refusals));
-    }
-
-    private Slot find(Member member) {
-        for (Slot slot : slots.values()) {
-            if (member.equals(slot.member)) {
-                return slot;
-            }
-        }
-        return null;
-    }
-
-    private List<Slot> sortedSlots() {
-        List<Slot> all = new ArrayList<>(slots.values());
-        all.sort(Comparator.comparing(slot -> slot.ref.path().toString()));
-        return all;
     }
 }

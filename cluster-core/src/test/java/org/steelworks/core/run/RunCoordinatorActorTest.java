@@ -224,6 +224,36 @@ class RunCoordinatorActorTest {
     }
 
     @Test
+    void shouldNotSendAnAcknowledgedPlanAgainWhileItsFilesAreCopied() {
+        worker(FINGERPRINT);
+        ScriptedWorker slow = worker(FINGERPRINT);
+        slow.copyingFiles = true;
+        launch(2, 1);
+
+        await().atMost(DEADLINE).until(() -> slow.planReminders.get() >= 1);
+        int plans = slow.plans.get();
+        await().atMost(DEADLINE).until(() -> slow.planReminders.get() >= 6);
+        assertThat(slow.plans).hasValue(plans);
+
+        slow.copyingFiles = false;
+        awaitRunning(1);
+    }
+
+    @Test
+    void shouldLoseNoMessageOfALargeClusterWhileItWaitsForTheJournal() {
+        int tenSecondsOf1024Workers = 51_200;
+        TestProbe<RunStatus> answers = kit.createTestProbe(RunStatus.class);
+
+        launch(2, 1);
+        for (int i = 0; i < tenSecondsOf1024Workers; i++) {
+            coordinator.tell(new RunCoordinator.GetStatus(answers.getRef()));
+        }
+
+        assertThat(answers.receiveSeveralMessages(tenSecondsOf1024Workers, DEADLINE))
+                .hasSize(tenSecondsOf1024Workers);
+    }
+
+    @Test
     void shouldContinueWithTheSurvivorAndReadmitTheRestartedWorker() {
         launch(2, 1);
         worker(FINGERPRINT);

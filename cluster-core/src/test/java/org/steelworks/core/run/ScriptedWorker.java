@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -73,6 +74,13 @@ final class ScriptedWorker {
     volatile Endpoint feed;
     /** The link failure to report when stopped, or null. */
     volatile String linkFailure;
+
+    /** While true, the slot keeps plans from its process, as it does while it copies their files. */
+    volatile boolean copyingFiles;
+
+    final AtomicInteger plans = new AtomicInteger();
+    final AtomicInteger planReminders = new AtomicInteger();
+    private WorkerProtocol.Enter keptPlan;
 
     private long requestedStep;
     private long heartbeatCount;
@@ -153,6 +161,7 @@ final class ScriptedWorker {
                 .onMessage(HeartbeatTick.class, this::onHeartbeatTick)
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
                 .onMessage(SlotProtocol.Deliver.class, this::onDeliver)
+                .onMessage(SlotProtocol.RepeatPlan.class, this::onRepeatPlan)
                 .onMessage(SlotProtocol.Expel.class, expel -> onDie())
                 .onMessage(SlotProtocol.ExpelIfSilent.class, expel -> onDie())
                 .onMessage(SlotProtocol.Release.class, this::onRelease)
@@ -258,9 +267,23 @@ final class ScriptedWorker {
                 plan = null;
             }
         } else if (deliver.message() instanceof WorkerProtocol.Enter enter) {
+            plans.incrementAndGet();
+            keptPlan = enter;
+            if (coordinator != null) {
+                coordinator.tell(new SlotProtocol.PlanReceived(
+                        member(), enter.plan().generation().number()));
+            }
             onEnter(enter);
         } else if (deliver.message() instanceof WorkerProtocol.Recorded recorded) {
             unacknowledgedDecisions.headMap(recorded.step(), true).clear();
+        }
+        return Behaviors.same();
+    }
+
+    private Behavior<Object> onRepeatPlan(SlotProtocol.RepeatPlan repeat) {
+        planReminders.incrementAndGet();
+        if (repeat.member().equals(member())) {
+            onEnter(keptPlan);
         }
         return Behaviors.same();
     }
@@ -285,6 +308,9 @@ final class ScriptedWorker {
     }
 
     private void onEnter(WorkerProtocol.Enter enter) {
+        if (copyingFiles) {
+            return;
+        }
         if (plan == null) {
             plan = enter.plan();
             feed = enter.feed();

@@ -152,6 +152,11 @@ public final class CoordinatorMachine {
         return workers.contains(member);
     }
 
+    /** Counts registrations and removals of workers, so that a caller can see in constant time that there was none. */
+    public long membershipChanges() {
+        return workers.changes();
+    }
+
     /** Returns the component that restores the run's durable state. Use it before any other input. */
     public CoordinatorRecovery takeover() {
         return takeover;
@@ -617,7 +622,7 @@ public final class CoordinatorMachine {
         generations.onReady(member);
         // A member that missed the last acknowledgement may have no room for another step.
         port.acknowledge(member, history.acknowledgedStep());
-        if (phase == Phase.FORMING && generations.notReady().isEmpty()) {
+        if (phase == Phase.FORMING && generations.areAllReady()) {
             progressWatch.onAllReady();
             enter(Phase.RUNNING, nowNs);
             notices.emit(Type.READY, plan().base().step(), ReasonCode.ALL_READY.of());

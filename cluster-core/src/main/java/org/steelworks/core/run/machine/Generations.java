@@ -12,6 +12,7 @@ final class Generations {
     /** Members that have answered the current plan with Ready. */
     private final Set<Member> ready = new HashSet<>();
 
+    private Set<Member> memberSet = Set.of();
     private long number;
     private long journalled;
     /** State from generations up to this one belongs to an earlier chapter. */
@@ -45,7 +46,7 @@ final class Generations {
     }
 
     boolean includes(Member member) {
-        return plan != null && plan.generation().indexOf(member) >= 0;
+        return memberSet.contains(member);
     }
 
     boolean pendingIncludes(Member member) {
@@ -63,9 +64,14 @@ final class Generations {
     }
 
     void recover(GenerationPlan journalledPlan) {
-        plan = journalledPlan;
+        setPlan(journalledPlan);
         number = journalledPlan.generation().number();
         journalled = number;
+    }
+
+    private void setPlan(GenerationPlan current) {
+        plan = current;
+        memberSet = new HashSet<>(members());
     }
 
     void closeChapterAt(long generation) {
@@ -93,7 +99,7 @@ final class Generations {
 
     /** Makes the pending plan current, and returns why it was formed. */
     Reason commit() {
-        plan = pending;
+        setPlan(pending);
         ready.clear();
         pending = null;
         return pendingReason;
@@ -106,6 +112,10 @@ final class Generations {
 
     void onReady(Member member) {
         ready.add(member);
+    }
+
+    boolean areAllReady() {
+        return ready.size() == size();
     }
 
     List<Member> notReady() {

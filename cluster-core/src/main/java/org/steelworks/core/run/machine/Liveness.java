@@ -2,9 +2,10 @@ package org.steelworks.core.run.machine;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
@@ -41,10 +42,13 @@ final class Liveness {
 
     /** A worker counts as responsive for this long after a message. */
     private static final long RESPONSIVE_WINDOW_NS = 1_000_000_000L;
-    /**
-     * Allocating memory can pause a whole JVM, so each byte of training state adds this much to the heartbeat timeouts.
-     */
+    /** Allocating memory can pause a whole JVM, so each byte that a worker may allocate extends its heartbeat timeouts. */
     private static final long PAUSE_NS_PER_BYTE = 1;
+    /**
+     * What a worker may allocate at once after a generation's first step, for example for an audit. It is twice the
+     * largest possible buffer.
+     */
+    private static final long LATER_ALLOCATION_BYTES = 4L << 30;
 
     /** A worker that has to be replaced, and the reason. */
     record WorkerFailure(Member member, long sinceNs, Reason reason) {}
@@ -61,19 +65,29 @@ final class Liveness {
         private long blockedNs;
 
         private boolean completedStep;
+        /** Whether the worker has a plan whose first step is undecided. It allocates its state and gradients then. */
+        private boolean allocating;
     }
 
-    private final Map<Member, Worker> workers = new TreeMap<>();
+    private final Map<Member, Worker> workers = new HashMap<>();
     private final StallLimit stallLimit = new StallLimit();
-    private final long pauseAllowanceNs;
+    private final long stateBytes;
 
     /** @param stateBytes size of weights and optimizer state */
     Liveness(long stateBytes) {
-        this.pauseAllowanceNs = stateBytes * PAUSE_NS_PER_BYTE;
+        this.stateBytes = stateBytes;
     }
 
-    void add(Member member) {
-        workers.put(member, new Worker());
+    /** @param hasPlan whether the worker may be in a generation that an earlier coordinator formed */
+    void add(Member member, boolean hasPlan) {
+        Worker worker = new Worker();
+        worker.allocating = hasPlan;
+        workers.put(member, worker);
+    }
+
+    /** Called when the members are sent a plan. */
+    void onGeneration(List<Member> members) {
+        members.stream().map(workers::get).filter(Objects::nonNull).forEach(worker -> worker.allocating = true);
     }
 
     void remove(Member member) {
@@ -120,6 +134,7 @@ final class Liveness {
             markAlive(member);
             workers.computeIfPresent(member, (key, worker) -> {
                 worker.completedStep = true;
+                worker.allocating = false;
                 return worker;
             });
         }
@@ -135,12 +150,16 @@ final class Liveness {
     }
 
     /** Returns the heartbeat timeout for one worker while others are responsive. */
-    long heartbeatTimeoutNs() {
-        return HEARTBEAT_TIMEOUT_NS + pauseAllowanceNs;
+    long heartbeatTimeoutNs(Member member) {
+        return HEARTBEAT_TIMEOUT_NS + pauseAllowanceNs(workers.get(member));
+    }
+
+    private long pauseAllowanceNs(Worker worker) {
+        return PAUSE_NS_PER_BYTE * (worker.allocating ? stateBytes : Math.min(stateBytes, LATER_ALLOCATION_BYTES));
     }
 
     boolean isSilent(Member member) {
-        return workers.get(member).silentNs >= heartbeatTimeoutNs();
+        return workers.get(member).silentNs >= heartbeatTimeoutNs(member);
     }
 
     boolean allResponsive(Collection<Member> members) {
@@ -161,12 +180,14 @@ final class Liveness {
      * @param allLocal whether all members run on the coordinator's machine
      */
     List<WorkerFailure> failedWorkers(List<Member> members, boolean allLocal, long nowNs) {
-        long allSilentNs = (allLocal ? ALL_LOCAL_SILENT_TIMEOUT_NS : ALL_SILENT_TIMEOUT_NS) + pauseAllowanceNs;
+        long allSilentNs = allLocal ? ALL_LOCAL_SILENT_TIMEOUT_NS : ALL_SILENT_TIMEOUT_NS;
         List<WorkerFailure> failedWorkers = new ArrayList<>();
         boolean anyHung = false;
         for (Member member : members) {
             Worker worker = workers.get(member);
-            if (worker.silentAloneNs >= heartbeatTimeoutNs() || worker.silentNs >= allSilentNs) {
+            long allowanceNs = pauseAllowanceNs(worker);
+            if (worker.silentAloneNs >= HEARTBEAT_TIMEOUT_NS + allowanceNs
+                    || worker.silentNs >= allSilentNs + allowanceNs) {
                 failedWorkers.add(new WorkerFailure(
                         member, nowNs - worker.silentNs, ReasonCode.NO_HEARTBEAT.of(seconds(worker.silentNs))));
             } else if (isHung(worker)) {

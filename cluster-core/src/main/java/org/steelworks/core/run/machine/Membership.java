@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -29,7 +30,7 @@ final class Membership {
     private final Liveness liveness;
     private final Notices notices;
     private final Audits audits;
-    private final Set<Member> registered = new TreeSet<>();
+    private final NavigableSet<Member> registered = new TreeSet<>();
     /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
     private final Set<Member> reattachedMembers = new HashSet<>();
     /** The workers being drained, each with its reason. They are released after the next checkpoint. */
@@ -43,6 +44,7 @@ final class Membership {
 
     private int memberLimit = Integer.MAX_VALUE;
 
+    private long changes;
     private PendingRollback pendingRollback;
 
     Membership(
@@ -80,6 +82,11 @@ final class Membership {
         return registered.size();
     }
 
+    /** The number of registrations and removals so far. */
+    long changes() {
+        return changes;
+    }
+
     /** Returns the maximum number of members in a generation. */
     int maxMembers() {
         int limit = generations.plan() == null ? memberLimit : Math.max(memberLimit, generations.size());
@@ -111,9 +118,7 @@ final class Membership {
 
     /** Registered processes of the same worker that were started before this one. */
     List<Member> earlierIncarnations(Member member) {
-        return registered.stream()
-                .filter(older -> older.worker().equals(member.worker()) && older.incarnation() < member.incarnation())
-                .toList();
+        return List.copyOf(registered.subSet(Member.first(member.worker()), member));
     }
 
     /** Registers a worker. Returns false if it was already registered, or is refused as faulty. */
@@ -130,7 +135,8 @@ final class Membership {
             liveness.markAlive(member);
             return false;
         }
-        liveness.add(member);
+        changes++;
+        liveness.add(member, generations.includes(member));
         notices.emitForMember(Type.JOINED, member, ReasonCode.REGISTERED.of());
         return true;
     }
@@ -179,6 +185,7 @@ final class Membership {
     }
 
     private void remove(Member member) {
+        changes++;
         registered.remove(member);
         liveness.remove(member);
     }
@@ -209,7 +216,7 @@ final class Membership {
      */
     boolean expelSilent(long waitedNs) {
         List<Member> silent = stopRound.pendingMembers().stream()
-                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs())
+                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs(member))
                 .toList();
         silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000), true));
         return !silent.isEmpty();
@@ -234,8 +241,10 @@ final class Membership {
 
     /** Whether every member of the recovered plan has registered, in the same or a later incarnation. */
     boolean allMembersRegistered() {
-        return generations.members().stream().allMatch(member -> registered.stream()
-                .anyMatch(seen -> seen.worker().equals(member.worker()) && seen.incarnation() >= member.incarnation()));
+        return generations.members().stream().allMatch(member -> {
+            Member seen = registered.ceiling(member);
+            return seen != null && seen.worker().equals(member.worker());
+        });
     }
 
     // ---- draining

@@ -3,7 +3,10 @@ package org.steelworks.core.run.machine;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 
@@ -21,7 +24,7 @@ final class MissingHolders {
     static final long REACHABLE_NODE_WAIT_NS = 5_000_000_000L;
 
     /** For each missing member, the time waited while its node was reachable. */
-    private final Map<Member, Long> waitWhileReachableNs = new TreeMap<>();
+    private final NavigableMap<Member, Long> waitWhileReachableNs = new TreeMap<>();
 
     private long waitedNs;
 
@@ -35,20 +38,19 @@ final class MissingHolders {
      * whether any was missing.
      */
     boolean resolve(Member member) {
-        return waitWhileReachableNs
-                .keySet()
-                .removeIf(missing ->
-                        missing.worker().equals(member.worker()) && missing.incarnation() <= member.incarnation());
+        Map<Member, Long> resolved = waitWhileReachableNs.subMap(Member.first(member.worker()), true, member, true);
+        boolean wasMissing = !resolved.isEmpty();
+        resolved.clear();
+        return wasMissing;
     }
 
     /** Adds waiting time and drops the members whose timeout has expired. */
     void addWaitTime(long ns, Collection<Member> registered) {
         waitedNs += ns;
-        waitWhileReachableNs.replaceAll((missing, reachableNs) -> registered.stream()
-                        .anyMatch(member ->
-                                member.worker().node().equals(missing.worker().node()))
-                ? reachableNs + ns
-                : reachableNs);
+        Set<String> reachableNodes =
+                registered.stream().map(member -> member.worker().node()).collect(Collectors.toSet());
+        waitWhileReachableNs.replaceAll((missing, reachableNs) ->
+                reachableNodes.contains(missing.worker().node()) ? reachableNs + ns : reachableNs);
         waitWhileReachableNs
                 .values()
                 .removeIf(reachableNs -> reachableNs >= REACHABLE_NODE_WAIT_NS || waitedNs >= MAX_WAIT_NS);

@@ -1,12 +1,12 @@
 package org.steelworks.core.run.machine;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.steelworks.core.generation.BlameRule;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.Member;
@@ -39,7 +39,7 @@ final class ProgressWatch {
     private final Complaints complaints = new Complaints();
     private final RepeatedGenerations repeats = new RepeatedGenerations();
     /** The newest heartbeat of each member of the newest generation. */
-    private final Map<Member, StepNotice.Heartbeat> heartbeats = new TreeMap<>();
+    private final Map<Member, StepNotice.Heartbeat> heartbeats = new HashMap<>();
 
     /** The nodes already reported as unreachable over TCP, so that each is reported only once. */
     private final Set<String> nodesWithoutTcp = new HashSet<>();
@@ -84,7 +84,7 @@ final class ProgressWatch {
 
     /** Resets the detector for a new generation. */
     void onGeneration(Reason reason, long nowNs) {
-
+        liveness.onGeneration(generations.members());
         lastDecidedStep = generations.plan().base().step();
         start(nowNs);
         Reason repeating = repeats.onGenerationFormed(reason);

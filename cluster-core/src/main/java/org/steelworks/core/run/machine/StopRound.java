@@ -1,6 +1,8 @@
 package org.steelworks.core.run.machine;
 
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +30,7 @@ final class StopRound {
         return asked.contains(member);
     }
 
+    /** Records the report of a member that was asked. */
     void onReport(Member member, StopReport report) {
         reports.put(member, report);
     }
@@ -43,7 +46,7 @@ final class StopRound {
     }
 
     boolean isComplete() {
-        return !asked.isEmpty() && reports.keySet().containsAll(asked);
+        return !asked.isEmpty() && reports.size() == asked.size();
     }
 
     boolean isEmpty() {
@@ -66,15 +69,16 @@ final class StopRound {
      * @param previous the previous generation, or null
      */
     List<Member> selectMembers(int maxMembers, Generation previous) {
+        Set<Member> previousMembers = new HashSet<>(previous == null ? List.of() : previous.members());
         List<Member> order = new ArrayList<>(reports.keySet());
-        order.sort((a, b) -> Integer.compare(selectionPriority(a, previous), selectionPriority(b, previous)));
+        order.sort(Comparator.comparingInt(member -> selectionPriority(member, previousMembers)));
         List<Member> selected = new ArrayList<>(order.subList(0, Math.min(maxMembers, order.size())));
         selected.sort(null);
         return selected;
     }
 
-    private int selectionPriority(Member member, Generation previous) {
-        if (previous != null && previous.indexOf(member) >= 0) {
+    private int selectionPriority(Member member, Set<Member> previousMembers) {
+        if (previousMembers.contains(member)) {
             return 0;
         }
         return reports.get(member).decided() >= 0 ? 1 : 2;

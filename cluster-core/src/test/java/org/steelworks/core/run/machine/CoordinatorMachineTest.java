@@ -3,12 +3,14 @@ package org.steelworks.core.run.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
@@ -141,10 +143,14 @@ class CoordinatorMachineTest {
     private long nowNs;
 
     private static RunPlanSettings settings(int workers) {
+        return settings(workers, new int[] {10});
+    }
+
+    private static RunPlanSettings settings(int workers, int[] bucketElements) {
         return new RunPlanSettings(
                 LEAVES,
-                new int[] {10},
-                UpdateUnits.single(1),
+                bucketElements,
+                UpdateUnits.single(bucketElements.length),
                 workers,
                 workers,
                 2,
@@ -932,6 +938,26 @@ class CoordinatorMachineTest {
         advanceTime(60, this::idle);
 
         assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 99, 101", "false, 7, 9"})
+    void shouldAllowALongSilenceOnlyUntilTheFirstStepOfAGeneration(boolean inFirstStep, int from, int to) {
+        int[] eightBillionParameters = new int[8000];
+        Arrays.fill(eightBillionParameters, 1_000_000);
+        machine = new CoordinatorMachine(settings(2, eightBillionParameters), effects, 0, 0);
+        startRun(member(0, 1), member(1, 1));
+        reportDecidedStep(1);
+        machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
+        formGeneration();
+        if (!inFirstStep) {
+            reportDecidedStep(1);
+        }
+
+        double seconds = advanceTime(600, member -> member.equals(member(1, 1)) ? null : busy(Activity.COMPUTING));
+
+        assertThat(effects.calls).contains("expel if silent 1");
+        assertThat(seconds).isBetween((double) from, (double) to);
     }
 
     private void reportStableThrough(long last) {

@@ -102,6 +102,12 @@ final class SlotClaim {
         }
     }
 
+    void acknowledgePlan(Member member, long generation) {
+        if (coordinator != null) {
+            coordinator.tell(new SlotProtocol.PlanReceived(member, generation));
+        }
+    }
+
     /** Asks the run to release the slot. Returns false if no coordinator can answer. */
     boolean askToLeave() {
         if (coordinator == null || orphaned) {

@@ -56,6 +56,9 @@ final class SlotRun {
      */
     private Reason linkFailure;
 
+    /** The newest plan, which the slot repeats for the coordinator, or null. */
+    private SlotProtocol.Deliver plan;
+
     private boolean enterRunAnswered;
     private long generation;
     private long step;
@@ -125,9 +128,16 @@ final class SlotRun {
         if (message instanceof SlotProtocol.Claim request) {
             onClaim(request);
         } else if (message instanceof SlotProtocol.Deliver deliver) {
-            if (process.isUp() && process.isRunning(deliver.member()) && hasFiles(deliver.message())) {
-                trackProgress(deliver.message());
-                process.tell(deliver.message());
+            if (deliver.message() instanceof WorkerProtocol.Enter && process.isRunning(deliver.member())) {
+                plan = deliver;
+                claim.acknowledgePlan(deliver.member(), plannedGeneration(deliver.member()));
+            }
+            forward(deliver);
+        } else if (message instanceof SlotProtocol.RepeatPlan repeat) {
+            if (plannedGeneration(repeat.member()) == repeat.generation()) {
+                forward(plan);
+            } else {
+                claim.acknowledgePlan(repeat.member(), plannedGeneration(repeat.member()));
             }
         } else if (message instanceof SlotProtocol.Expel expel) {
             if (process.isRunning(expel.member())) {
@@ -147,6 +157,20 @@ final class SlotRun {
             leave(release.reason());
             onStatusChanged.run();
         }
+    }
+
+    private void forward(SlotProtocol.Deliver deliver) {
+        if (process.isUp() && process.isRunning(deliver.member()) && hasFiles(deliver.message())) {
+            trackProgress(deliver.message());
+            process.tell(deliver.message());
+        }
+    }
+
+    /** The generation of the plan that the slot keeps for a member, or 0 if it has none. */
+    private long plannedGeneration(Member member) {
+        return plan != null && plan.member().equals(member) && plan.message() instanceof WorkerProtocol.Enter enter
+                ? enter.plan().generation().number()
+                : 0;
     }
 
     /** Logs an exclusion locally, because the machine's owner may read this log instead of the cluster's status. */
@@ -169,8 +193,8 @@ final class SlotRun {
     }
 
     /**
-     * Returns false, and starts a fetch, if the message is a plan whose files are not local yet. The plan can be
-     * dropped, because the coordinator resends it until it is answered.
+     * Returns false, and starts a fetch, if the message is a plan whose files are not local yet. The coordinator has the
+     * plan repeated until the process is ready.
      */
     private boolean hasFiles(WorkerProtocol.ToWorker message) {
         if (!(message instanceof WorkerProtocol.Enter enter) || !claim.usesCopies()) {
@@ -231,6 +255,7 @@ final class SlotRun {
         copies.release(claim.run(), worker);
         generation = 0;
         step = 0;
+        plan = null;
         claim.clear();
     }
 

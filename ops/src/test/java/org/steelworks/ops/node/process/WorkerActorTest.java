@@ -27,12 +27,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -193,6 +197,31 @@ class WorkerActorTest {
         inbox(second.incarnation()).tell(new WorkerProtocol.Up(process.getRef(), second.pid()));
         assertThat(process.receiveMessage(DEADLINE))
                 .isEqualTo(new WorkerProtocol.EnterRun(setup("run-1"), new Member(WORKER, second.incarnation())));
+    }
+
+    @Test
+    void shouldAcknowledgeAPlanAndRepeatItsOwnCopy() {
+        startSupervisor();
+        Member member = new Member(WORKER, simulateWorkerUp().incarnation());
+        awaitState(SlotStatus.State.IDLE);
+        claim("run-1", coordinator);
+        coordinator.receiveMessage(DEADLINE);
+        Generation generation =
+                new Generation(3, List.of(member), List.of(new LeafRange(0, 1)), List.of(new int[] {0}));
+        GenerationPlan plan = new GenerationPlan(
+                generation, Base.initial(), null, 0, new int[] {-1}, 9, false, -1, 0, null, 0, null, "", 0, null);
+        Endpoint endpoint = new Endpoint("m", 5, "");
+        WorkerProtocol.Enter enter = new WorkerProtocol.Enter(new RunId("run-1"), plan, List.of(endpoint), endpoint);
+
+        slot().tell(new SlotProtocol.RepeatPlan(member, 3));
+        assertThat(coordinator.receiveMessage(DEADLINE)).isEqualTo(new SlotProtocol.PlanReceived(member, 0));
+        slot().tell(new SlotProtocol.Deliver(member, enter));
+        assertThat(coordinator.receiveMessage(DEADLINE)).isEqualTo(new SlotProtocol.PlanReceived(member, 3));
+        slot().tell(new SlotProtocol.RepeatPlan(member, 3));
+
+        for (int delivery = 0; delivery < 2; delivery++) {
+            await().atMost(DEADLINE).until(() -> process.receiveMessage(DEADLINE) instanceof WorkerProtocol.Enter);
+        }
     }
 
     @Test
