@@ -122,7 +122,7 @@ public enum ReasonCode {
     PROCESS_OUT_OF_MEMORY("the worker process was killed by the kernel, which had no memory left"),
     PROCESS_REPLACED("the node killed the worker process: {0}"),
     KILLED_ON_REQUEST("the worker process was killed on request"),
-    NOT_UP("it was not up {0} s after its start"),
+    NOT_UP("it did not finish starting, and made no progress for {0} s"),
     NO_RUN_ANSWER("no answer to run {0} within {1} s"),
     LOG_TAIL("last lines of {0}: {1}"),
     PROCESS_RESTARTS("it is started again in {0} ms"),

@@ -11,9 +11,16 @@ package org.steelworks.ops.node.process;
  * @param stableUptimeMs the uptime after which the backoff resets
  * @param giveUpAfter the number of consecutive identical startup failures after which the slot is given up
  * @param retryDelayMs the delay before a slot that was given up is retried
+ * @param startupIdleMs how long a process that is not up yet may be idle before it is killed
  */
-record RestartSchedule(long initialDelayMs, long maxDelayMs, long stableUptimeMs, int giveUpAfter, long retryDelayMs) {
-    static final RestartSchedule DEFAULT = new RestartSchedule(100, 10_000, 30_000, 5, 300_000);
+record RestartSchedule(
+        long initialDelayMs,
+        long maxDelayMs,
+        long stableUptimeMs,
+        int giveUpAfter,
+        long retryDelayMs,
+        long startupIdleMs) {
+    static final RestartSchedule DEFAULT = new RestartSchedule(100, 10_000, 30_000, 5, 300_000, 180_000);
 
     RestartSchedule {
         if (initialDelayMs < 1 || maxDelayMs < initialDelayMs || stableUptimeMs < 1 || giveUpAfter < 1) {

@@ -24,9 +24,6 @@ import org.steelworks.ops.platform.health.Exclusion;
  * A failed slot is retried occasionally, and on request.
  */
 final class SlotProcess {
-    /** A process that is not up within this time is killed. Startup can take a minute on a busy machine. */
-    private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
-
     private static final Duration REATTACH_INTERVAL = Duration.ofMillis(250);
     private static final String REATTACH_TIMER = "reattach";
     private static final String STARTUP_TIMER = "up";
@@ -36,7 +33,8 @@ final class SlotProcess {
 
     record Start() implements Command {}
 
-    record StartupTimeout(long incarnation) implements Command {}
+    /** @param before the process's demand when the timer was set */
+    record StartupTimeout(long incarnation, CpuDemand before) implements Command {}
 
     record ReattachAgain() implements Command {}
 
@@ -167,7 +165,12 @@ final class SlotProcess {
         long watchedIncarnation = incarnation;
         context.pipeToSelf(
                 process.onExit(), (code, failure) -> new Ended(watchedIncarnation, failure == null ? code : -1));
-        timers.startSingleTimer(STARTUP_TIMER, new StartupTimeout(watchedIncarnation), STARTUP_TIMEOUT);
+        awaitStartup(CpuDemand.of(process.pid()));
+    }
+
+    private void awaitStartup(CpuDemand demand) {
+        timers.startSingleTimer(
+                STARTUP_TIMER, new StartupTimeout(incarnation, demand), Duration.ofMillis(schedule.startupIdleMs()));
     }
 
     void adopt(RetainedWorkers.RetainedWorker kept) {
@@ -217,8 +220,17 @@ final class SlotProcess {
     }
 
     void onStartupTimeout(StartupTimeout timeout) {
-        if (process != null && process.incarnation() == timeout.incarnation() && processRef == null) {
-            kill(ReasonCode.NOT_UP.of(STARTUP_TIMEOUT.toSeconds()));
+        if (process == null || process.incarnation() != timeout.incarnation() || processRef != null) {
+            return;
+        }
+        Duration interval = Duration.ofMillis(schedule.startupIdleMs());
+        CpuDemand demand = CpuDemand.of(process.pid());
+        if (demand.isStillStarting(timeout.before(), interval.toNanos())) {
+            context.getLog()
+                    .warn("worker {} pid {} is still starting; this machine may be overloaded", worker, process.pid());
+            awaitStartup(demand);
+        } else {
+            kill(ReasonCode.NOT_UP.of(interval.toSeconds()));
         }
     }
 

@@ -10,7 +10,8 @@ import java.util.List;
  * A fake worker process that prints its arguments, and then waits until its standard input is closed.
  *
  * <p>It exits immediately with code 7 if the system property {@code refuse} is set, or if the file named by
- * {@code refuse.while} exists. With {@code fill}, a thread exhausts the heap.
+ * {@code refuse.while} exists. With {@code fill}, a thread exhausts the heap. It keeps a CPU busy while the file
+ * named by {@code compute.while} exists.
  */
 public final class WaitingWorker {
     private WaitingWorker() {}
@@ -33,6 +34,10 @@ public final class WaitingWorker {
                         }
                     })
                     .start();
+        }
+        String busyMarkerFile = System.getProperty("compute.while", "");
+        while (!busyMarkerFile.isEmpty() && Files.exists(Path.of(busyMarkerFile))) {
+            Thread.onSpinWait();
         }
         while (System.in.read() >= 0) {
             continue;

@@ -48,7 +48,7 @@ import org.steelworks.core.testkit.Faults;
 class WorkerActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final WorkerId WORKER = new WorkerId("node-1", 0);
-    private static final RestartSchedule FAST_RESTARTS = new RestartSchedule(10, 100, 30_000, 3, 300_000);
+    private static final RestartSchedule FAST_RESTARTS = new RestartSchedule(10, 100, 30_000, 3, 300_000, 180_000);
 
     @TempDir
     Path folder;
@@ -225,6 +225,18 @@ class WorkerActorTest {
     }
 
     @Test
+    void shouldKillAStartingProcessOnlyOnceItIsIdle() throws Exception {
+        Path busy = Files.createFile(folder.resolve("busy"));
+        startSupervisor(new RestartSchedule(10, 100, 30_000, 3, 300_000, 1000), "-Dcompute.while=" + busy);
+        ProcessHandle starting = ProcessHandle.of(awaitStart(0).pid()).orElseThrow();
+
+        await().during(Duration.ofSeconds(3)).atMost(DEADLINE).until(starting::isAlive);
+        Files.delete(busy);
+
+        awaitFailure("did not finish starting, and made no progress for 1 s");
+    }
+
+    @Test
     void shouldDropMessagesFromADeadProcess() {
         startSupervisor();
         SlotStatus first = simulateWorkerUp();
@@ -307,7 +319,7 @@ class WorkerActorTest {
     @Test
     void shouldRetryAFailedSlotAndRegisterItOnceUp() throws Exception {
         Path failureMarker = Files.writeString(folder.resolve("broken"), "");
-        startSupervisor(new RestartSchedule(10, 100, 30_000, 2, 500), "-Drefuse.while=" + failureMarker);
+        startSupervisor(new RestartSchedule(10, 100, 30_000, 2, 500, 180_000), "-Drefuse.while=" + failureMarker);
         SlotStatus failed = awaitState(SlotStatus.State.FAILED);
         awaitStart(failed.incarnation());
         assertThat(slots.get(0).state()).isEqualTo(SlotStatus.State.FAILED);
