@@ -199,6 +199,15 @@ public final class DataPlane implements Agent, AutoCloseable {
         return sender.send(peer, key, payload, offset, length, listener);
     }
 
+    /**
+     * Sends a {@code Prepared} message or a repair request to several peers. The payload's remaining bytes must never change.
+     */
+    public void sendToAll(List<PeerId> peers, FrameKey key, ByteBuffer payload) {
+        client.requireOpen();
+        peers.forEach(
+                peer -> sender.send(peer, key, payload, payload.position(), payload.remaining(), SendListener.NONE));
+    }
+
     /** Drops this run's queued items from older generations, and notifies their listeners. */
     public void cancelOlder(long runTag, long generation) {
         sender.cancel(key -> key.runTag() == runTag && key.generation() < generation);

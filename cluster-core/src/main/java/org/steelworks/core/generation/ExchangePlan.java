@@ -170,8 +170,13 @@ public final class ExchangePlan {
      * the weights.
      */
     public int sender(int member, int bucket) {
-        int relay = relay(machines.of(member), bucket);
+        int relay = localRelay(member, bucket);
         return relay == member ? generation.primary(bucket) : relay;
+    }
+
+    /** Returns the relay for a bucket on a member's own machine, which may be that member. */
+    public int localRelay(int member, int bucket) {
+        return relay(machines.of(member), bucket);
     }
 
     /** Returns the members to which a member sends a bucket's reduced gradient. */

@@ -87,7 +87,7 @@ final class BackgroundStateFetcher {
                 Long lastRequestNs = requestedAtNs.get(b);
                 if (lastRequestNs == null || nowNs - lastRequestNs >= RETRY_INTERVAL_NS) {
                     requestedAtNs.put(b, nowNs);
-                    port.requestItems(plan.generation().primary(b), List.of(Item.state(decidedStep, b)));
+                    port.requestItems(List.of(plan.generation().primary(b)), List.of(Item.state(decidedStep, b)));
                 }
             }
         }
@@ -101,7 +101,8 @@ final class BackgroundStateFetcher {
                         .add(Item.weights(step, b)));
         byPeer.forEach((peer, items) -> {
             for (int from = 0; from < items.size(); from += MissingItems.MAX_ITEMS) {
-                port.requestItems(peer, items.subList(from, Math.min(items.size(), from + MissingItems.MAX_ITEMS)));
+                port.requestItems(
+                        List.of(peer), items.subList(from, Math.min(items.size(), from + MissingItems.MAX_ITEMS)));
             }
         });
     }

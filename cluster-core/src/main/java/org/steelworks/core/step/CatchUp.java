@@ -9,13 +9,25 @@ import org.steelworks.core.generation.Generation;
 /**
  * Synchronizes a member's weights and optimizer state to a new generation's starting step, by loading them from the
  * checkpoint or requesting them from peers.
+ *
+ * <p>Weights come through the machine's relay for each bucket, so they cross the network once per machine. A relay that
+ * is cut off would keep its whole machine from becoming ready, and the coordinator would expel all those workers. After
+ * a generation in which catching up stalled, a member therefore asks the sources itself until it has caught up.
  */
 final class CatchUp {
+    /** This many requests without any result take over 2 s, which is well below the timeout for forming a generation. */
+    private static final int STALLED_REQUESTS = 8;
+
     private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final ResendTimer resendTimer;
     private final StepPort port;
+
+    private boolean usesRelays = true;
+    private int missingWeights;
+    /** The number of requests since {@link #missingWeights} last changed. */
+    private int unansweredRequests;
 
     CatchUp(
             MemberContext context,
@@ -28,6 +40,16 @@ final class CatchUp {
         this.buckets = buckets;
         this.resendTimer = resendTimer;
         this.port = port;
+    }
+
+    void enterGeneration() {
+        usesRelays &= unansweredRequests < STALLED_REQUESTS;
+        unansweredRequests = 0;
+    }
+
+    void onComplete() {
+        usesRelays = true;
+        unansweredRequests = 0;
     }
 
     /**
@@ -55,7 +77,8 @@ final class CatchUp {
                     loadOrRequest(source, b, loadStates, missing, Item.state(progress.decidedStep(), b));
                 }
             } else if (!buckets.hasWeights(b, progress.decidedStep())) {
-                loadOrRequest(source, b, loadWeights, missing, Item.weights(progress.decidedStep(), b));
+                loadOrRequest(
+                        weightsSource(source, b), b, loadWeights, missing, Item.weights(progress.decidedStep(), b));
             }
         }
         if (startLoads) {
@@ -67,6 +90,16 @@ final class CatchUp {
         }
         missing.sendRequests(port);
         resendTimer.onRequestSent(nowNs);
+        int stillMissing =
+                buckets.bucketsWithoutWeightsAt(progress.decidedStep()).cardinality();
+        unansweredRequests = stillMissing == missingWeights ? unansweredRequests + 1 : 0;
+        missingWeights = stillMissing;
+    }
+
+    /** @param source the member that has the bucket, or -1 if this member loads it */
+    private int weightsSource(int source, int bucket) {
+        int relay = context.exchange().localRelay(context.index(), bucket);
+        return source >= 0 && usesRelays && relay != context.index() ? relay : source;
     }
 
     /**

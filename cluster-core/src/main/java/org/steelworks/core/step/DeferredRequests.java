@@ -1,41 +1,38 @@
 package org.steelworks.core.step;
 
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** Holds peers' requests for the weights or state of a step that is not yet applied. They are answered once it is. */
+/** Holds peers' requests for weights or state that this member is still computing or receiving. */
 final class DeferredRequests {
-    private record Request(int peer, Item item) {}
-
-    private final Set<Request> requests = new LinkedHashSet<>();
+    private final Map<Item, Set<Integer>> peersByItem = new LinkedHashMap<>();
 
     void add(int peer, Item item) {
         if (item.kind() == ItemKind.WEIGHTS || item.kind() == ItemKind.STATE) {
-            requests.add(new Request(peer, item));
+            peersByItem.computeIfAbsent(item, wanted -> new LinkedHashSet<>()).add(peer);
         }
     }
 
     void clear() {
-        requests.clear();
+        peersByItem.clear();
     }
 
-    /** Drops a request whose item was sent before the whole step was applied. */
-    void remove(int peer, Item item) {
-        requests.remove(new Request(peer, item));
+    /** Drops the requests for an item, and returns the peers that made them. */
+    Set<Integer> take(Item item) {
+        return Objects.requireNonNullElse(peersByItem.remove(item), Set.of());
     }
 
     /** Passes the requests for {@code step} to {@code send}, then drops them and all older ones. */
     void onApplied(long step, BiConsumer<Integer, Item> send) {
-        for (Iterator<Request> iterator = requests.iterator(); iterator.hasNext(); ) {
-            Request request = iterator.next();
-            if (request.item.step() <= step) {
-                iterator.remove();
-                if (request.item.step() == step) {
-                    send.accept(request.peer, request.item);
-                }
+        peersByItem.forEach((item, peers) -> {
+            if (item.step() == step) {
+                peers.forEach(peer -> send.accept(peer, item));
             }
-        }
+        });
+        peersByItem.keySet().removeIf(item -> item.step() <= step);
     }
 }

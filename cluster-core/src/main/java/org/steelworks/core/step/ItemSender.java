@@ -1,8 +1,10 @@
 package org.steelworks.core.step;
 
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Sends a member's {@link Prepared} message and updated weights to peers, and serves their resend requests. */
 final class ItemSender {
@@ -31,11 +33,12 @@ final class ItemSender {
 
     void sendPrepared(Prepared prepared) {
         lastPrepared = prepared;
-        for (int peer = 0; peer < context.memberCount(); peer++) {
-            if (peer != context.index()) {
-                port.sendPrepared(peer, prepared);
-            }
-        }
+        port.sendPrepared(
+                IntStream.range(0, context.memberCount())
+                        .filter(peer -> peer != context.index())
+                        .boxed()
+                        .toList(),
+                prepared);
     }
 
     /** Sends a bucket's weights as soon as the optimizer has updated them. */
@@ -44,18 +47,19 @@ final class ItemSender {
         sendWeights(step, bucket);
     }
 
+    /** Sends a bucket's weights to the receivers of the exchange plan, and to the peers that have asked for them. */
     void sendWeights(long step, int bucket) {
-        for (int peer : context.exchange().weightsReceivers(context.index(), bucket)) {
-            deferredRequests.remove(peer, Item.weights(step, bucket));
-            port.send(peer, Item.weights(step, bucket));
-        }
+        Item weights = Item.weights(step, bucket);
+        Set<Integer> peers = new LinkedHashSet<>(context.exchange().weightsReceivers(context.index(), bucket));
+        peers.addAll(deferredRequests.take(weights));
+        peers.forEach(peer -> port.send(peer, weights));
     }
 
     void resend(int peer, List<Item> missing) {
         for (Item item : missing) {
             if (item.kind() == ItemKind.PREPARED) {
                 if (lastPrepared != null && lastPrepared.step() == item.step()) {
-                    port.sendPrepared(peer, lastPrepared);
+                    port.sendPrepared(List.of(peer), lastPrepared);
                 }
             } else if (!sendIfAvailable(peer, item) && item.step() >= progress.decidedStep()) {
                 deferredRequests.add(peer, item);

@@ -1,7 +1,9 @@
 package org.steelworks.core.step;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The items that a member lacks, grouped by the peer that should send them. Items beyond the per-peer limit wait for
@@ -25,12 +27,15 @@ final class MissingItems {
         }
     }
 
+    /** Peers that owe the same items, such as their {@link Prepared}, share one request. */
     void sendRequests(StepPort port) {
-        for (int peer = 0; peer < byPeer.size(); peer++) {
-            if (!byPeer.get(peer).isEmpty()) {
-                port.requestItems(peer, List.copyOf(byPeer.get(peer)));
-            }
+        Map<List<Item>, List<Integer>> peersByRequest = new LinkedHashMap<>();
+        for (int peer : peers()) {
+            peersByRequest
+                    .computeIfAbsent(List.copyOf(byPeer.get(peer)), items -> new ArrayList<>())
+                    .add(peer);
         }
+        peersByRequest.forEach((items, peers) -> port.requestItems(peers, items));
     }
 
     List<Integer> peers() {

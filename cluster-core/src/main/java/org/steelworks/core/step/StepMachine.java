@@ -193,6 +193,7 @@ public final class StepMachine {
         blocks.clear();
         setPhase(Phase.CATCHING_UP);
         resendTimer.reset(nowNs);
+        catchUp.enterGeneration();
         catchUp.fetchMissing(nowNs, true);
         checkCaughtUp(nowNs);
     }
@@ -220,6 +221,7 @@ public final class StepMachine {
         if (phase != Phase.CATCHING_UP || !catchUp.isComplete() || isBlockedOnSnapshot()) {
             return;
         }
+        catchUp.onComplete();
         GenerationPlan plan = context.plan();
         long decided = progress.decidedStep();
         setPhase(decided >= plan.lastStep() ? Phase.FINISHING : Phase.STEPPING);

@@ -68,10 +68,10 @@ public interface StepPort {
     /** Sends an item that this member has. */
     void send(int peer, Item item);
 
-    void sendPrepared(int peer, Prepared prepared);
+    void sendPrepared(List<Integer> peers, Prepared prepared);
 
-    /** Asks a peer to resend items. */
-    void requestItems(int peer, List<Item> missing);
+    /** Asks each of the peers to resend the same items. */
+    void requestItems(List<Integer> peers, List<Item> missing);
 
     /** Requests the token blocks of these leaves for steps {@code first} to {@code last}, and of an audit among them. */
     void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit);

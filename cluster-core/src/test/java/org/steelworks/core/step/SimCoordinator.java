@@ -449,6 +449,7 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void expel(Member member, Reason reason) {
         expelled.add(member);
+        world.expelledSlots.add(member.worker().slot());
         // The process may have exited before its registration arrived.
         registeredMembers.remove(member);
         kill(member);
@@ -461,6 +462,7 @@ final class SimCoordinator implements CoordinatorPort {
     @Override
     public void expelIfSilent(Member member, Reason reason) {
         expelled.add(member);
+        world.expelledSlots.add(member.worker().slot());
         registeredMembers.remove(member);
         SimWorker worker = world.workers.get(member.worker().slot());
         world.schedule(2_000 * MS, () -> {

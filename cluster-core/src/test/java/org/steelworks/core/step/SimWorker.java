@@ -773,6 +773,11 @@ final class SimWorker implements StepPort {
             sendSharedWeights(to, generation, from, item);
             return;
         }
+        if (item.kind() == ItemKind.WEIGHTS
+                && !host().equals(to.host())
+                && item.step() == machine.plan().base().step()) {
+            world.catchUpWeightsByHost.merge(to.host(), 1, Integer::sum);
+        }
         Member expectedMember = member;
         // State is copied immediately, because training does not wait for its receiver.
         long[] copy = item.kind() == ItemKind.STATE ? payload(item) : null;
@@ -956,11 +961,10 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void sendPrepared(int peer, Prepared prepared) {
+    public void sendPrepared(List<Integer> peers, Prepared prepared) {
         long generation = machine.generation();
         int from = machine.index();
-        SimWorker to = peerOf(peer);
-        world.sendFrame(slot, to.slot, () -> {
+        world.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
             if (to.machine.generation() == generation) {
                 to.machine.onPrepared(from, prepared, world.now());
             }
@@ -968,11 +972,10 @@ final class SimWorker implements StepPort {
     }
 
     @Override
-    public void requestItems(int peer, List<Item> missing) {
+    public void requestItems(List<Integer> peers, List<Item> missing) {
         long generation = machine.generation();
         int from = machine.index();
-        SimWorker to = peerOf(peer);
-        world.sendFrame(slot, to.slot, () -> {
+        world.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
             if (to.machine.generation() == generation) {
                 to.machine.onResendRequest(from, missing);
             }

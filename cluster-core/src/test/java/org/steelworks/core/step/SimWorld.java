@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
@@ -112,6 +113,10 @@ final class SimWorld {
     /** The number of gradient reductions done within a machine before sending to another machine. */
     int intraMachineReductions;
 
+    /** By host, the buckets of weights that other hosts sent to its workers while those were catching up. */
+    final Map<String, Integer> catchUpWeightsByHost = new HashMap<>();
+    /** The slots of all workers that the coordinator has expelled. */
+    final Set<Integer> expelledSlots = new HashSet<>();
     /** The number of reports of an overdue step. */
     int overdueReports;
 
@@ -157,11 +162,16 @@ final class SimWorld {
     private final Map<Link, Long> controlBusyUntil = new HashMap<>();
     private final Set<Link> blockedLinks = new HashSet<>();
     private final Map<Integer, Long> blockedUntilNs = new HashMap<>();
+    /** The time until which each host's router forwards nothing. */
+    private final Map<String, Long> routerDownUntilNs = new HashMap<>();
+
     private final long seed;
     private final double lossRate;
     private final double duplicateRate;
     private final double faultRate;
     private final long faultsEndNs;
+    private final double chanceFactor;
+    private final long minTickNs;
     private int nonFiniteInjections;
     private long nowNs;
     private long order;
@@ -214,8 +224,48 @@ final class SimWorld {
         return world;
     }
 
+    /**
+     * Creates a cluster of equal machines. It has no faults until {@link SimFleet} injects them.
+     *
+     * @param joining the number of machines, at the end, whose workers are not started
+     * @param lossy whether frames are occasionally lost or duplicated, and operations delayed
+     */
+    SimWorld(long seed, SimFleet.Size size, int joining, int steps, boolean lossy) {
+        this.seed = seed;
+        durations = new SimDurations(seed, false);
+        random = new SplittableRandom(seed);
+        devices = new SimDeviceFaults(this, seed);
+        slots = size.machines() * size.workersPerMachine();
+        replicas = 2;
+        minWorkers = slots - joining * size.workersPerMachine();
+        saveEveryNs = 0;
+        longLeaves = false;
+        skipNonFinite = false;
+        reference = new SimValues(slots + random.nextInt(slots), size.buckets(), steps, 4, 5, 0, seed % 3 == 2);
+        lossRate = 0.02;
+        duplicateRate = 0.02;
+        faultRate = 0;
+        faultsEndNs = lossy ? 600_000 * MS : 0;
+        // Each step has the usual number of mishaps, however many workers take part.
+        chanceFactor = 3.0 / slots;
+        minTickNs = 25 * MS;
+        sharedMemory = seed % 2 == 1;
+        slowCopies = false;
+        coordinator = new SimCoordinator(this);
+        for (int slot = 0; slot < slots; slot++) {
+            SimWorker worker = new SimWorker(this, new WorkerId("host-" + slot / size.workersPerMachine(), slot), slot);
+            workers.add(worker);
+            if (slot < minWorkers) {
+                schedule(random.nextInt(300) * MS, worker::start);
+            }
+        }
+        coordinator.start();
+    }
+
     private SimWorld(long seed, boolean injectFaults, boolean slow, boolean waitForAllWorkers) {
         this.seed = seed;
+        chanceFactor = 1;
+        minTickNs = 0;
         durations = new SimDurations(seed, slow);
         random = new SplittableRandom(seed);
         devices = new SimDeviceFaults(this, seed);
@@ -512,7 +562,7 @@ final class SimWorld {
      * to simulate.
      */
     long tickNs(long usualNs) {
-        return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : usualNs;
+        return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : Math.max(usualNs, minTickNs);
     }
 
     boolean faultsEnded() {
@@ -520,7 +570,7 @@ final class SimWorld {
     }
 
     boolean chance(double rate) {
-        return !faultsEnded() && random.nextDouble() < rate;
+        return !faultsEnded() && random.nextDouble() < rate * chanceFactor;
     }
 
     /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
@@ -534,8 +584,28 @@ final class SimWorld {
         }
     }
 
+    /** Sends a small frame to several workers. Between hosts it passes the routers of both. */
+    void sendRouted(SimWorker from, List<SimWorker> recipients, Consumer<SimWorker> delivery) {
+        for (SimWorker to : recipients) {
+            if (from.host().equals(to.host()) || (isRouterUp(from) && isRouterUp(to))) {
+                sendFrame(from.id.slot(), to.id.slot(), () -> delivery.accept(to));
+            }
+        }
+    }
+
+    private boolean isRouterUp(SimWorker worker) {
+        return nowNs >= routerDownUntilNs.getOrDefault(worker.host(), 0L);
+    }
+
+    /** Drops everything that a host's router should forward, as when it reconnects to its media driver. */
+    void interruptRouter(String host, long durationNs) {
+        routerDownUntilNs.put(host, nowNs + durationNs);
+    }
+
     private long frameDelay() {
-        return random.nextInt(50) == 0 ? random.nextInt(200) * MS : 100_000 + random.nextInt(3_000_000);
+        return random.nextInt((int) (50 / chanceFactor)) == 0
+                ? random.nextInt(200) * MS
+                : 100_000 + random.nextInt(3_000_000);
     }
 
     /**
@@ -660,6 +730,18 @@ final class SimWorld {
         return workers.stream()
                 .filter(worker -> worker.host().equals(workers.get(slot).host()))
                 .toList();
+    }
+
+    /** Cuts the links in both directions between two groups of slots. The coordinator is slot -1. */
+    void separate(List<Integer> some, List<Integer> others, long durationNs) {
+        List<Link> links = new ArrayList<>();
+        for (int one : some) {
+            for (int other : others) {
+                links.add(new Link(one, other));
+                links.add(new Link(other, one));
+            }
+        }
+        blockLinks(links, durationNs);
     }
 
     /** Isolates a host in both directions, or drops only its outgoing traffic. */

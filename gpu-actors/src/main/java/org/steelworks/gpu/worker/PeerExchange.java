@@ -151,6 +151,10 @@ final class PeerExchange {
         return peer(machine.plan().generation().members().get(index));
     }
 
+    private List<PeerId> peers(List<Integer> indices) {
+        return indices.stream().map(this::peer).toList();
+    }
+
     // ---- sending
 
     void send(int peer, Item item) {
@@ -207,19 +211,19 @@ final class PeerExchange {
         }
     }
 
-    void sendPrepared(int peer, Prepared prepared) {
-        ByteBuffer bytes = FrameItems.frame(prepared).encode();
-        push(peer, Item.prepared(prepared.step()), bytes);
+    void sendPrepared(List<Integer> peers, Prepared prepared) {
+        FrameKey key = FrameKey.prepared(runTag, machine.generation(), prepared.step(), machine.index());
+        dataPlane.sendToAll(peers(peers), key, FrameItems.frame(prepared).encode());
     }
 
-    void requestMissing(int peer, List<Item> missing) {
+    void requestMissing(List<Integer> peers, List<Item> missing) {
         List<FrameKey> keys = missing.stream()
-                .map(item -> FrameItems.key(item, runTag, machine.generation(), peer))
+                .map(item -> FrameItems.key(item, runTag, machine.generation(), FrameKey.NONE))
                 .toList();
         ByteBuffer bytes = new MissingFrame(keys).encode();
         FrameKey key = FrameKey.missing(
                 runTag, machine.generation(), machine.decided(), machine.index(), requestCounter++ & Integer.MAX_VALUE);
-        dataPlane.send(peer(peer), key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE);
+        dataPlane.sendToAll(peers(peers), key, bytes);
     }
 
     void requestBlocks(long generation, LeafRange leaves, long step) {

@@ -286,13 +286,13 @@ final class StepEngine implements StepPort {
     }
 
     @Override
-    public void sendPrepared(int peer, Prepared prepared) {
-        peers.sendPrepared(peer, prepared);
+    public void sendPrepared(List<Integer> recipients, Prepared prepared) {
+        peers.sendPrepared(recipients, prepared);
     }
 
     @Override
-    public void requestItems(int peer, List<Item> missing) {
-        peers.requestMissing(peer, missing);
+    public void requestItems(List<Integer> owners, List<Item> missing) {
+        peers.requestMissing(owners, missing);
     }
 
     @Override
