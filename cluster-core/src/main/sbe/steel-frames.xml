@@ -2,7 +2,7 @@
 <sbe:messageSchema xmlns:sbe="http://fixprotocol.io/2016/sbe"
                    package="org.steelworks.core.frame.sbe"
                    id="21321"
-                   version="2"
+                   version="3"
                    semanticVersion="1"
                    description="Frames of the data plane and the structured payloads among them"
                    byteOrder="littleEndian">
@@ -26,6 +26,8 @@
       <validValue name="STATE" description="master weights and moments of a bucket">6</validValue>
       <validValue name="PREPARED" description="a member has all its reduced buckets">7</validValue>
       <validValue name="MISSING" description="items wanted again">8</validValue>
+      <validValue name="ROUTED" description="a small item on its way through routers">9</validValue>
+      <validValue name="ROUTES" description="routers wanted or reached">10</validValue>
     </enum>
     <enum name="Form" encodingType="uint8" description="How a frame carries it">
       <validValue name="BYTES" description="the chunk is bytes of the item">0</validValue>

@@ -3,10 +3,15 @@ package org.steelworks.core.aeron;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.agrona.concurrent.Agent;
+import org.agrona.concurrent.NanoClock;
 import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.frame.FrameKind;
+import org.steelworks.core.frame.RoutedFrame;
+import org.steelworks.core.frame.RoutesFrame;
 import org.steelworks.core.tcp.TcpTransport;
 import org.steelworks.core.tensor.BufferSource;
 
@@ -32,6 +37,8 @@ public final class DataPlane implements Agent, AutoCloseable {
     private final DataPlaneCounters counters = new DataPlaneCounters();
     private final FrameSender sender;
     private final FrameReceiver receiver;
+    private final RouterClient router;
+    private final NanoClock clock;
     private final SharedMemoryMonitor spaceWatch;
     /** Null if this process does not use TCP. */
     private final TcpTransport tcp;
@@ -42,17 +49,23 @@ public final class DataPlane implements Agent, AutoCloseable {
         this.client = client;
         this.spaceWatch = new SharedMemoryMonitor(context, client.aeron().countersReader());
         List<Subscription> inbox = client.openInbox();
-        this.endpoint = client.resolve(inbox);
+        Endpoint bound = client.resolve(inbox);
+        String routerAddress =
+                isWorker && !bound.udp().isEmpty() ? MachineRouter.addressOf(context.driverFolder()) : "";
+        this.endpoint = new Endpoint(bound.machine(), bound.stream(), bound.udp(), routerAddress);
+        this.clock = context.nanoClock();
+        ChunkSink sink = routerAddress.isEmpty() ? context.sink() : new RoutedSink(context.sink());
         SharedFiles files = new SharedFiles(context.driverFolder());
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
         SenderContext senderContext =
                 new SenderContext(client.aeron(), context.settings(), context.faults(), counters, memory, cipher);
         this.receiver = new FrameReceiver(
-                inbox, context.sink(), counters, context.settings().maxPartialItems(), new SharedReader(files), cipher);
+                inbox, sink, counters, context.settings().maxPartialItems(), new SharedReader(files), cipher);
         boolean usesTcp =
                 isWorker && context.settings().tcp() && !endpoint.udp().isEmpty();
         this.tcp = usesTcp ? receiver.openTcp(tcpSettings(context, endpoint, cipher)) : null;
         this.sender = new FrameSender(senderContext, endpoint, context.nanoClock(), isWorker, tcp);
+        this.router = new RouterClient(sender, endpoint);
     }
 
     private static TcpTransport.Settings tcpSettings(
@@ -74,7 +87,7 @@ public final class DataPlane implements Agent, AutoCloseable {
 
     /**
      * Opens a worker's data plane, which also exchanges bulk items with other machines over TCP, on the inbox's port
-     * number.
+     * number. Its small items for other machines pass the {@link MachineRouter}, if both machines have one.
      */
     public static DataPlane openForWorker(DataPlaneContext context) {
         return open(context.withInbox(DataPort.withFreeTcpAndUdpPort(context.inbox(), context.settings())), true);
@@ -115,6 +128,7 @@ public final class DataPlane implements Agent, AutoCloseable {
     public void connect(PeerId peer, Endpoint peerEndpoint) {
         client.requireOpen();
         sender.connect(peer, peerEndpoint);
+        router.onPeersChanged();
     }
 
     /**
@@ -123,6 +137,11 @@ public final class DataPlane implements Agent, AutoCloseable {
      */
     public void expectBulk(Set<PeerId> peers) {
         sender.expectBulk(peers);
+    }
+
+    /** Starts opening bulk-transfer links to the given connected peers, and keeps all others. */
+    public void openBulk(Set<PeerId> peers) {
+        sender.openBulk(peers);
     }
 
     /** Whether bulk items for the peer go over TCP at the moment. */
@@ -152,21 +171,46 @@ public final class DataPlane implements Agent, AutoCloseable {
      */
     public void disconnect(PeerId peer) {
         sender.disconnect(peer, false);
+        router.onPeersChanged();
     }
 
     /** Closes the stream to a peer immediately and discards unread data. Used when a generation ends. */
     public void revoke(PeerId peer) {
         sender.disconnect(peer, true);
+        router.onPeersChanged();
     }
 
-    /** Whether the peer is currently subscribed to its stream. */
+    /** Whether the peer, or the router that delivers its small items, is currently subscribed to its stream. */
     public boolean connected(PeerId peer) {
-        return sender.connected(peer);
+        return isRouted(peer) ? router.reaches(sender.route(peer).endpoint()) : sender.connected(peer);
+    }
+
+    private boolean isRouted(PeerId peer) {
+        PeerRoute route = sender.route(peer);
+        return route != null && route.isRouted();
+    }
+
+    /**
+     * Returns the address of another machine's router if that one receives from this machine, while this machine's router
+     * receives from nobody. If that lasts, the port of this machine's router is blocked. Otherwise returns an empty string.
+     */
+    public String unansweredRouter() {
+        return router.unansweredRouter();
     }
 
     /** Whether any stream from another machine is currently connected to this inbox. */
     public boolean hasRemoteSender() {
-        return receiver.hasRemoteSender();
+        return remoteSenderCount() > 0;
+    }
+
+    int remoteSenderCount() {
+        return receiver.remoteSenderCount();
+    }
+
+    /** For the router, which sends with {@link FrameSender#sendForRouting}. */
+    FrameSender sender() {
+        client.requireOpen();
+        return sender;
     }
 
     /**
@@ -176,8 +220,16 @@ public final class DataPlane implements Agent, AutoCloseable {
     public String sharedMemoryShortage(Set<PeerId> peers) {
         String sharedMemoryShortage = spaceWatch.shortage();
         boolean missing = !sharedMemoryShortage.isEmpty()
-                && (receiver.senderCount() < peers.size() || !peers.stream().allMatch(this::connected));
+                && (receiver.senderCount() < expectedSenderCount(peers)
+                        || router.lacksInboundStreams()
+                        || !peers.stream().allMatch(this::connected));
         return missing ? sharedMemoryShortage : "";
+    }
+
+    /** All routed peers share the one stream from the router. */
+    private long expectedSenderCount(Set<PeerId> peers) {
+        long routed = peers.stream().filter(this::isRouted).count();
+        return peers.size() - routed + Math.min(1, routed);
     }
 
     /** Returns the number of items queued for the peer. */
@@ -196,16 +248,31 @@ public final class DataPlane implements Agent, AutoCloseable {
     public SendResult send(
             PeerId peer, FrameKey key, ByteBuffer payload, int offset, int length, SendListener listener) {
         client.requireOpen();
+        if (key.kind().isRouted() && isRouted(peer)) {
+            router.send(
+                    List.of(sender.route(peer).endpoint()),
+                    key,
+                    payload.duplicate().clear().slice(offset, length));
+            listener.onDone(key, SendListener.Outcome.LOGGED);
+            return SendResult.SENT;
+        }
         return sender.send(peer, key, payload, offset, length, listener);
     }
 
     /**
-     * Sends a {@code Prepared} message or a repair request to several peers. The payload's remaining bytes must never change.
+     * Sends a {@code Prepared} message or a repair request to several peers, with one copy for each other machine. The payload's remaining bytes must never change.
      */
     public void sendToAll(List<PeerId> peers, FrameKey key, ByteBuffer payload) {
         client.requireOpen();
-        peers.forEach(
-                peer -> sender.send(peer, key, payload, payload.position(), payload.remaining(), SendListener.NONE));
+        List<Endpoint> routed = new ArrayList<>();
+        for (PeerId peer : peers) {
+            if (isRouted(peer)) {
+                routed.add(sender.route(peer).endpoint());
+            } else {
+                sender.send(peer, key, payload, payload.position(), payload.remaining(), SendListener.NONE);
+            }
+        }
+        router.send(routed, key, payload);
     }
 
     /** Drops this run's queued items from older generations, and notifies their listeners. */
@@ -239,6 +306,7 @@ public final class DataPlane implements Agent, AutoCloseable {
         // The client's housekeeping does not count as work, so it does not prevent idling.
         client.doWork();
         try {
+            router.doWork(clock.nanoTime());
             return receiver.doWork() + sender.doWork();
         } catch (AeronException e) {
             client.requireOpen();
@@ -267,6 +335,43 @@ public final class DataPlane implements Agent, AutoCloseable {
             }
             memory.close();
             client.close();
+        }
+    }
+
+    /** Takes the items from the router, and leaves all others to the worker's sink. */
+    private final class RoutedSink implements ChunkSink {
+        private final ChunkSink sink;
+
+        RoutedSink(ChunkSink sink) {
+            this.sink = sink;
+        }
+
+        @Override
+        public ByteBuffer destination(FrameKey key, int totalLength) {
+            return key.kind().isRouting() ? ByteBuffer.allocate(totalLength) : sink.destination(key, totalLength);
+        }
+
+        @Override
+        public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
+            return !key.kind().isRouting() && sink.onRemote(key, totalLength, item);
+        }
+
+        @Override
+        public void onComplete(FrameKey key, ByteBuffer bytes) {
+            if (key.kind() == FrameKind.ROUTED) {
+                RoutedFrame.decode(bytes).ifPresent(frame -> receiver.onRouted(frame.key(), frame.item()));
+            } else if (key.kind() == FrameKind.ROUTES) {
+                RoutesFrame.decode(bytes).ifPresent(router::onAnswer);
+            } else {
+                sink.onComplete(key, bytes);
+            }
+        }
+
+        @Override
+        public void onAbandoned(FrameKey key, ByteBuffer bytes) {
+            if (!key.kind().isRouting()) {
+                sink.onAbandoned(key, bytes);
+            }
         }
     }
 }

@@ -92,9 +92,9 @@ final class FrameReceiver {
         abandon(key::equals);
     }
 
-    /** Whether a sender is connected over the network. Subscription 0 is IPC, and subscription 1 is UDP. */
-    boolean hasRemoteSender() {
-        return inbox.size() > 1 && inbox.get(1).isConnected();
+    /** Returns the number of streams from other machines. Subscription 0 is IPC, and subscription 1 is UDP. */
+    int remoteSenderCount() {
+        return inbox.size() > 1 ? inbox.get(1).imageCount() : 0;
     }
 
     /** Returns the number of sender streams connected to this inbox. */
@@ -163,7 +163,7 @@ final class FrameReceiver {
         counters.add(Counter.FRAMES_IN, 1);
         counters.add(Counter.BYTES_IN, length);
         FrameRejection refusal = decoder.decode(buffer, offset, length);
-        if (refusal == FrameRejection.NONE) {
+        if (refusal == FrameRejection.NONE && !decoder.key().kind().isRouting()) {
             refusal = checkGeneration(decoder.key());
         }
         if (refusal == FrameRejection.NONE && tcp != null && tcp.isReceiving(decoder.key())) {
@@ -179,6 +179,18 @@ final class FrameReceiver {
             counters.refuse(refusal);
         }
         return isLocation && refusal == FrameRejection.NONE;
+    }
+
+    /** Passes an item that a router has delivered to the sink, after the same checks as any other. */
+    void onRouted(FrameKey key, ByteBuffer item) {
+        FrameRejection refusal = checkGeneration(key);
+        ByteBuffer memory = refusal == FrameRejection.NONE ? sink.destination(key, item.remaining()) : null;
+        if (memory == null) {
+            counters.refuse(refusal == FrameRejection.NONE ? FrameRejection.UNWANTED : refusal);
+            return;
+        }
+        memory.put(memory.position(), item, item.position(), item.remaining());
+        sink.onComplete(key, memory);
     }
 
     private FrameRejection checkGeneration(FrameKey key) {

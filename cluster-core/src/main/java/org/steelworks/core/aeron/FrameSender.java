@@ -1,12 +1,17 @@
 package org.steelworks.core.aeron;
 
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.agrona.concurrent.NanoClock;
 import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.tcp.TcpTransport;
 
@@ -26,6 +31,8 @@ final class FrameSender {
     private final boolean isWorker;
     private final TcpTransport tcp;
     private final Map<PeerId, PeerRoute> routesByPeer = new LinkedHashMap<>();
+    private final long routingId = new SecureRandom().nextLong();
+    private long routingItems;
     private PeerRoute[] routes = NO_ROUTES;
     private int firstRoute;
 
@@ -38,16 +45,50 @@ final class FrameSender {
         this.clock = clock;
     }
 
-    /** Starts opening a stream to a peer. If the peer's endpoint has changed, the old stream is revoked first. */
+    /** Starts opening the links to a worker or a feed. If the peer's endpoint has changed, the old ones are revoked first. */
     void connect(PeerId peer, Endpoint endpoint) {
+        StreamPlan.Route route = StreamPlan.route(localEndpoint, endpoint, context.settings());
+        // The feed's token blocks always need a large stream.
+        connect(
+                peer,
+                endpoint,
+                isWorker && !route.shared()
+                        ? new PeerRoute.Channels(
+                                StreamPlan.smallRoute(endpoint, context.settings()),
+                                route,
+                                StreamPlan.isRouted(localEndpoint, endpoint))
+                        : new PeerRoute.Channels(route, null, false));
+    }
+
+    /** Starts opening a stream from or to a router. An endpoint without a UDP address is on this machine. */
+    void connectForRouting(PeerId peer, Endpoint endpoint) {
+        StreamPlan.Route route = endpoint.udp().isEmpty()
+                ? StreamPlan.localRouterRoute(endpoint.stream())
+                : StreamPlan.smallRoute(endpoint, context.settings());
+        connect(peer, endpoint, new PeerRoute.Channels(route, null, false));
+    }
+
+    private void connect(PeerId peer, Endpoint endpoint, PeerRoute.Channels channels) {
         PeerRoute existing = routesByPeer.get(peer);
-        if (existing != null && existing.stream().endpoint().equals(endpoint)) {
+        if (existing != null && existing.endpoint().equals(endpoint)) {
             return;
         }
-        StreamPlan.Route route = StreamPlan.route(localEndpoint, endpoint, context.settings());
         disconnect(peer, true);
-        routesByPeer.put(peer, new PeerRoute(peer, endpoint, route, context, isWorker, tcp, clock.nanoTime()));
+        routesByPeer.put(peer, new PeerRoute(peer, endpoint, channels, context, tcp, clock.nanoTime()));
         routes = routesByPeer.values().toArray(NO_ROUTES);
+    }
+
+    /** See {@link PeerLink#retryNow}. */
+    void retryNow(PeerId peer) {
+        routesByPeer.get(peer).retryNow(clock.nanoTime());
+    }
+
+    /** Returns the addresses of the routers of all routed peers. */
+    Set<String> routers() {
+        return Arrays.stream(routes)
+                .filter(PeerRoute::isRouted)
+                .map(route -> route.endpoint().router())
+                .collect(Collectors.toSet());
     }
 
     void disconnect(PeerId peer, boolean revoke) {
@@ -60,22 +101,26 @@ final class FrameSender {
 
     boolean connected(PeerId peer) {
         PeerRoute peerRoute = routesByPeer.get(peer);
-        return peerRoute != null && peerRoute.stream().connected();
+        return peerRoute != null && peerRoute.isStreamConnected();
     }
 
     void expectBulk(Set<PeerId> peers) {
         long nowNs = clock.nanoTime();
-        long remotePeers = peers.stream()
-                .filter(peer -> routesByPeer.containsKey(peer)
-                        && !routesByPeer.get(peer).stream().sharesMemory())
-                .count();
         routesByPeer.forEach((peer, peerRoute) -> {
-            if (peers.contains(peer)) {
-                peerRoute.openBulk((int) remotePeers, nowNs);
-            } else {
+            if (!peers.contains(peer)) {
                 peerRoute.closeBulk(false, nowNs);
             }
         });
+        openBulk(peers);
+    }
+
+    void openBulk(Set<PeerId> peers) {
+        long nowNs = clock.nanoTime();
+        List<PeerRoute> remote = peers.stream()
+                .map(routesByPeer::get)
+                .filter(route -> route != null && !route.sharesMemory())
+                .toList();
+        remote.forEach(route -> route.openBulk(remote.size(), nowNs));
     }
 
     /** Null if the peer is unknown. */
@@ -97,12 +142,19 @@ final class FrameSender {
         if (peerRoute == null) {
             return SendResult.CLOSED;
         }
-        LocationFrame location =
-                peerRoute.stream().sharesMemory() ? context.memory().find(payload, offset, length) : null;
+        LocationFrame location = peerRoute.sharesMemory() ? context.memory().find(payload, offset, length) : null;
         PendingSend item = location == null
                 ? new PendingSend(key, payload, offset, length, listener)
                 : PendingSend.ofLocation(key, location, length, listener);
         return peerRoute.send(item, MAX_CHUNKS_PER_ROUND, clock.nanoTime());
+    }
+
+    /** Sends an item from or to a router under a new key, or drops and counts it. Its bytes must never change. */
+    void sendForRouting(PeerId peer, FrameKind kind, ByteBuffer bytes) {
+        FrameKey key = FrameKey.ofRouting(kind, localEndpoint.stream(), routingId, routingItems++);
+        if (send(peer, key, bytes, bytes.position(), bytes.remaining(), SendListener.NONE) != SendResult.SENT) {
+            context.counters().add(DataPlaneCounters.Counter.DROPPED_ITEMS, 1);
+        }
     }
 
     void cancel(Predicate<FrameKey> filter) {

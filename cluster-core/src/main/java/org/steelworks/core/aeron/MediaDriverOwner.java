@@ -10,6 +10,8 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.agrona.CloseHelper;
+import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.slf4j.Logger;
@@ -36,10 +38,17 @@ public final class MediaDriverOwner implements AutoCloseable {
      */
     private static final int CONCURRENT_SENDERS = 4;
 
+    private final AeronSettings settings;
+    private final String node;
     private final Path folder;
     private final MediaDriver driver;
 
-    private MediaDriverOwner(Path folder, MediaDriver driver) {
+    /** Null unless the machine has a router. */
+    private AgentRunner router;
+
+    private MediaDriverOwner(AeronSettings settings, String node, Path folder, MediaDriver driver) {
+        this.settings = settings;
+        this.node = node;
         this.folder = folder;
         this.driver = driver;
     }
@@ -74,7 +83,32 @@ public final class MediaDriverOwner implements AutoCloseable {
             throw new MediaDriverStartException("the Aeron media driver did not start in " + folder + ": " + e, e);
         }
         LOG.info("media driver of node {} started in {}, {} threading", node, folder, settings.threading());
-        return new MediaDriverOwner(folder, driver);
+        return new MediaDriverOwner(settings, node, folder, driver);
+    }
+
+    /**
+     * Starts the machine's {@link MachineRouter}. Call it once, before any worker starts. Without a router, every pair of
+     * workers has its own streams.
+     *
+     * @param udp the {@code host:port} to advertise, which may be the feed's; port 0 lets the kernel choose
+     * @throws DataPlaneLost if the port cannot be opened
+     */
+    public void startRouter(String udp) {
+        MachineRouter agent;
+        try {
+            agent = new MachineRouter(settings, driverFolder(), node, udp);
+        } catch (IOException e) {
+            throw new MediaDriverStartException(
+                    "the router's address cannot be written to " + folder + " (" + e + "): free space there", e);
+        }
+        boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
+        MediaDriver.Context context = driver.context();
+        WakingIdleStrategy idle = new WakingIdleStrategy(settings.idleStrategy());
+        idle.wakes((WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.senderIdleStrategy()));
+        ((WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.receiverIdleStrategy())).wakes(idle);
+        router = new AgentRunner(
+                idle, e -> LOG.error("the router of node {} failed and continues", node, e), null, agent);
+        AgentRunner.startOnThread(router);
     }
 
     /** The folder that clients connect to. */
@@ -101,6 +135,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     /** Stops the driver and removes its folder. Clients that are still connected get {@link DataPlaneLost}. */
     @Override
     public void close() {
+        CloseHelper.close(router);
         driver.close();
         try {
             DriverFolders.delete(folder);
@@ -134,10 +169,10 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .dirDeleteOnStart(true)
                 .dirDeleteOnShutdown(true)
                 .threadingMode(sharedThreading ? ThreadingMode.SHARED : ThreadingMode.DEDICATED)
-                .sharedIdleStrategy(settings.idleStrategy())
+                .sharedIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
                 .conductorIdleStrategy(settings.idleStrategy())
-                .senderIdleStrategy(settings.idleStrategy())
-                .receiverIdleStrategy(settings.idleStrategy())
+                .senderIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
+                .receiverIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
                 .asyncExecutorIdleStrategy(settings.idleStrategy())
                 .ipcTermBufferLength(settings.ipcTermBytes())
                 .publicationTermBufferLength(settings.udpTermBytes())

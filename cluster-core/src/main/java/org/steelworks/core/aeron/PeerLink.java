@@ -32,7 +32,7 @@ final class PeerLink {
     }
 
     private final PeerId peer;
-    private final Endpoint endpoint;
+
     private final StreamPlan.Route route;
     private final Aeron client;
     private final AeronSettings settings;
@@ -48,9 +48,9 @@ final class PeerLink {
     private long retryAtNs;
     private long backoffNs;
 
-    PeerLink(PeerId peer, Endpoint endpoint, StreamPlan.Route route, SenderContext context, long nowNs) {
+    PeerLink(PeerId peer, StreamPlan.Route route, SenderContext context, long nowNs) {
         this.peer = peer;
-        this.endpoint = endpoint;
+
         this.route = route;
         this.client = context.client();
         this.settings = context.settings();
@@ -61,13 +61,11 @@ final class PeerLink {
         this.retryAtNs = nowNs;
     }
 
-    Endpoint endpoint() {
-        return endpoint;
-    }
-
-    /** Whether the peer can read this process's shared memory. */
-    boolean sharesMemory() {
-        return route.shared();
+    /** Ends the backoff, because the peer is known to be back. */
+    void retryNow(long nowNs) {
+        if (state == State.WAITING) {
+            retryAtNs = nowNs;
+        }
     }
 
     boolean connected() {

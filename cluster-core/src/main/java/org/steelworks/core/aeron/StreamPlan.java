@@ -16,7 +16,15 @@ public final class StreamPlan {
     /** The log size of a small stream, including its metadata page. */
     private static final long SMALL_LOG_BYTES = (long) TERMS_PER_LOG * SMALL_TERM_BYTES + 4096;
 
+    /** A step's {@code Prepared} messages of a thousand workers fill about two such terms. */
+    private static final int ROUTER_IPC_TERM_BYTES = 256 << 10;
+
+    private static final long ROUTER_IPC_LOG_BYTES = (long) TERMS_PER_LOG * ROUTER_IPC_TERM_BYTES + 4096;
+
     private static final int SLOTS = 1024;
+
+    /** The stream ID of every router's inbox. No slot has it, so a router can share the feed's port. */
+    static final int ROUTER_STREAM = -1;
 
     private StreamPlan() {}
 
@@ -48,9 +56,23 @@ public final class StreamPlan {
         return new Route(channel, peer.stream(), false, reason);
     }
 
-    /**
-     * Returns the small-buffer route that a worker uses for {@code Prepared} messages and requests to another machine.
-     */
+    /** Whether small items between two workers pass the routers of their machines. */
+    static boolean isRouted(Endpoint local, Endpoint peer) {
+        return !local.router().isEmpty()
+                && !peer.router().isEmpty()
+                && !local.router().equals(peer.router());
+    }
+
+    /** Returns the route from a worker to its machine's router, or from the router to a worker. */
+    static Route localRouterRoute(int stream) {
+        return new Route(
+                "aeron:ipc?term-length=" + ROUTER_IPC_TERM_BYTES + "|mtu=" + SMALL_MTU,
+                stream,
+                true,
+                "the router is on this machine");
+    }
+
+    /** Returns the small-buffer route to another machine, for routers and workers. */
     static Route smallRoute(Endpoint peer, AeronSettings settings) {
         String channel = udpChannel(peer, SMALL_TERM_BYTES, Math.min(SMALL_MTU, settings.udpMtuBytes()));
         return new Route(channel, peer.stream(), false, "bulk items take another link");
@@ -81,23 +103,26 @@ public final class StreamPlan {
     }
 
     /**
-     * Returns the shared memory that one machine's streams need. Each pair of processes on different machines has two
-     * small streams. The feed has a large stream to each worker. Without TCP, any pair of workers may also need large
-     * streams for gradients.
+     * Returns the shared memory that one machine's streams need. The router has two small streams for each other machine,
+     * and two for each local worker. The feed has a large stream to each worker, and a small one from it. Without TCP, any
+     * pair of workers may also need large streams for gradients.
      *
-     * @param localProcesses the number of data planes on this machine
-     * @param remoteProcesses the number of data planes on other machines
+     * @param localProcesses the number of data planes on this machine: its workers and the feed
+     * @param remoteProcesses the number of data planes on other machines, which are assumed to be like this one
      */
     public static long sharedMemoryBytes(int localProcesses, int remoteProcesses, AeronSettings settings) {
         long pairs = (long) localProcesses * (localProcesses - 1);
-        long sameMachineBytes = settings.forceUdp()
-                ? 2 * pairs * TERMS_PER_LOG * settings.udpTermBytes()
-                : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
         long largeLog = (long) TERMS_PER_LOG * settings.udpTermBytes();
-        long crossMachineStreams = 2L * localProcesses * remoteProcesses;
+        long sameMachineBytes =
+                settings.forceUdp() ? 2 * pairs * largeLog : pairs * TERMS_PER_LOG * settings.ipcTermBytes();
+        if (remoteProcesses == 0) {
+            return DRIVER_BYTES + sameMachineBytes;
+        }
+        long remoteMachines = (remoteProcesses - 1L) / localProcesses + 1;
+        long routerBytes = 2 * remoteMachines * SMALL_LOG_BYTES + 2L * (localProcesses - 1) * ROUTER_IPC_LOG_BYTES;
         // The data feed is either local and sends to the remote workers, or remote and sends to the local workers.
-        long feedStreams = remoteProcesses == 0 ? 0 : Math.max(localProcesses, remoteProcesses);
-        long largeStreams = settings.tcp() ? feedStreams : crossMachineStreams;
-        return DRIVER_BYTES + sameMachineBytes + crossMachineStreams * SMALL_LOG_BYTES + largeStreams * largeLog;
+        long feedStreams = Math.max(localProcesses, remoteProcesses);
+        long largeStreams = settings.tcp() ? feedStreams : 2L * localProcesses * remoteProcesses;
+        return DRIVER_BYTES + sameMachineBytes + routerBytes + feedStreams * SMALL_LOG_BYTES + largeStreams * largeLog;
     }
 }

@@ -65,6 +65,17 @@ public record FrameKey(
         return new FrameKey(FrameKind.MISSING, runTag, generation, step, sender, NONE, NONE, NONE, request);
     }
 
+    /**
+     * Returns the key of an item that is exchanged with a router.
+     *
+     * @param senderStream the stream ID of the sender's inbox
+     * @param senderId a random number that distinguishes senders with the same stream ID
+     * @param number counts the sender's items
+     */
+    public static FrameKey ofRouting(FrameKind kind, int senderStream, long senderId, long number) {
+        return new FrameKey(kind, senderId, 0, number, senderStream, NONE, NONE, NONE, NONE);
+    }
+
     /** Returns this key without its sender. Two peers may send the same bulk item to the same destination buffer. */
     public FrameKey withoutSender() {
         return new FrameKey(kind, runTag, generation, step, NONE, bucket, nodeLevel, nodeIndex, leaf);

@@ -19,7 +19,11 @@ public enum FrameKind {
     /** {@link PreparedFrame}. Key: none beyond the sender. */
     PREPARED(Kind.PREPARED, true, PreparedFrame.MAX_LENGTH),
     /** {@link MissingFrame}. Key: leaf = number of the request. */
-    MISSING(Kind.MISSING, true, MissingFrame.MAX_LENGTH);
+    MISSING(Kind.MISSING, true, MissingFrame.MAX_LENGTH),
+    /** {@link RoutedFrame}. Key: see {@link FrameKey#ofRouting}. */
+    ROUTED(Kind.ROUTED, true, RoutedFrame.MAX_LENGTH),
+    /** {@link RoutesFrame}. Key: see {@link FrameKey#ofRouting}. */
+    ROUTES(Kind.ROUTES, true, RoutesFrame.MAX_LENGTH);
 
     private static final FrameKind[] BY_CODE = byCode();
 
@@ -45,6 +49,16 @@ public enum FrameKind {
     /** Whether this kind carries gradients, weights or optimizer state, which are sent over TCP between machines. */
     public boolean bulk() {
         return !urgent && this != BLOCK;
+    }
+
+    /** Whether items of this kind pass the routers on their way between workers of different machines. */
+    public boolean isRouted() {
+        return this == PREPARED || this == MISSING;
+    }
+
+    /** Whether this kind is exchanged with routers, and so belongs to no run. */
+    public boolean isRouting() {
+        return this == ROUTED || this == ROUTES;
     }
 
     /** The code on the wire. */

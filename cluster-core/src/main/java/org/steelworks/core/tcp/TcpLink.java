@@ -70,6 +70,11 @@ public final class TcpLink implements AutoCloseable {
         return isOpen() || transport.nowNs() - lastStateChangeNs < OUTAGE_NS ? "" : failure;
     }
 
+    /** Whether a connection attempt has ever failed, or a connection was lost. */
+    public boolean hasFailed() {
+        return !failure.isEmpty();
+    }
+
     /** Whether the item is queued here, in a socket buffer or on the network. */
     public boolean isInFlight(FrameKey key) {
         return queued.containsKey(key);

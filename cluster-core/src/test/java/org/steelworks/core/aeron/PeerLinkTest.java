@@ -44,7 +44,6 @@ class PeerLinkTest {
             StreamPlan.Route route = StreamPlan.route(local, receiver.plane().endpoint(), settings);
             PeerLink link = new PeerLink(
                     receiver.name(),
-                    receiver.plane().endpoint(),
                     new StreamPlan.Route(route.channel() + LAST_TERM, route.stream(), route.shared(), ""),
                     new SenderContext(client, settings, LinkFaults.NONE, counters, null, null),
                     System.nanoTime());
@@ -76,7 +75,6 @@ class PeerLinkTest {
             Endpoint local = new Endpoint("machine-1", 1, "127.0.0.1:0");
             PeerLink link = new PeerLink(
                     receiver.name(),
-                    receiver.plane().endpoint(),
                     StreamPlan.route(local, receiver.plane().endpoint(), settings),
                     new SenderContext(client, settings, LinkFaults.NONE, new DataPlaneCounters(), null, null),
                     System.nanoTime());

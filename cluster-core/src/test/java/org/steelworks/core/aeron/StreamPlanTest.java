@@ -46,13 +46,15 @@ class StreamPlanTest {
     void shouldBudgetThreeTermBuffersPerPeerPairAndDirection() {
         long mib = 1 << 20;
         assertThat(StreamPlan.sharedMemoryBytes(4, 0, SETTINGS)).isEqualTo(48 * mib + 12 * 3 * 4 * mib);
-        long smallStreams = 2 * (2 * 3) * (3 * 64 + 4) * 1024;
-        assertThat(StreamPlan.sharedMemoryBytes(2, 3, SETTINGS))
+        long small = (3 * 64 + 4) * 1024;
+        // One worker and the feed here, and four processes on two other machines.
+        long withoutLargeStreams = 48 * mib + 2 * 3 * 4 * mib + 2 * (3 * 256 + 4) * 1024 + 2 * 2 * small + 4 * small;
+        assertThat(StreamPlan.sharedMemoryBytes(2, 4, SETTINGS))
                 .as("only the feed's streams are large")
-                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 3 * 3 * 8 * mib);
+                .isEqualTo(withoutLargeStreams + 4 * 3 * 8 * mib);
         assertThat(StreamPlan.sharedMemoryBytes(
-                        2, 3, TestPeer.settings(FOLDER, "ipc-term = 4 MiB, udp-term = 8 MiB, tcp = off")))
-                .isEqualTo(48 * mib + 2 * 3 * 4 * mib + smallStreams + 2 * (2 * 3) * 3 * 8 * mib);
+                        2, 4, TestPeer.settings(FOLDER, "ipc-term = 4 MiB, udp-term = 8 MiB, tcp = off")))
+                .isEqualTo(withoutLargeStreams + 2 * (2 * 4) * 3 * 8 * mib);
     }
 
     @Test

@@ -65,6 +65,12 @@ final class TestPeer implements ChunkSink, AutoCloseable {
                 new PeerId(name), settings, driverDir, new Endpoint(name, stream, "127.0.0.1:" + port), faults, true);
     }
 
+    /** Opens a worker peer on a machine that may have others. */
+    static TestPeer worker(Endpoint inbox, AeronSettings settings, Path driverDir) {
+        return new TestPeer(
+                new PeerId(inbox.machine() + "/" + inbox.stream()), settings, driverDir, inbox, LinkFaults.NONE, true);
+    }
+
     /** Connects two peers in both directions, and waits until both streams are open. */
     static void connect(TestPeer first, TestPeer second) {
         first.plane.connect(second.name, second.plane.endpoint());

@@ -21,6 +21,8 @@ import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.LocationFrame;
 import org.steelworks.core.frame.MissingFrame;
 import org.steelworks.core.frame.PreparedFrame;
+import org.steelworks.core.frame.RoutedFrame;
+import org.steelworks.core.frame.RoutesFrame;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.testkit.Faults;
@@ -66,6 +68,10 @@ class WrongFrameTest implements Fuzzed {
                 MissingFrame.decode(memory);
             } else if (key.kind() == FrameKind.CREDIT) {
                 CreditFrame.decode(memory);
+            } else if (key.kind() == FrameKind.ROUTED) {
+                RoutedFrame.decode(memory);
+            } else if (key.kind() == FrameKind.ROUTES) {
+                RoutesFrame.decode(memory);
             }
         }
     }
@@ -116,6 +122,12 @@ class WrongFrameTest implements Fuzzed {
         samples.add(frame(FrameKey.prepared(RUN, 1, 7, 0), prepared.encode()));
         samples.add(frame(FrameKey.missing(RUN, 1, 7, 0, 1), new MissingFrame(List.of(gradient)).encode()));
         samples.add(frame(FrameKey.credit(RUN, 1, 7, 0, 1), new CreditFrame(new LeafRange(0, 4), 7, 9).encode()));
+        RoutedFrame routed =
+                new RoutedFrame("m:7710", List.of(1, 2), FrameKey.prepared(RUN, 1, 7, 0), prepared.encode());
+        samples.add(frame(FrameKey.ofRouting(FrameKind.ROUTED, 1, 2, 3), routed.encode()));
+        samples.add(frame(
+                FrameKey.ofRouting(FrameKind.ROUTES, 1, 2, 4),
+                new RoutesFrame(List.of("m:7710", "n:7710"), 2).encode()));
         samples.add(frame(gradient, ByteBuffer.allocate(BUCKET_BYTES)));
         UnsafeBuffer locationFrame = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + LocationFrame.LENGTH]);
         locationFrame.putBytes(FrameEncoder.HEADER_LENGTH, location.encode(), LocationFrame.LENGTH);

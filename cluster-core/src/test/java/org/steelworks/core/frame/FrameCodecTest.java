@@ -31,7 +31,7 @@ class FrameCodecTest {
      * The expected frame in hex, encoded by an independent program from the documented layout, with a bitwise CRC32C.
      */
     private static final String GOLDEN =
-            "48000100495302002681292303000000efcdab89674523f10700000000000000141a99be1c000000"
+            "48000100495303007ac1e60703000000efcdab89674523f10700000000000000141a99be1c000000"
                     + "e80300000000000080020000000000000d0000000200000029000000" + "0400000003000000ffffffff"
                     + "0102030405060708090a0b0c0d";
 
@@ -93,7 +93,7 @@ class FrameCodecTest {
     @Test
     void shouldRejectInvalidLengthsAndKindsDespiteAValidChecksum() {
         assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRejection.KIND);
-        assertThat(decodeForged(12, (byte) 9)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeForged(12, (byte) 11)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeWithLengths(TOTAL_LENGTH, 988, 13)).isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeWithLengths(TOTAL_LENGTH, -1, 13)).isEqualTo(FrameRejection.BOUNDS);

@@ -29,7 +29,7 @@ final class FrameItems {
         };
     }
 
-    /** Returns the item in a frame, or null for frames of kind BLOCK, CREDIT and MISSING. */
+    /** Returns the item in a frame, or null if the step machine has no such kind of item. */
     static Item item(FrameKey key) {
         ItemKind kind = kind(key.kind());
         return kind == null ? null : new Item(kind, key.step(), key.bucket(), key.nodeLevel(), key.nodeIndex());
@@ -42,7 +42,7 @@ final class FrameItems {
             case WEIGHTS -> ItemKind.WEIGHTS;
             case STATE -> ItemKind.STATE;
             case PREPARED -> ItemKind.PREPARED;
-            case BLOCK, CREDIT, MISSING -> null;
+            case BLOCK, CREDIT, MISSING, ROUTED, ROUTES -> null;
         };
     }
 

@@ -10,7 +10,7 @@ import org.steelworks.core.reason.ReasonCode;
  *
  * <p>The feed's liveness is checked elsewhere, so a missing connection indicates a network problem. Once the links have
  * worked, the step timeouts detect failures instead. A stream that cannot be opened for lack of shared memory is always
- * reported.
+ * reported, and so is a blocked port of this machine's router.
  *
  * <p>This class uses no clock or network itself. Not thread-safe.
  */
@@ -33,6 +33,7 @@ final class LinkMonitor {
     private final Endpoint local;
     private Endpoint feed;
     private String shortage = "";
+    private String unansweredRouter = "";
     private boolean everConnected;
     private boolean inboundOpen;
     private boolean stopped;
@@ -54,6 +55,14 @@ final class LinkMonitor {
     }
 
     /**
+     * Records {@link org.steelworks.core.aeron.DataPlane#unansweredRouter} for the next update. On the feed's machine it is
+     * ignored, because the router has the feed's port, and the other machines report that.
+     */
+    void setUnansweredRouter(String address) {
+        unansweredRouter = address;
+    }
+
+    /**
      * Records the current link state.
      *
      * @param inboundConnected whether another machine's stream to this member is open
@@ -65,7 +74,7 @@ final class LinkMonitor {
         inboundOpen = inboundConnected;
         everConnected |= inboundConnected && outboundConnected;
         shortage = memoryShortage;
-        waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || everConnected)
+        waitedNs = memoryShortage.isEmpty() && (needsNoNetwork || (everConnected && unansweredRouter.isEmpty()))
                 ? 0
                 : waitedNs + Math.min(nowNs - lastUpdateNs, MAX_UPDATE_GAP_NS);
         lastUpdateNs = nowNs;
@@ -97,6 +106,9 @@ final class LinkMonitor {
         if (!shortage.isEmpty()) {
             return Reason.plain(shortage);
         }
+        if (everConnected && !unansweredRouter.isEmpty()) {
+            return ReasonCode.PORT_BLOCKED.of(port(local.router()), host(local), host(unansweredRouter));
+        }
         return inboundOpen ? blockedReason(feed, local) : blockedReason(local, feed);
     }
 
@@ -109,12 +121,18 @@ final class LinkMonitor {
     }
 
     private static String port(Endpoint endpoint) {
-        return endpoint.udp().substring(endpoint.udp().lastIndexOf(':') + 1);
+        return port(endpoint.udp());
+    }
+
+    private static String port(String address) {
+        return address.substring(address.lastIndexOf(':') + 1);
+    }
+
+    private static String host(String address) {
+        return address.substring(0, address.lastIndexOf(':'));
     }
 
     private static String host(Endpoint endpoint) {
-        return endpoint.udp().isEmpty()
-                ? endpoint.machine()
-                : endpoint.udp().substring(0, endpoint.udp().lastIndexOf(':'));
+        return endpoint.udp().isEmpty() ? endpoint.machine() : host(endpoint.udp());
     }
 }

@@ -103,22 +103,32 @@ final class PeerExchange {
         sharedWeights.enterGeneration(shared);
     }
 
+    /** See {@link StepEngine#openLinks}. */
+    void openLinks(List<Member> members, List<Endpoint> memberEndpoints) {
+        dataPlane.openBulk(connect(members, memberEndpoints));
+    }
+
     private boolean isLocal(int peer) {
         return endpoints.get(peer).machine().equals(dataPlane.endpoint().machine());
     }
 
-    private void connect(Generation generation, Endpoint feed) {
-        Set<PeerId> required = new HashSet<>();
-        for (int i = 0; i < endpoints.size(); i++) {
-            Member member = generation.members().get(i);
-            if (!member.equals(self)) {
-                PeerId peer = peer(member);
-                required.add(peer);
+    /** Connects to all the members except this one, and returns them. */
+    private Set<PeerId> connect(List<Member> members, List<Endpoint> memberEndpoints) {
+        Set<PeerId> peers = new HashSet<>();
+        for (int i = 0; i < members.size(); i++) {
+            if (!members.get(i).equals(self)) {
+                PeerId peer = peer(members.get(i));
+                peers.add(peer);
                 if (connected.add(peer)) {
-                    dataPlane.connect(peer, endpoints.get(i));
+                    dataPlane.connect(peer, memberEndpoints.get(i));
                 }
             }
         }
+        return peers;
+    }
+
+    private void connect(Generation generation, Endpoint feed) {
+        Set<PeerId> required = connect(generation.members(), endpoints);
         required.add(FEED);
         dataPlane.connect(FEED, feed);
         connected.add(FEED);
@@ -131,6 +141,7 @@ final class PeerExchange {
     }
 
     void updateLinkState(LinkMonitor links, long nowNs) {
+        links.setUnansweredRouter(dataPlane.unansweredRouter());
         links.update(
                 dataPlane.hasRemoteSender(),
                 dataPlane.connected(FEED),
@@ -322,7 +333,7 @@ final class PeerExchange {
                 }
             }
             case GRADIENT, REDUCED, WEIGHTS -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
-            case BLOCK, CREDIT -> {}
+            case BLOCK, CREDIT, ROUTED, ROUTES -> {}
         }
     }
 

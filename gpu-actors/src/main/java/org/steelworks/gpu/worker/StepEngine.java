@@ -126,6 +126,18 @@ final class StepEngine implements StepPort {
         coordinator.send(new WorkerProtocol.Stopped(setup.run(), self, number, machine.onStop(number)));
     }
 
+    /**
+     * Starts opening the streams and TCP connections to workers that a coming plan will name. It may be called in any phase
+     * and any number of times, and changes nothing in the current generation. The next plan closes the links that it does
+     * not need.
+     *
+     * @param members may include this worker
+     * @param endpoints in the order of {@code members}
+     */
+    void openLinks(List<Member> members, List<Endpoint> endpoints) {
+        peers.openLinks(members, endpoints);
+    }
+
     void enter(GenerationPlan plan, List<Endpoint> endpoints, Endpoint feed, long nowNs) {
         Generation generation = plan.generation();
         if (generation.number() > machine.generation()) {

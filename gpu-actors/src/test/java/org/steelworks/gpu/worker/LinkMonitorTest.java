@@ -8,7 +8,7 @@ import org.steelworks.core.aeron.Endpoint;
 
 class LinkMonitorTest {
     private static final long TICK_NS = 5_000_000;
-    private static final Endpoint LOCAL = new Endpoint("gpu-3", 1, "10.0.0.3:7711");
+    private static final Endpoint LOCAL = new Endpoint("gpu-3", 1, "10.0.0.3:7711", "10.0.0.3:7710");
     private static final Endpoint NEIGHBOUR = new Endpoint("gpu-3", 2, "10.0.0.3:7712");
     private static final Endpoint FEED = new Endpoint("node-1", 9, "10.0.0.1:7710");
 
@@ -55,6 +55,20 @@ class LinkMonitorTest {
                 .isEmpty();
         advance(LinkMonitor.TIMEOUT_NS, false, true);
         assertThat(timeoutReason()).isNotEmpty();
+    }
+
+    @Test
+    void shouldReportABlockedRouterPortOnceTheFeedsLinksWork() {
+        monitor.setUnansweredRouter("10.0.0.2:7710");
+        advance(LinkMonitor.TIMEOUT_NS, false, true);
+        assertThat(timeoutReason()).startsWith("nothing arrives at UDP port 7711 of 10.0.0.3 from 10.0.0.1, though");
+
+        advance(LinkMonitor.TIMEOUT_NS, true, true);
+        assertThat(timeoutReason()).startsWith("nothing arrives at UDP port 7710 of 10.0.0.3 from 10.0.0.2, though");
+
+        monitor.setUnansweredRouter("");
+        advance(LinkMonitor.TIMEOUT_NS, true, true);
+        assertThat(timeoutReason()).isEmpty();
     }
 
     @Test

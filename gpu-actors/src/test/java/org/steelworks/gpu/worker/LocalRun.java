@@ -70,7 +70,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     private final RunSetup setup;
     private final AeronSettings aeron;
     private final Path folder;
-    private final MediaDriverOwner driver;
+    /** By machine. */
+    private final Map<String, MediaDriverOwner> drivers = new HashMap<>();
+
     private final TokenFeed feed;
     private final CoordinatorMachine machine;
     private final LinkedBlockingQueue<Runnable> coordinatorTasks = new LinkedBlockingQueue<>();
@@ -129,8 +131,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 .withFallback(ConfigFactory.parseMap(AERON_TIMEOUTS))
                 .withFallback(ConfigFactory.load()));
         this.folder = Files.createTempDirectory("steel-run");
-        this.driver = MediaDriverOwner.start(aeron, "test", 64 << 20);
-        this.feed = new TokenFeed(aeron, driver.driverFolder(), inbox(0), setup);
+
+        this.feed = new TokenFeed(aeron, driverFolder(0), inbox(0), setup);
         BucketPlan buckets = BucketPlan.of(
                 ParameterTable.of(setup.model()), setup.train().optimizer().name());
         long last = setup.train().steps();
@@ -166,6 +168,17 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         return new WorkerId("test-" + slot / workersPerMachine, slot);
     }
 
+    private Path driverFolder(int slot) {
+        return drivers.computeIfAbsent(network ? id(slot).node() : "test", machineName -> {
+                    MediaDriverOwner driver = MediaDriverOwner.start(aeron, machineName, 64 << 20);
+                    if (network) {
+                        driver.startRouter("127.0.0.1:0");
+                    }
+                    return driver;
+                })
+                .driverFolder();
+    }
+
     private Endpoint inbox(int slot) {
         return network
                 ? new Endpoint(id(slot).node(), nextStreamId++, "127.0.0.1:0")
@@ -184,7 +197,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         WorkerEngine engine = new WorkerEngine(
                 settings,
                 aeron,
-                driver.driverFolder(),
+                driverFolder(slot),
                 new InMemoryDependencies(slot == corruptSlot),
                 message -> {
                     recordIfIdle(member, message);
@@ -420,7 +433,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     public void close() throws Exception {
         engines.values().forEach(WorkerEngine::close);
         feed.close();
-        driver.close();
+        drivers.values().forEach(MediaDriverOwner::close);
         Files.delete(folder);
     }
 
