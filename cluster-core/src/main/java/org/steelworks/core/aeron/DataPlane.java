@@ -191,8 +191,9 @@ public final class DataPlane implements Agent, AutoCloseable {
     }
 
     /**
-     * Returns the address of another machine's router if that one receives from this machine, while this machine's router
-     * receives from nobody. If that lasts, the port of this machine's router is blocked. Otherwise returns an empty string.
+     * Returns the address of another machine's router if that one receives from this machine, while this machine's
+     * router receives from nobody. If that lasts, the port of this machine's router is blocked. Otherwise returns an
+     * empty string.
      */
     public String unansweredRouter() {
         return router.unansweredRouter();
@@ -260,7 +261,8 @@ public final class DataPlane implements Agent, AutoCloseable {
     }
 
     /**
-     * Sends a {@code Prepared} message or a repair request to several peers, with one copy for each other machine. The payload's remaining bytes must never change.
+     * Sends a {@code Prepared} message or a repair request to several peers, with one copy for each other machine. The
+     * payload's remaining bytes must never change.
      */
     public void sendToAll(List<PeerId> peers, FrameKey key, ByteBuffer payload) {
         client.requireOpen();

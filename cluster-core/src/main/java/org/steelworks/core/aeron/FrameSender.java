@@ -45,7 +45,10 @@ final class FrameSender {
         this.clock = clock;
     }
 
-    /** Starts opening the links to a worker or a feed. If the peer's endpoint has changed, the old ones are revoked first. */
+    /**
+     * Starts opening the links to a worker or a feed. If the peer's endpoint has changed, the old ones are revoked
+     * first.
+     */
     void connect(PeerId peer, Endpoint endpoint) {
         StreamPlan.Route route = StreamPlan.route(localEndpoint, endpoint, context.settings());
         // The feed's token blocks always need a large stream.

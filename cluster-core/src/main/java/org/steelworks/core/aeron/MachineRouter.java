@@ -24,8 +24,8 @@ import org.steelworks.core.frame.RoutesFrame;
  * workers and runs they have. It runs beside the media driver, and so fails only with what already carries these items.
  *
  * <p>The router knows nothing of runs or generations. It keeps a stream open while somebody asks for it every second.
- * Each stream has its own bounded queue, so a frozen worker or an unreachable machine delays nobody else. An item without
- * an open stream is dropped and counted, and its receiver requests it again. Not thread-safe.
+ * Each stream has its own bounded queue, so a frozen worker or an unreachable machine delays nobody else. An item
+ * without an open stream is dropped and counted, and its receiver requests it again. Not thread-safe.
  */
 final class MachineRouter implements Agent, ChunkSink {
     private static final Logger LOG = LoggerFactory.getLogger(MachineRouter.class);

@@ -87,8 +87,8 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     /**
-     * Starts the machine's {@link MachineRouter}. Call it once, before any worker starts. Without a router, every pair of
-     * workers has its own streams.
+     * Starts the machine's {@link MachineRouter}. Call it once, before any worker starts. Without a router, every pair
+     * of workers has its own streams.
      *
      * @param udp the {@code host:port} to advertise, which may be the feed's; port 0 lets the kernel choose
      * @throws DataPlaneLost if the port cannot be opened

@@ -9,13 +9,15 @@ import org.steelworks.core.tcp.TcpTransport;
 /**
  * The direct links to one peer.
  *
- * <p>Between workers on different machines, bulk items such as gradients use the first open link of these: TCP, an Aeron
- * stream with large buffers that exists only while TCP is unusable, or a stream with small buffers. If routers carry the
- * peer's small items, the small stream too exists only while TCP is not open, and bulk items wait until some link is.
- * Not thread-safe.
+ * <p>Between workers on different machines, bulk items such as gradients use the first open link of these: TCP, an
+ * Aeron stream with large buffers that exists only while TCP is unusable, or a stream with small buffers. If routers
+ * carry the peer's small items, the small stream too exists only while TCP is not open, and bulk items wait until some
+ * link is. Not thread-safe.
  */
 final class PeerRoute {
-    /** Items wait this long for a first TCP connection before a stream is opened, so that a working network needs none. */
+    /**
+     * Items wait this long for a first TCP connection before a stream is opened, so that a working network needs none.
+     */
     private static final long TCP_WAIT_NS = 500_000_000L;
 
     /**

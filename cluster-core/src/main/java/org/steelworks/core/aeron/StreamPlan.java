@@ -103,9 +103,9 @@ public final class StreamPlan {
     }
 
     /**
-     * Returns the shared memory that one machine's streams need. The router has two small streams for each other machine,
-     * and two for each local worker. The feed has a large stream to each worker, and a small one from it. Without TCP, any
-     * pair of workers may also need large streams for gradients.
+     * Returns the shared memory that one machine's streams need. The router has two small streams for each other
+     * machine, and two for each local worker. The feed has a large stream to each worker, and a small one from it.
+     * Without TCP, any pair of workers may also need large streams for gradients.
      *
      * @param localProcesses the number of data planes on this machine: its workers and the feed
      * @param remoteProcesses the number of data planes on other machines, which are assumed to be like this one

@@ -15,7 +15,9 @@ import org.steelworks.core.generation.Generation;
  * a generation in which catching up stalled, a member therefore asks the sources itself until it has caught up.
  */
 final class CatchUp {
-    /** This many requests without any result take over 2 s, which is well below the timeout for forming a generation. */
+    /**
+     * This many requests without any result take over 2 s, which is well below the timeout for forming a generation.
+     */
     private static final int STALLED_REQUESTS = 8;
 
     private final MemberContext context;

@@ -55,8 +55,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Records {@link org.steelworks.core.aeron.DataPlane#unansweredRouter} for the next update. On the feed's machine it is
-     * ignored, because the router has the feed's port, and the other machines report that.
+     * Records {@link org.steelworks.core.aeron.DataPlane#unansweredRouter} for the next update. On the feed's machine
+     * it is ignored, because the router has the feed's port, and the other machines report that.
      */
     void setUnansweredRouter(String address) {
         unansweredRouter = address;

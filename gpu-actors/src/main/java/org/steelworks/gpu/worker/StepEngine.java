@@ -127,9 +127,9 @@ final class StepEngine implements StepPort {
     }
 
     /**
-     * Starts opening the streams and TCP connections to workers that a coming plan will name. It may be called in any phase
-     * and any number of times, and changes nothing in the current generation. The next plan closes the links that it does
-     * not need.
+     * Starts opening the streams and TCP connections to workers that a coming plan will name. It may be called in any
+     * phase and any number of times, and changes nothing in the current generation. The next plan closes the links that
+     * it does not need.
      *
      * @param members may include this worker
      * @param endpoints in the order of {@code members}
