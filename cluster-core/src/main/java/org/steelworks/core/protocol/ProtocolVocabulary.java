@@ -147,6 +147,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 LeafEffort.class,
                 WorkerMemory.class,
                 SlotProtocol.RepeatPlan.class,
-                SlotProtocol.PlanReceived.class);
+                SlotProtocol.PlanReceived.class,
+                WorkerProtocol.OpenLinks.class);
     }
 }

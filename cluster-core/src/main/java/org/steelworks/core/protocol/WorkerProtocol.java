@@ -44,6 +44,19 @@ public final class WorkerProtocol {
         }
     }
 
+    /**
+     * Names workers that the next generation will connect, so that the links open early. It is sent once, because a plan
+     * opens the links in any case.
+     *
+     * @param endpoints in the order of {@code peers}
+     */
+    public record OpenLinks(RunId run, List<Member> peers, List<Endpoint> endpoints) implements ToWorker {
+        public OpenLinks {
+            peers = List.copyOf(peers);
+            endpoints = List.copyOf(endpoints);
+        }
+    }
+
     /** Acknowledges that all steps up to {@code step} are written to the ledger and the metrics. */
     public record Recorded(RunId run, long step) implements ToWorker {}
 

@@ -352,6 +352,7 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onTick() {
+        roster.admitJoiners();
         roster.claim();
         exclusions.resend(nowNs());
         stopWhenDue();

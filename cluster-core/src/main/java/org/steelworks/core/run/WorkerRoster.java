@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -35,6 +36,7 @@ final class WorkerRoster {
     private final Consumer<RunNotice> events;
     private final Logger log;
     private final RunId run;
+    private final PendingJoins joins = new PendingJoins();
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
     private long allRefusedSinceNs = -1;
@@ -96,7 +98,7 @@ final class WorkerRoster {
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
         int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
         machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
-        if (straggler.isPresent() && slots.memberCount() > maxWorkers) {
+        if (straggler.isPresent() && slots.memberCount() > maxWorkers && joins.isEmpty()) {
             machine.onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
             return;
         }
@@ -185,7 +187,51 @@ final class WorkerRoster {
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
         machine.balance().onOffered(offered.member().worker(), offered.memory());
-        machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
+        if (joinsOverTheNetwork(offered.member())) {
+            joins.add(offered.member(), nowNs());
+        } else {
+            machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
+        }
+    }
+
+    private boolean joinsOverTheNetwork(Member member) {
+        return isTraining()
+                && !machine.isRegistered(member)
+                && members().stream()
+                        .anyMatch(other ->
+                                !other.worker().node().equals(member.worker().node()));
+    }
+
+    private boolean isTraining() {
+        return machine.phase() == CoordinatorMachine.Phase.RUNNING;
+    }
+
+    private List<Member> members() {
+        return machine.plan().generation().members();
+    }
+
+    /** Lets joining workers and members open their links, and registers the workers once they have had time for it. */
+    void admitJoiners() {
+        if (closed || chapters.isSwitching()) {
+            return;
+        }
+        withSlot(joins.takeDue(isTraining(), nowNs())).forEach(member -> machine.onRegistered(member, 0, nowNs()));
+        List<Member> joiners = withSlot(joins.takeUnannounced());
+        if (!joiners.isEmpty()) {
+            List<Member> members = withSlot(members());
+            openLinks(members, joiners);
+            openLinks(joiners, members);
+        }
+    }
+
+    private List<Member> withSlot(List<Member> members) {
+        return members.stream().filter(member -> slots.slotOf(member) != null).toList();
+    }
+
+    private void openLinks(List<Member> members, List<Member> peers) {
+        WorkerProtocol.OpenLinks message = new WorkerProtocol.OpenLinks(
+                run, peers, peers.stream().map(slots::endpoint).toList());
+        members.forEach(member -> slots.slotOf(member).tell(new SlotProtocol.Deliver(member, message)));
     }
 
     void refuse(ActorRef<ToSlot> slot, Member member, Reason reason) {

@@ -33,6 +33,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.job.RunCommand;
@@ -251,6 +252,24 @@ class RunCoordinatorActorTest {
 
         assertThat(answers.receiveSeveralMessages(tenSecondsOf1024Workers, DEADLINE))
                 .hasSize(tenSecondsOf1024Workers);
+    }
+
+    @Test
+    void shouldOpenTheLinksToAJoiningMachineBeforeItStopsTheMembers() {
+        launch(3, 1);
+        ScriptedWorker member = worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+
+        ScriptedWorker joiner = new ScriptedWorker(kit, new WorkerId("other", 0), FINGERPRINT, bucketCount);
+        await().atMost(DEADLINE)
+                .until(() -> withDiskLock(() ->
+                        disk.events.stream().anyMatch(event -> event.worker().equals("other/w0"))));
+        advance(2);
+
+        assertThat(awaitRunning(2).members()).hasSize(3);
+        assertThat(member.eventLog).contains("open links to [other/w0#1] while training");
+        assertThat(joiner.eventLog).startsWith("open links to [node/w0#1, node/w1#1]");
     }
 
     @Test

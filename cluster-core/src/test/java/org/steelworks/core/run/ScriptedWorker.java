@@ -89,7 +89,11 @@ final class ScriptedWorker {
     final List<String> eventLog = java.util.Collections.synchronizedList(new ArrayList<>());
 
     ScriptedWorker(ActorTestKit kit, int slot, Fingerprint fingerprint, int bucketCount) {
-        this.id = new WorkerId("node", slot);
+        this(kit, new WorkerId("node", slot), fingerprint, bucketCount);
+    }
+
+    ScriptedWorker(ActorTestKit kit, WorkerId id, Fingerprint fingerprint, int bucketCount) {
+        this.id = id;
         this.fingerprint = fingerprint;
         this.bucketCount = bucketCount;
         this.ref = kit.spawn(behavior());
@@ -274,6 +278,8 @@ final class ScriptedWorker {
                         member(), enter.plan().generation().number()));
             }
             onEnter(enter);
+        } else if (deliver.message() instanceof WorkerProtocol.OpenLinks links) {
+            eventLog.add("open links to " + links.peers() + (plan == null ? "" : " while training"));
         } else if (deliver.message() instanceof WorkerProtocol.Recorded recorded) {
             unacknowledgedDecisions.headMap(recorded.step(), true).clear();
         }

@@ -109,6 +109,8 @@ public final class WorkerEngine implements AutoCloseable {
             executeIfCurrentRun(stop.run(), () -> engine.stop(stop.number()));
         } else if (message instanceof WorkerProtocol.Enter enter) {
             executeIfCurrentRun(enter.run(), () -> enter(enter.plan(), enter.endpoints(), enter.feed()));
+        } else if (message instanceof WorkerProtocol.OpenLinks links) {
+            executeIfCurrentRun(links.run(), () -> engine.openLinks(links.peers(), links.endpoints()));
         } else if (message instanceof WorkerProtocol.Recorded recorded) {
             executeIfCurrentRun(recorded.run(), () -> engine.onRecorded(recorded.step()));
         } else if (message instanceof WorkerProtocol.Save save) {
