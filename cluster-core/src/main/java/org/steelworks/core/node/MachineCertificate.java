@@ -20,8 +20,10 @@ import javax.security.auth.x500.X500Principal;
  * @param enrolled whether an enrolment authority signed it. Such a certificate is valid for one name and for worker
  *     roles only
  * @param roles the subject's organizational units, which are the roles of an enrolled machine
+ * @param ephemeralNumber the subject's UID, which is an ephemeral machine's number in {@link Dismissals}. Otherwise 0
  */
-public record MachineCertificate(String name, Instant issued, boolean enrolled, Set<String> roles) {
+public record MachineCertificate(
+        String name, Instant issued, boolean enrolled, Set<String> roles, long ephemeralNumber) {
     /**
      * The organizational unit that marks an enrolment CA. The root CA signs this field, so the enrolment CA cannot omit
      * it.
@@ -36,7 +38,17 @@ public record MachineCertificate(String name, Instant issued, boolean enrolled, 
                 String.join(",", attributeValues(certificate.getSubjectX500Principal(), "CN")),
                 certificate.getNotBefore().toInstant().plus(CLOCK_SKEW_MARGIN),
                 attributeValues(certificate.getIssuerX500Principal(), "OU").contains(ENROLMENT_UNIT),
-                Set.copyOf(attributeValues(certificate.getSubjectX500Principal(), "OU")));
+                Set.copyOf(attributeValues(certificate.getSubjectX500Principal(), "OU")),
+                attributeValues(certificate.getSubjectX500Principal(), "UID").stream()
+                        .filter(value -> value.matches("[0-9]{1,18}"))
+                        .mapToLong(Long::parseLong)
+                        .findFirst()
+                        .orElse(0));
+    }
+
+    /** Whether the machine enrolled with an ephemeral invitation. */
+    public boolean ephemeral() {
+        return enrolled && ephemeralNumber != 0;
     }
 
     /** Returns the peer's identity, or empty if it presented no certificate. */

@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.LruMap;
 
 /**
- * Tracks the certificates of an actor system's peers and enforces {@link Revocations} on its connections. Thread-safe.
+ * Tracks the certificates of an actor system's peers and enforces {@link Revocations} and {@link Dismissals} on its
+ * connections. Thread-safe.
  */
 public final class PeerCertificates implements Extension {
     private static final Logger LOG = LoggerFactory.getLogger(PeerCertificates.class);
@@ -45,6 +46,7 @@ public final class PeerCertificates implements Extension {
     private final Set<SSLEngine> engines = Collections.newSetFromMap(new WeakHashMap<>());
     private final Map<String, MachineCertificate> byAddress = new LruMap<>(MAX_ADDRESSES);
     private Revocations revocations = Revocations.NONE;
+    private Dismissals dismissals = Dismissals.NONE;
     private boolean lastReadFailed;
 
     private PeerCertificates(ExtendedActorSystem system) {
@@ -82,16 +84,23 @@ public final class PeerCertificates implements Extension {
     }
 
     synchronized String rejectionReason(MachineCertificate peer) {
+        String reason = revocationReason(peer);
+        return reason.isEmpty() ? dismissals.rejectionReason(peer) : reason;
+    }
+
+    private synchronized String revocationReason(MachineCertificate peer) {
         return revocations.rejectionReason(peer);
     }
 
-    /** Reloads the revocation list. If it has changed, closes all connections to revoked machines. */
+    /** Reloads both lists. If one has changed, closes all connections to revoked and dismissed machines. */
     void refresh() {
         List<SSLEngine> enginesToCheck;
         synchronized (this) {
             Revocations previous = revocations;
+            Dismissals previousDismissals = dismissals;
             try {
                 revocations = Revocations.read(file);
+                dismissals = Dismissals.read(file.resolveSibling(Dismissals.FILE));
                 lastReadFailed = false;
             } catch (IOException e) {
                 if (!lastReadFailed) {
@@ -99,7 +108,9 @@ public final class PeerCertificates implements Extension {
                 }
                 lastReadFailed = true;
             }
-            enginesToCheck = revocations.equals(previous) ? List.of() : new ArrayList<>(engines);
+            enginesToCheck = revocations.equals(previous) && dismissals.equals(previousDismissals)
+                    ? List.of()
+                    : new ArrayList<>(engines);
         }
         enginesToCheck.stream()
                 .filter(engine -> !rejectionReason(engine.getSession()).isEmpty())
@@ -131,13 +142,16 @@ public final class PeerCertificates implements Extension {
         return names;
     }
 
-    /** Marks cluster members with revoked certificates as down. Called on control nodes. */
+    /**
+     * Marks cluster members with revoked certificates as down. Called on control nodes. Dismissals do not count here: a
+     * member is never dismissed, and a new member may have the address at which a dismissed machine was last seen.
+     */
     public void downRevoked() {
         refresh();
         Cluster cluster = Cluster.get(system);
         for (Member member : cluster.state().getMembers()) {
             String rejectionReason =
-                    certificateAt(member.address()).map(this::rejectionReason).orElse("");
+                    certificateAt(member.address()).map(this::revocationReason).orElse("");
             if (!rejectionReason.isEmpty() && !member.status().equals(MemberStatus.down())) {
                 LOG.warn("Downing {}: {}", member.address(), rejectionReason);
                 cluster.down(member.address());

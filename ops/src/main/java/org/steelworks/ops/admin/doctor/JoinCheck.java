@@ -90,7 +90,11 @@ public final class JoinCheck {
             return Finding.ok(
                     item,
                     "this machine can enrol as " + enrolment.name() + " until " + terms.expires() + "; uses left: "
-                            + enrolment.check());
+                            + enrolment.check()
+                            + (terms.ephemeral()
+                                    ? "; it is ephemeral, and is dismissed after " + terms.dismissAfterSeconds()
+                                            + " s away"
+                                    : ""));
         } catch (IOException e) {
             return enrolment.hasKey()
                     ? Finding.warning(

@@ -133,7 +133,15 @@ final class Certificates {
 
     /** Builds a distinguished name from a common name and organizational units. */
     static X500Name name(String commonName, List<String> units) {
+        return name(commonName, units, 0);
+    }
+
+    /** @param ephemeralNumber the number of an ephemeral machine, or 0 */
+    static X500Name name(String commonName, List<String> units, long ephemeralNumber) {
         X500NameBuilder name = new X500NameBuilder(BCStyle.INSTANCE);
+        if (ephemeralNumber != 0) {
+            name.addRDN(BCStyle.UID, Long.toString(ephemeralNumber));
+        }
         units.forEach(unit -> name.addRDN(BCStyle.OU, unit));
         return name.addRDN(BCStyle.CN, commonName).build();
     }

@@ -80,6 +80,9 @@ public final class Enrolment {
         this.port = Objects.requireNonNullElse(applicant.port(), stored == null ? DEFAULT_PORT : stored.port());
         this.dataPort = Objects.requireNonNullElse(
                 applicant.dataPort(), stored == null ? DEFAULT_DATA_PORT : stored.dataPort());
+        if (applicant.bind().isEmpty() && HostRule.validationError(host).isEmpty()) {
+            HostLocation.requireResolved(host);
+        }
         String refusal = applicant.addressError(host, invitation.control());
         if (!refusal.isEmpty()) {
             throw new IOException(refusal);
@@ -101,7 +104,7 @@ public final class Enrolment {
     }
 
     /**
-     * Returns why the stored enrolment is revoked, or an empty string if it is not. Also returns an empty string if no
+     * Returns why the stored enrolment is revoked or dismissed, or an empty string if it is not. Also returns an empty string if no
      * control node responds, in which case the running node detects the revocation later.
      */
     private static String revocation(JoinBundle stored) {
@@ -148,10 +151,15 @@ public final class Enrolment {
     public int check() throws IOException {
         // Run the checks that need no control node first.
         String refusal = EnrolmentRule.refusal(Registry.EMPTY, invitation.terms(), name, Set.of(), Instant.now());
-        if (!refusal.isEmpty()) {
-            throw new Refusal(revocationReason.isEmpty() ? refusal : revocationReason + "; " + refusal);
+        if (refusal.isEmpty()) {
+            try {
+                return client.send(new Check(invitation, name, host), Usable.class)
+                        .usesLeft();
+            } catch (Refusal e) {
+                refusal = e.getMessage();
+            }
         }
-        return client.send(new Check(invitation, name, host), Usable.class).usesLeft();
+        throw new Refusal(revocationReason.isEmpty() ? refusal : revocationReason + "; " + refusal);
     }
 
     /**
@@ -193,6 +201,8 @@ public final class Enrolment {
                     Files.delete(folder);
                 }
             }
+            throw e;
+        } catch (NotReachableYet e) {
             throw e;
         } catch (IOException e) {
             throw new IOException(e.getMessage() + ". Repeat the command: that does not count as another use", e);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ public record EnrolmentOptions(String name, String host, Integer port, Integer d
     /** The local address from which this machine reaches a control node. Sends nothing. */
     static String localAddressFor(List<String> controlAddresses) throws IOException {
         String failure = "";
+        boolean unresolved = false;
         for (String address : controlAddresses) {
             String controlHost = RegistryClient.host(address);
             try (DatagramChannel probe = DatagramChannel.open()) {
@@ -47,11 +49,15 @@ public record EnrolmentOptions(String name, String host, Integer port, Integer d
                     return localAddress.getHostAddress();
                 }
                 failure = controlHost + " is reached over IPv6, and nodes use IPv4 only";
+            } catch (UnknownHostException e) {
+                unresolved = true;
+                failure = "the control node's name " + controlHost + " cannot be resolved here";
             } catch (IOException e) {
                 failure = controlHost + ": " + Objects.toString(e.getMessage(), e.toString());
             }
         }
-        throw new IOException("this machine has no route to a control node (" + failure + ")");
+        String reason = "this machine has no route to a control node (" + failure + ")";
+        throw unresolved ? new NotReachableYet(reason) : new IOException(reason);
     }
 
     /**

@@ -2,6 +2,7 @@ package org.steelworks.ops.admin.join;
 
 import java.time.Instant;
 import java.util.Set;
+import org.steelworks.core.node.MachineCertificate;
 
 /** Decides whether an invitation lets a new machine enrol under a name. */
 public final class EnrolmentRule {
@@ -30,16 +31,40 @@ public final class EnrolmentRule {
             return name + " was revoked at " + revokedAt + ", and " + invitation + " is older than that"
                     + NEW_INVITATION_HINT;
         }
-        if (registry.uses().getOrDefault(terms.id(), 0) >= terms.uses()) {
-            return invitation + " is used up (--uses " + terms.uses() + ")" + NEW_INVITATION_HINT;
+        Registry.Machine owner = registry.enrolled().get(name);
+        if (owner != null && owner.ephemeral()) {
+            return "the name " + name + " belongs to another machine until that one has been away for "
+                    + owner.dismissAfterSeconds() + " s: try again then, or choose another with --name";
+        }
+        if (registry.usesOf(terms.id()) >= terms.uses()) {
+            return invitation + " is used up (--uses " + terms.uses() + ")"
+                    + (terms.ephemeral()
+                            ? " until a machine has been away for " + terms.dismissAfterSeconds() + " s"
+                            : "")
+                    + NEW_INVITATION_HINT;
         }
         if (terms.reserved().contains(name)
-                || registry.enrolled().containsKey(name)
+                || owner != null
                 || registry.named().contains(name)
                 || members.contains(name)) {
             return "the name " + name + " belongs to another machine: choose another with --name, or free it with"
                     + " steel cert revoke " + name + " and then make a new invitation";
         }
         return "";
+    }
+
+    /** Returns why a dismissed machine may not use its certificate again, or an empty string if it may. */
+    static String readmissionRefusal(
+            Registry registry, Invitation.Terms terms, MachineCertificate certificate, Instant now) {
+        String revocation = registry.revoked().rejectionReason(certificate);
+        if (!revocation.isEmpty()) {
+            return revocation;
+        }
+        if (!terms.ephemeral() || !terms.roles().containsAll(certificate.roles())) {
+            return "the invitation " + terms.id() + " does not grant what the machine's certificate has: start the node"
+                    + " again";
+        }
+        // The machine itself may still be a member, if the database was restored.
+        return refusal(registry, terms, certificate.name(), Set.of(), now);
     }
 }

@@ -1,5 +1,6 @@
 package org.steelworks.ops.admin.join;
 
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -29,6 +30,14 @@ public record HostLocation(boolean resolved, boolean local, boolean loopback, Li
             return new HostLocation(true, local, address.isLoopbackAddress(), localAddresses);
         } catch (UnknownHostException e) {
             return new HostLocation(false, false, false, localAddresses);
+        }
+    }
+
+    /** @throws NotReachableYet if the name of this node does not resolve */
+    public static void requireResolved(String host) throws IOException {
+        if (!of(host).resolved()) {
+            throw new NotReachableYet("this node's name " + host + " cannot be resolved here (check its spelling; if it"
+                    + " is published only after the node has started, add --bind with this machine's address)");
         }
     }
 

@@ -3,6 +3,7 @@ package org.steelworks.ops.admin.join;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.steelworks.ops.admin.join.JoinJson.JSON;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,12 +40,31 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
      * The terms of an invitation.
      *
      * @param reserved the names of the machines that had a join file when the invitation was issued
+     * @param dismissAfterSeconds the absence after which an ephemeral machine is dismissed, or 0 if the machines stay.
+     *     It is then omitted, so that earlier releases read the terms.
      */
     public record Terms(
-            String id, int uses, Instant made, Instant expires, List<String> roles, List<String> reserved) {}
+            String id,
+            int uses,
+            Instant made,
+            Instant expires,
+            List<String> roles,
+            List<String> reserved,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long dismissAfterSeconds) {
+        /** Whether machines are dismissed when they stay away. {@code uses} then limits those enrolled at one time. */
+        public boolean ephemeral() {
+            return dismissAfterSeconds > 0;
+        }
+    }
 
     /** Creates an invitation signed by the CA stored in {@code folder}. */
     public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles) throws IOException {
+        return issue(folder, uses, lifetime, roles, Duration.ZERO);
+    }
+
+    /** @param dismissAfter the absence after which a machine is dismissed, or zero if the machines stay */
+    public static Invitation issue(Path folder, int uses, Duration lifetime, List<String> roles, Duration dismissAfter)
+            throws IOException {
         CertificateAuthority authority = CertificateAuthority.open(folder);
         List<String> reserved = new ArrayList<>();
         for (Path file : Renewal.joinFiles(folder)) {
@@ -57,7 +77,8 @@ public record Invitation(int format, List<String> control, byte[] authority, Str
         }
         Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         String id = UUID.randomUUID().toString().substring(0, ID_LENGTH).replace("-", "");
-        String terms = JSON.writeValueAsString(new Terms(id, uses, now, now.plus(lifetime), roles, reserved));
+        String terms = JSON.writeValueAsString(
+                new Terms(id, uses, now, now.plus(lifetime), roles, reserved, dismissAfter.toSeconds()));
         try {
             return new Invitation(
                     FORMAT,

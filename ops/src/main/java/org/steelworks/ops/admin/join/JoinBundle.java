@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.Revocations;
 
 /**
@@ -241,6 +242,7 @@ public record JoinBundle(
         // The cluster may have rotated the data key since this file was made.
         if (!Files.exists(dataKeyFile) || !sameCluster(folder.resolve(AUTHORITY_FILE))) {
             Files.deleteIfExists(folder.resolve(Revocations.FILE));
+            Files.deleteIfExists(folder.resolve(Dismissals.FILE));
             Secrets.replace(dataKeyFile, dataKey.getBytes(StandardCharsets.UTF_8));
         }
         Secrets.write(keyStoreFile, keyStore);

@@ -18,19 +18,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.ops.admin.join.RegistryClient.Refusal;
 import org.steelworks.ops.admin.join.RegistryProtocol.Answer;
 import org.steelworks.ops.admin.join.RegistryProtocol.Check;
 import org.steelworks.ops.admin.join.RegistryProtocol.Current;
+import org.steelworks.ops.admin.join.RegistryProtocol.Dismissed;
 import org.steelworks.ops.admin.join.RegistryProtocol.Enrol;
 import org.steelworks.ops.admin.join.RegistryProtocol.Enrolled;
 import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
 import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
+import org.steelworks.ops.admin.join.RegistryProtocol.Readmit;
 import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
 import org.steelworks.ops.admin.join.RegistryProtocol.Request;
 import org.steelworks.ops.admin.join.RegistryProtocol.Revoke;
@@ -53,24 +55,13 @@ final class Registrar {
     private static final Logger LOG = LoggerFactory.getLogger(Registrar.class);
     /** Limits a large cluster to 50 requests a second. */
     private static final long POLL_INTERVAL_PER_MEMBER_MS = 20;
-    /** The maximum age of a cached shared registry. An older copy may lack a revocation, so it is not served. */
-    private static final long MAX_CACHE_AGE_NS = TimeUnit.SECONDS.toNanos(10);
-    /** The limit for optimistic update attempts. An attempt fails only if another control node's update succeeded. */
-    private static final int MAX_ATTEMPTS = 100;
 
     private final JoinBundle bundle;
     private final X509Certificate caCertificate;
-    private final RegistryDatabase database;
+    private final RegistryCache registry;
     private final Supplier<Map<String, Boolean>> members;
     private final Map<String, Long> storedVersions = new ConcurrentHashMap<>();
-    private volatile Registry registry;
-    private volatile long lastReadNs;
-
-    @FunctionalInterface
-    private interface Change {
-        /** Returns the next version of the registry, or the argument if nothing changes. */
-        Registry apply(Registry registry) throws Refusal;
-    }
+    private final Absences absences;
 
     /** @param members the names of the cluster's members, and whether each is a control node */
     Registrar(
@@ -80,17 +71,16 @@ final class Registrar {
             Supplier<Map<String, Boolean>> members) {
         this.bundle = bundle;
         this.caCertificate = caCertificate;
-        this.database = database;
+        this.registry = new RegistryCache(database);
+        this.absences = new Absences(bundle.node(), bundle.control());
         this.members = members;
     }
 
     /** Handles this control node's own {@link Fetch}, which also loads the changes of other control nodes. */
     Current fetchLocal(long version) throws IOException {
-        if (registry == null || database.shared()) {
-            change(same -> same);
-        }
+        Registry latest = registry.latest();
         storedVersions.put(bundle.node(), version);
-        return current(registry);
+        return current(latest);
     }
 
     Answer handle(Request request, Optional<MachineCertificate> peer, InetAddress peerAddress) {
@@ -102,6 +92,9 @@ final class Registrar {
                 return enrol(enrol, peerAddress);
             }
             MachineCertificate certificate = peer.orElseThrow(() -> new Refusal("this request needs a certificate"));
+            if (request instanceof Readmit readmit) {
+                return readmit(readmit, certificate, peerAddress);
+            }
             return request instanceof Fetch fetch ? fetch(fetch, certificate) : administer(request, certificate);
         } catch (Refusal e) {
             return new Refused(e.getMessage());
@@ -114,10 +107,10 @@ final class Registrar {
 
     private Usable check(Check check, InetAddress peerAddress) throws IOException, GeneralSecurityException {
         Invitation.Terms terms = terms(check.invitation(), check.name(), check.host(), peerAddress);
-        Registry snapshot = change(same -> same);
+        Registry snapshot = registry.latest();
         throwIfRefused(EnrolmentRule.refusal(
                 snapshot, terms, check.name(), members.get().keySet(), Instant.now()));
-        return new Usable(terms.uses() - snapshot.uses().getOrDefault(terms.id(), 0));
+        return new Usable(terms.uses() - snapshot.usesOf(terms.id()));
     }
 
     private Enrolled enrol(Enrol enrol, InetAddress peerAddress) throws IOException, GeneralSecurityException {
@@ -131,7 +124,7 @@ final class Registrar {
             throw new Refusal("the request is not signed with its key");
         }
         String encoded = Base64.getEncoder().encodeToString(key.getEncoded());
-        Registry after = change(before -> {
+        Registry after = registry.change(before -> {
             Registry.Machine existing = before.enrolled().get(name);
             if (existing != null && existing.key().equals(encoded)) {
                 // The machine is retrying or has changed its address, so no invitation use is consumed.
@@ -143,7 +136,11 @@ final class Registrar {
             // The invitation is newer than any revocation of the name, so this time is too, even if the local clock is
             // slow.
             Instant issued = now.isAfter(terms.made()) ? now : terms.made();
-            return before.enrol(name, new Registry.Machine(encoded, terms.id(), terms.roles(), issued));
+            long number = terms.ephemeral() ? before.nextNumber(Instant.now()) : 0;
+            return before.enrol(
+                    name,
+                    new Registry.Machine(
+                            encoded, terms.id(), terms.roles(), issued, number, terms.dismissAfterSeconds()));
         });
         Registry.Machine machine = after.enrolled().get(name);
         KeyStore store = Certificates.load(bundle.enrolmentKey(), bundle.password());
@@ -152,7 +149,7 @@ final class Registrar {
                 store.getKey(CertificateAuthority.CA_ALIAS, bundle.password().toCharArray());
         X509Certificate certificate = Certificates.machine(
                 Certificates.Issuer.of(issuer, signingKey),
-                Certificates.name(name, machine.roles()),
+                Certificates.name(name, machine.roles(), machine.number()),
                 key,
                 List.of(enrol.host()),
                 machine.issued());
@@ -194,20 +191,69 @@ final class Registrar {
         return peerAddress.isLoopbackAddress() || InetAddress.getByName(host).equals(peerAddress);
     }
 
-    private Current fetch(Fetch fetch, MachineCertificate peer) throws IOException {
-        Registry snapshot = registry;
-        if (snapshot == null || (database.shared() && System.nanoTime() - lastReadNs > MAX_CACHE_AGE_NS)) {
-            throw new IOException("its database does not answer");
+    private Current readmit(Readmit request, MachineCertificate peer, InetAddress peerAddress)
+            throws IOException, GeneralSecurityException {
+        Invitation.Terms terms = terms(request.invitation(), peer.name(), request.host(), peerAddress);
+        if (!peer.ephemeral() || request.key() == null) {
+            throw new Refusal("this request needs the certificate and the key of an ephemeral machine");
+        }
+        Registry.Machine machine = new Registry.Machine(
+                Base64.getEncoder().encodeToString(request.key()),
+                terms.id(),
+                peer.roles().stream().sorted().toList(),
+                peer.issued(),
+                peer.ephemeralNumber(),
+                terms.dismissAfterSeconds());
+        Registry after = registry.change(before -> {
+            if (!before.hasDismissed(peer)) {
+                return before;
+            }
+            throwIfRefused(EnrolmentRule.readmissionRefusal(before, terms, peer, Instant.now()));
+            return before.enrol(peer.name(), machine);
+        });
+        throwIfRefused(after.revoked().rejectionReason(peer));
+        absences.heardFrom(peer.ephemeralNumber());
+        LOG.info("Machine {} at {} enrolled again with invitation {}", peer.name(), request.host(), terms.id());
+        return current(after);
+    }
+
+    /** Dismisses the ephemeral machines that have stayed away, and reports the others. Call it at each poll. */
+    void dismissAbsent(ClusterWatch cluster, long nowMs) throws IOException {
+        Registry snapshot = registry.recent();
+        List<EphemeralMachine> machines = snapshot.ephemeralMachines();
+        List<EphemeralMachine> absent = absences.update(machines, cluster::attendance, pollIntervalMs(), nowMs);
+        if (!absent.isEmpty()) {
+            machines = registry.change(before -> before.dismiss(absent)).ephemeralMachines();
+            absent.forEach(machine -> LOG.info(
+                    "Machine {} is dismissed, because it stayed away for {} s",
+                    machine.name(),
+                    machine.dismissAfterSeconds()));
+        }
+        cluster.show(machines);
+        storedVersions.keySet().retainAll(members.get().keySet());
+    }
+
+    private Answer fetch(Fetch fetch, MachineCertificate peer) throws IOException {
+        Registry snapshot = registry.recent();
+        if (snapshot.hasDismissed(peer)) {
+            // It may just have enrolled through another control node.
+            snapshot = registry.latest();
         }
         if (!peer.enrolled()
                 && !snapshot.named().contains(peer.name())
                 && snapshot.revoked().rejectionReason(peer).isEmpty()) {
-            snapshot = change(before -> {
+            snapshot = registry.change(before -> {
                 throwIfRefused(before.revoked().rejectionReason(peer));
                 return before.named().contains(peer.name()) ? before : before.name(peer.name());
             });
         }
         throwIfRefused(snapshot.revoked().rejectionReason(peer));
+        if (snapshot.hasDismissed(peer)) {
+            return new Dismissed(Dismissals.reason(peer.name()));
+        }
+        if (peer.ephemeral()) {
+            absences.heardFrom(peer.ephemeralNumber());
+        }
         storedVersions.put(peer.name(), fetch.stored());
         return current(snapshot);
     }
@@ -216,18 +262,18 @@ final class Registrar {
         if (peer.enrolled() || !peer.name().equals(RegistryProtocol.ADMINISTRATOR)) {
             throw new Refusal("this request needs the cluster's authority");
         }
-        Registry after = change(same -> same);
+        Registry after = registry.change(same -> same);
         String invitation = "";
         if (request instanceof Revoke revoke) {
             Registry.Machine machine = after.enrolled().get(revoke.name());
             invitation = machine == null ? "" : machine.invitation();
-            after = change(before -> applyRevocation(before, revoke));
+            after = registry.change(before -> applyRevocation(before, revoke));
             LOG.warn("Machine {} is revoked", revoke.name());
         } else if (request instanceof RevokeInvitation revoke) {
-            after = change(before -> before.revokeInvitation(revoke.id()));
+            after = registry.change(before -> before.revokeInvitation(revoke.id()));
             LOG.info("Invitation {} is revoked", revoke.id());
         } else if (request instanceof SetKeys set) {
-            after = change(before -> {
+            after = registry.change(before -> {
                 if (!dataKeys(before).equals(set.expected())
                         && !dataKeys(before).equals(set.keys())) {
                     throw new Refusal("another steel cert rotate has changed the data key: wait for it to end");
@@ -257,24 +303,15 @@ final class Registrar {
         return before.revoke(name, revoke.time());
     }
 
-    private synchronized Registry change(Change change) throws IOException {
-        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            registry = database.read(registry == null ? Registry.EMPTY : registry);
-            lastReadNs = System.nanoTime();
-            Registry next = change.apply(registry);
-            if (next.version() == registry.version() || database.replace(next)) {
-                registry = next;
-                return next;
-            }
-        }
-        throw new IOException("other control nodes keep changing the registry (try again)");
+    private long pollIntervalMs() {
+        return Math.max(
+                MIN_POLL_INTERVAL_MS,
+                POLL_INTERVAL_PER_MEMBER_MS * members.get().size());
     }
 
     private Current current(Registry snapshot) {
-        long pollIntervalMs = Math.max(
-                MIN_POLL_INTERVAL_MS,
-                POLL_INTERVAL_PER_MEMBER_MS * members.get().size());
-        return new Current(snapshot.version(), snapshot.revoked(), dataKeys(snapshot), pollIntervalMs);
+        Dismissals dismissals = snapshot.latestNumber() == 0 ? null : snapshot.dismissals();
+        return new Current(snapshot.version(), snapshot.revoked(), dataKeys(snapshot), pollIntervalMs(), dismissals);
     }
 
     private List<String> dataKeys(Registry snapshot) {

@@ -1,11 +1,15 @@
 package org.steelworks.ops.admin.join;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.steelworks.core.node.Dismissals;
+import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.core.node.Revocations;
 
 /**
@@ -13,8 +17,9 @@ import org.steelworks.core.node.Revocations;
  *
  * @param enrolled the enrolled machines by name
  * @param named the machines with a join file that have contacted a control node
- * @param uses the number of consumed uses by invitation id
+ * @param uses the number of consumed uses by invitation id, except for ephemeral invitations
  * @param dataKeys the data keys, empty until the first rotation. The first key encrypts, and all keys decrypt.
+ * @param latestNumber the highest number that an ephemeral machine has had, or 0
  */
 record Registry(
         long version,
@@ -23,27 +28,100 @@ record Registry(
         Map<String, Integer> uses,
         Set<String> revokedInvitations,
         Revocations revoked,
-        List<String> dataKeys) {
-    static final Registry EMPTY = new Registry(0, Map.of(), Set.of(), Map.of(), Set.of(), Revocations.NONE, List.of());
+        List<String> dataKeys,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long latestNumber) {
+    static final Registry EMPTY =
+            new Registry(0, Map.of(), Set.of(), Map.of(), Set.of(), Revocations.NONE, List.of(), 0);
 
     /**
      * An enrolled machine.
      *
      * @param key its public key, in Base64
      * @param issued the issue time of all its certificates
+     * @param number the number in the certificates of an ephemeral machine, or 0
+     * @param dismissAfterSeconds the absence after which an ephemeral machine is dismissed, or 0
      */
-    record Machine(String key, String invitation, List<String> roles, Instant issued) {}
+    record Machine(
+            String key,
+            String invitation,
+            List<String> roles,
+            Instant issued,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long number,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long dismissAfterSeconds) {
+        boolean ephemeral() {
+            return number != 0;
+        }
+    }
 
     Registry enrol(String name, Machine machine) {
         Map<String, Machine> machines = new HashMap<>(enrolled);
         machines.put(name, machine);
         Map<String, Integer> updatedUses = new HashMap<>(uses);
-        updatedUses.merge(machine.invitation(), 1, Integer::sum);
-        return new Registry(version + 1, machines, named, updatedUses, revokedInvitations, revoked, dataKeys);
+        if (!machine.ephemeral()) {
+            updatedUses.merge(machine.invitation(), 1, Integer::sum);
+        }
+        long latest = Math.max(latestNumber, machine.number());
+        return new Registry(version + 1, machines, named, updatedUses, revokedInvitations, revoked, dataKeys, latest);
+    }
+
+    /** The number for a new ephemeral machine. It follows the clock, so that a restored database repeats none. */
+    long nextNumber(Instant now) {
+        return Math.max(latestNumber + 1, now.toEpochMilli());
+    }
+
+    /** The uses of an invitation that are taken. An ephemeral machine takes one only while it is enrolled. */
+    int usesOf(String invitation) {
+        return uses.getOrDefault(invitation, 0)
+                + (int) enrolled.values().stream()
+                        .filter(machine ->
+                                machine.ephemeral() && machine.invitation().equals(invitation))
+                        .count();
+    }
+
+    /** Whether the certificate is that of an ephemeral machine that is not enrolled. */
+    boolean hasDismissed(MachineCertificate certificate) {
+        Machine machine = enrolled.get(certificate.name());
+        return certificate.ephemeral() && (machine == null || machine.number() != certificate.ephemeralNumber());
+    }
+
+    /** The ephemeral machines, sorted by name. */
+    List<EphemeralMachine> ephemeralMachines() {
+        return enrolled.entrySet().stream()
+                .filter(entry -> entry.getValue().ephemeral())
+                .sorted(Map.Entry.comparingByKey())
+                .map(entry -> {
+                    Machine machine = entry.getValue();
+                    return new EphemeralMachine(
+                            entry.getKey(),
+                            machine.number(),
+                            machine.invitation(),
+                            machine.roles(),
+                            machine.dismissAfterSeconds());
+                })
+                .toList();
+    }
+
+    /** Forgets the machines. Nothing of them remains. One that has enrolled anew under the same name stays. */
+    Registry dismiss(List<EphemeralMachine> absent) {
+        Set<Long> numbers = absent.stream().map(EphemeralMachine::number).collect(Collectors.toSet());
+        Map<String, Machine> machines = new HashMap<>(enrolled);
+        return machines.values().removeIf(machine -> numbers.contains(machine.number()))
+                ? new Registry(version + 1, machines, named, uses, revokedInvitations, revoked, dataKeys, latestNumber)
+                : this;
+    }
+
+    Dismissals dismissals() {
+        return new Dismissals(
+                latestNumber,
+                enrolled.values().stream()
+                        .filter(Machine::ephemeral)
+                        .map(Machine::number)
+                        .collect(Collectors.toSet()));
     }
 
     Registry name(String name) {
-        return new Registry(version + 1, enrolled, with(named, name), uses, revokedInvitations, revoked, dataKeys);
+        return new Registry(
+                version + 1, enrolled, with(named, name), uses, revokedInvitations, revoked, dataKeys, latestNumber);
     }
 
     /** Revokes a name's certificates issued up to {@code time}. Also revokes its enrolment, even if that is later. */
@@ -54,15 +132,16 @@ record Registry(
         Set<String> names = new HashSet<>(named);
         names.remove(name);
         Revocations all = revoked.merge(new Revocations(Map.of(name, until)));
-        return new Registry(version + 1, machines, names, uses, revokedInvitations, all, dataKeys);
+        return new Registry(version + 1, machines, names, uses, revokedInvitations, all, dataKeys, latestNumber);
     }
 
     Registry revokeInvitation(String id) {
-        return new Registry(version + 1, enrolled, named, uses, with(revokedInvitations, id), revoked, dataKeys);
+        return new Registry(
+                version + 1, enrolled, named, uses, with(revokedInvitations, id), revoked, dataKeys, latestNumber);
     }
 
     Registry withDataKeys(List<String> keys) {
-        return new Registry(version + 1, enrolled, named, uses, revokedInvitations, revoked, keys);
+        return new Registry(version + 1, enrolled, named, uses, revokedInvitations, revoked, keys, latestNumber);
     }
 
     private static Set<String> with(Set<String> set, String value) {

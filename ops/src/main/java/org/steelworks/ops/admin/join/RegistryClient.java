@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateExpiredException;
@@ -15,6 +16,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.steelworks.core.node.MachineCertificate;
 import org.steelworks.ops.admin.join.RegistryProtocol.Answer;
+import org.steelworks.ops.admin.join.RegistryProtocol.Dismissed;
 import org.steelworks.ops.admin.join.RegistryProtocol.Refused;
 import org.steelworks.ops.admin.join.RegistryProtocol.Request;
 import org.steelworks.ops.admin.join.RegistryProtocol.Unavailable;
@@ -30,8 +32,15 @@ record RegistryClient(SSLContext context, List<String> control) {
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
     /** A control node refused a request. */
-    static final class Refusal extends IOException {
+    static class Refusal extends IOException {
         Refusal(String reason) {
+            super(reason);
+        }
+    }
+
+    /** The refusal of a dismissed machine's certificate. */
+    static final class Dismissal extends Refusal {
+        Dismissal(String reason) {
             super(reason);
         }
     }
@@ -40,9 +49,14 @@ record RegistryClient(SSLContext context, List<String> control) {
         return address.substring(0, address.lastIndexOf(':'));
     }
 
-    /** Tries the control nodes in order, and returns the response of the first available one. */
+    /**
+     * Tries the control nodes in order, and returns the response of the first available one.
+     *
+     * @throws NotReachableYet if none is available, and one of them could not be reached
+     */
     <T extends Answer> T send(Request request, Class<T> type) throws IOException {
         List<String> failures = new ArrayList<>();
+        boolean unreachable = false;
         for (String address : control) {
             String host = host(address);
             int port = RegistryProtocol.port(Integer.parseInt(address.substring(host.length() + 1)));
@@ -51,6 +65,7 @@ record RegistryClient(SSLContext context, List<String> control) {
                 answer = exchange(host, port, request);
             } catch (IOException e) {
                 answer = new Unavailable(reason(e));
+                unreachable |= !isCertificateFailure(e);
             }
             if (type.isInstance(answer)) {
                 return type.cast(answer);
@@ -58,10 +73,19 @@ record RegistryClient(SSLContext context, List<String> control) {
             if (answer instanceof Refused refused) {
                 throw new Refusal(refused.reason());
             }
+            if (answer instanceof Dismissed dismissed) {
+                throw new Dismissal(dismissed.reason());
+            }
             failures.add("the control node at " + host + ", TCP port " + port + ": "
                     + (answer instanceof Unavailable unavailable ? unavailable.reason() : "unexpected answer"));
         }
-        throw new IOException(String.join("; ", failures));
+        String reason = String.join("; ", failures);
+        throw unreachable ? new NotReachableYet(reason) : new IOException(reason);
+    }
+
+    private static boolean isCertificateFailure(Throwable failure) {
+        return failure != null
+                && (failure instanceof GeneralSecurityException || isCertificateFailure(failure.getCause()));
     }
 
     private Answer exchange(String host, int port, Request request) throws IOException {

@@ -3,6 +3,7 @@ package org.steelworks.ops.admin.join;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.steelworks.ops.admin.join.JoinJson.JSON;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.io.EOFException;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.Revocations;
 
 /**
@@ -40,6 +42,7 @@ final class RegistryProtocol {
     @JsonSubTypes({
         @JsonSubTypes.Type(name = "check", value = Check.class),
         @JsonSubTypes.Type(name = "enrol", value = Enrol.class),
+        @JsonSubTypes.Type(name = "readmit", value = Readmit.class),
         @JsonSubTypes.Type(name = "fetch", value = Fetch.class),
         @JsonSubTypes.Type(name = "survey", value = Survey.class),
         @JsonSubTypes.Type(name = "revoke", value = Revoke.class),
@@ -62,6 +65,12 @@ final class RegistryProtocol {
         }
     }
 
+    /**
+     * A dismissed machine enrols again with the certificate that it presents, so that its processes can keep running.
+     * Answered by {@link Current}.
+     */
+    record Readmit(Invitation invitation, String host, byte[] key) implements Request {}
+
     /** A node asks for {@link Current}, and reports which version it has stored. */
     record Fetch(long stored) implements Request {}
 
@@ -82,6 +91,7 @@ final class RegistryProtocol {
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
     @JsonSubTypes({
         @JsonSubTypes.Type(name = "refused", value = Refused.class),
+        @JsonSubTypes.Type(name = "dismissed", value = Dismissed.class),
         @JsonSubTypes.Type(name = "unavailable", value = Unavailable.class),
         @JsonSubTypes.Type(name = "usable", value = Usable.class),
         @JsonSubTypes.Type(name = "enrolled", value = Enrolled.class),
@@ -93,6 +103,9 @@ final class RegistryProtocol {
     /** A final refusal: nothing was changed, and every control node would respond the same way. */
     record Refused(String reason) implements Answer {}
 
+    /** The refusal of a dismissed machine's {@link Fetch}. The machine may send {@link Readmit}. */
+    record Dismissed(String reason) implements Answer {}
+
     /** This control node cannot answer now; another may. */
     record Unavailable(String reason) implements Answer {}
 
@@ -100,8 +113,17 @@ final class RegistryProtocol {
 
     record Enrolled(byte[] certificate, byte[] issuer, List<String> roles, String dataKey) implements Answer {}
 
-    /** @param pauseMs the delay before the node's next {@link Fetch} */
-    record Current(long version, Revocations revoked, List<String> dataKeys, long pauseMs) implements Answer {}
+    /**
+     * @param pauseMs the delay before the node's next {@link Fetch}
+     * @param dismissals null until an ephemeral machine has enrolled, because earlier releases refuse unknown fields
+     */
+    record Current(
+            long version,
+            Revocations revoked,
+            List<String> dataKeys,
+            long pauseMs,
+            @JsonInclude(JsonInclude.Include.NON_NULL) Dismissals dismissals)
+            implements Answer {}
 
     /**
      * How far a change has propagated.

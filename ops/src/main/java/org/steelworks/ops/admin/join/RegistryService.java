@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -16,14 +17,16 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.PeerCertificates;
 import org.steelworks.core.node.Revocations;
 import org.steelworks.ops.admin.join.RegistryProtocol.Current;
 import org.steelworks.ops.admin.join.RegistryProtocol.Fetch;
+import org.steelworks.ops.admin.join.RegistryProtocol.Readmit;
 
 /**
  * Keeps the revocations and data keys in a node's folder current; the node and its workers read them there. On a control node it
- * also serves the registry port. It outlives the node's actor systems.
+ * also serves the registry port, and dismisses ephemeral machines. It outlives the node's actor systems.
  */
 public final class RegistryService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RegistryService.class);
@@ -35,10 +38,13 @@ public final class RegistryService implements AutoCloseable {
     private final Path folder;
     /** Null unless this is a control node. */
     private final Registrar registrar;
+    /** Null unless the node was started with an invitation. */
+    private final Invitation invitation;
 
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, RegistryServer.THREADS);
     private final CompletableFuture<String> revoked = new CompletableFuture<>();
     private volatile Supplier<? extends ClassicActorSystemProvider> system;
+    private volatile ClusterWatch cluster;
     private InetSocketAddress address;
     private RegistryServer server;
     private boolean bindFailureLogged;
@@ -46,7 +52,9 @@ public final class RegistryService implements AutoCloseable {
     private long pollIntervalMs = Registrar.MIN_POLL_INTERVAL_MS;
     private int failures;
 
-    private RegistryService(JoinBundle bundle, Path folder, JobSettings.Database database) throws IOException {
+    private RegistryService(JoinBundle bundle, Path folder, JobSettings.Database database, Invitation invitation)
+            throws IOException {
+        this.invitation = invitation;
         this.bundle = bundle;
         this.keys = JoinKeys.of(bundle);
         this.folder = folder;
@@ -65,7 +73,13 @@ public final class RegistryService implements AutoCloseable {
      */
     public static RegistryService start(JoinBundle bundle, Path folder, JobSettings.Database database)
             throws IOException {
-        RegistryService service = new RegistryService(bundle, folder, database);
+        return start(bundle, folder, database, null);
+    }
+
+    /** @param invitation the invitation with which the machine enrols again if it is dismissed, or null */
+    public static RegistryService start(
+            JoinBundle bundle, Path folder, JobSettings.Database database, Invitation invitation) throws IOException {
+        RegistryService service = new RegistryService(bundle, folder, database, invitation);
         service.poll();
         if (service.revoked.isDone()) {
             service.close();
@@ -75,7 +89,7 @@ public final class RegistryService implements AutoCloseable {
     }
 
     /**
-     * Returns why a machine is revoked, or an empty string if it is not.
+     * Returns why a machine is revoked or dismissed, or an empty string if it is not.
      *
      * @throws IOException if no control node responds
      */
@@ -100,7 +114,12 @@ public final class RegistryService implements AutoCloseable {
         listen();
     }
 
-    /** Completes with the reason when this machine is revoked. */
+    /** Lets a control node that has started dismiss ephemeral machines. */
+    public void watch(ClusterWatch cluster) {
+        this.cluster = cluster;
+    }
+
+    /** Completes with the reason when this machine is revoked, or is dismissed and cannot enrol again. */
     public CompletionStage<String> revoked() {
         return revoked.minimalCompletionStage();
     }
@@ -130,13 +149,12 @@ public final class RegistryService implements AutoCloseable {
     private void poll() {
         try {
             listen();
-            store(
-                    registrar == null
-                            ? new RegistryClient(keys.context(), bundle.control())
-                                    .send(new Fetch(storedVersion), Current.class)
-                            : registrar.fetchLocal(storedVersion));
+            store(registrar == null ? fetch() : registrar.fetchLocal(storedVersion));
             if (system != null) {
                 PeerCertificates.of(system.get()).downRevoked();
+            }
+            if (cluster != null) {
+                registrar.dismissAbsent(cluster, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
             }
             failures = 0;
         } catch (RegistryClient.Refusal e) {
@@ -154,11 +172,40 @@ public final class RegistryService implements AutoCloseable {
         }
     }
 
+    private Current fetch() throws IOException {
+        RegistryClient client = new RegistryClient(keys.context(), bundle.control());
+        try {
+            return client.send(new Fetch(storedVersion), Current.class);
+        } catch (RegistryClient.Dismissal dismissal) {
+            return enrolAgain(client, dismissal.getMessage());
+        }
+    }
+
+    /** The certificate stays the same, so the workers keep running and keep their state. */
+    private Current enrolAgain(RegistryClient client, String reason) throws IOException {
+        if (invitation == null) {
+            throw new RegistryClient.Refusal(reason + ": start it with its invitation");
+        }
+        try {
+            byte[] key = keys.keyPair().getPublic().getEncoded();
+            Current current = client.send(new Readmit(invitation, bundle.host(), key), Current.class);
+            LOG.warn("This node has enrolled again: {}", reason);
+            return current;
+        } catch (RegistryClient.Refusal e) {
+            throw new RegistryClient.Refusal(reason + "; " + e.getMessage());
+        }
+    }
+
     private void store(Current current) throws IOException {
         Path revocations = folder.resolve(Revocations.FILE);
         writeIfChanged(
                 revocations,
                 Revocations.read(revocations).merge(current.revoked()).text());
+        // This list is replaced rather than merged, because a dismissed machine can enrol again.
+        writeIfChanged(
+                folder.resolve(Dismissals.FILE),
+                Objects.requireNonNullElse(current.dismissals(), Dismissals.NONE)
+                        .text());
         writeIfChanged(folder.resolve(JoinBundle.DATA_KEY_FILE), String.join("\n", current.dataKeys()));
         storedVersion = current.version();
         pollIntervalMs = current.pauseMs();

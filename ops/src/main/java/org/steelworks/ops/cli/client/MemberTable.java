@@ -3,8 +3,10 @@ package org.steelworks.ops.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /** Prints a table of a cluster's nodes with their hardware and build. */
 final class MemberTable {
@@ -16,13 +18,15 @@ final class MemberTable {
     static void print(JsonNode status, PrintWriter out) {
         ClusterTable table = new ClusterTable(
                 "MEMBER", "ROLES", "STATUS", "NODE", "WORKERS", "CORES", "FREE MEMORY", "DEVICES", "BUILD");
+        Set<String> ephemeral = new HashSet<>();
+        status.path("ephemeral_nodes").forEach(node -> ephemeral.add(ClusterTable.text(node, "name")));
         for (JsonNode member : status.path("members")) {
             JsonNode machine = machine(status, member.path("address").asText());
             String name = ClusterTable.text(machine, "name");
             table.row(
                     ClusterTable.text(member, "address"),
                     roles(member),
-                    ClusterTable.text(member, "status"),
+                    ClusterTable.text(member, "status") + (ephemeral.contains(name) ? ", ephemeral" : ""),
                     name,
                     machine.isMissingNode() ? "-" : workers(status, name),
                     ClusterTable.text(machine, "cores"),
@@ -41,6 +45,12 @@ final class MemberTable {
                     "-",
                     "-",
                     "-");
+        }
+        for (JsonNode node : status.path("ephemeral_nodes")) {
+            if (node.path("away").asBoolean()) {
+                table.row(
+                        "-", roles(node), "away, ephemeral", ClusterTable.text(node, "name"), "-", "-", "-", "-", "-");
+            }
         }
         table.print(out);
     }

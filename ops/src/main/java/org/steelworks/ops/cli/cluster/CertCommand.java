@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -20,7 +19,6 @@ import org.steelworks.ops.admin.join.RegistryAdministration;
 import org.steelworks.ops.admin.join.Renewal;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.Invocation;
-import org.steelworks.ops.cli.console.TimeSpan;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -49,6 +47,7 @@ import picocli.CommandLine.Spec;
             "One file for machines whose addresses are not known in advance:",
             "",
             "  steel cert invite --uses 8 --expires 12h",
+            "  steel cert invite --ephemeral              # for pods and spot machines",
             "",
             "High availability: three control nodes that share a database and a folder. Any one of them" + " can fail:",
             "",
@@ -58,7 +57,6 @@ import picocli.CommandLine.Spec;
 public final class CertCommand implements Runnable {
     private static final String NAME_PATTERN = EnrolmentRule.NAME;
     private static final String CONTROL_FILE = CertificateAuthority.CONTROL_FILE;
-    private static final int MAX_USES = 100_000;
 
     /** The option for the certificate authority's folder. */
     static final class CaFolderOption {
@@ -288,21 +286,7 @@ public final class CertCommand implements Runnable {
                     + " certificate.",
             mixinStandardHelpOptions = true)
     int invite(
-            @Option(
-                            names = "--uses",
-                            paramLabel = "N",
-                            defaultValue = "1",
-                            description = "Maximum number of machines that can enrol (default: ${DEFAULT-VALUE}).")
-                    int uses,
-            @Option(
-                            names = "--expires",
-                            paramLabel = "TIME",
-                            defaultValue = "12h",
-                            converter = TimeSpan.Converter.class,
-                            description =
-                                    "Lifetime of the invitation, such as 30d, 12h, 45m or 90s (default: ${DEFAULT-VALUE})."
-                                            + " Enrolled machines stay in the cluster.")
-                    TimeSpan expires,
+            @Mixin InvitationLimits limits,
             @Option(
                             names = "--roles",
                             paramLabel = "R",
@@ -317,23 +301,26 @@ public final class CertCommand implements Runnable {
                     Path out,
             @Mixin CaFolderOption folder)
             throws IOException {
-        CommandFailure.checkRange("--uses", uses, 1, MAX_USES);
+        limits.validate();
         requireWorkerRoles(roles);
-        if (expires.seconds() == 0) {
-            throw new CommandFailure(CommandFailure.USAGE, "--expires is " + expires + ": give a time such as 12h");
-        }
         if (out != null && Files.exists(out) && Invitation.read(out).isEmpty()) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--out " + out + " exists and is not an invitation: name another file");
         }
-        Invitation invitation = Invitation.issue(folder.dir, uses, Duration.ofSeconds(expires.seconds()), roles);
+        Invitation invitation =
+                Invitation.issue(folder.dir, limits.uses(), limits.lifetime(), roles, limits.dismissAfter());
         Invitation.Terms terms = invitation.terms();
         Path file = out == null ? folder.dir.resolve(terms.id() + Invitation.EXTENSION) : out;
         invitation.write(file);
         spec.commandLine().getOut().println(file);
         spec.commandLine().getOut().flush();
-        printNote("Invitation " + terms.id() + " admits " + uses + (uses == 1 ? " machine" : " machines") + " until "
+        printNote("Invitation " + terms.id() + " admits " + terms.uses()
+                + (terms.uses() == 1 ? " machine" : " machines") + (terms.ephemeral() ? " at a time" : "") + " until "
                 + terms.expires() + ". Keep the file secret.");
+        if (terms.ephemeral()) {
+            printNote("A machine that stays away for " + terms.dismissAfterSeconds()
+                    + " s is dismissed, and returns its use.");
+        }
         printNote("On each machine: steel node --join " + file.getFileName());
         return 0;
     }

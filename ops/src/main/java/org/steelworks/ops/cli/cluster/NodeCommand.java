@@ -7,6 +7,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,9 @@ import org.steelworks.ops.admin.hosts.Readiness;
 import org.steelworks.ops.admin.hosts.ReadinessSocket;
 import org.steelworks.ops.admin.join.BindAddress;
 import org.steelworks.ops.admin.join.Enrolment;
+import org.steelworks.ops.admin.join.EnrolmentOptions;
+import org.steelworks.ops.admin.join.HostLocation;
+import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.admin.join.LocalSettings;
@@ -27,8 +31,9 @@ import org.steelworks.ops.admin.join.RegistryService;
 import org.steelworks.ops.cli.client.UserToken;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
-import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.cli.console.NodeConsole;
 import org.steelworks.ops.cli.console.NodeLog;
+import org.steelworks.ops.node.http.ProvidedToken;
 import org.steelworks.ops.node.wiring.JoinedNode;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFile;
@@ -116,11 +121,20 @@ public final class NodeCommand implements Callable<Integer> {
             description = "Answer /healthz and /readyz over plain HTTP on this port of the node's address.")
     private Integer healthPort;
 
+    @Option(
+            names = "--worker-logs-to-stderr",
+            description = "Also copy the workers' logs to standard error, with the worker's name in each line.")
+    private boolean workerLogsToStderr;
+
+    @Mixin
+    private TokenFileOptions tokenFiles;
+
     @Mixin
     private InvitationOptions invitationOptions;
 
-    @Override
-    public Integer call() throws IOException, InterruptedException, ExecutionException {
+    private NodeConsole console;
+
+    private void checkOptions() {
         if (joinFile == null && configFile == null) {
             throw new ParameterException(
                     spec.commandLine(), "Missing required option: --join BUNDLE, --config F, or both");
@@ -137,6 +151,13 @@ public final class NodeCommand implements Callable<Integer> {
         if (healthPort != null) {
             CommandFailure.checkRange("--health-port", healthPort, 1, 65_535);
         }
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        checkOptions();
+        console = NodeConsole.install(spec);
+        List<ProvidedToken> tokens = tokenFiles.read();
         LocalSettings local = joinFile == null ? LocalSettings.NONE : localSettings(configFile, bind);
         Optional<Invitation> invitation = joinFile == null ? Optional.empty() : Invitation.read(joinFile);
         JoinBundle bundle;
@@ -156,33 +177,44 @@ public final class NodeCommand implements Callable<Integer> {
         if (logFile != null) {
             NodeLog.redirectJsonTo(logFile);
         }
-        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
-        if (bundle == null) {
-            return settings.isControl()
-                    ? runControlNode(file, settings, shutdown, node -> {})
-                    : runWorkerNode(settings, shutdown);
+        if (!tokens.isEmpty() && !settings.isControl()) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    "--admin-token-file and --viewer-token-file are for a control node, which serves the API; "
+                            + settings.name() + " is not a control node");
         }
-        try (RegistryService registry = registry(bundle, file, settings)) {
-            registry.revoked().thenAccept(reason -> {
-                spec.commandLine().getErr().println("This node stops: " + reason);
-                spec.commandLine().getErr().flush();
-                shutdown.complete(CommandFailure.FAILED);
+        StartupWait.untilResolved(settings.bindAddress(), console);
+        CompletableFuture<Integer> shutdown = ShutdownSignals.firstSignal();
+        try (WorkerLogCopier unused = workerLogsToStderr ? new WorkerLogCopier(settings.workerLogs(), console) : null;
+                RegistryService registry =
+                        bundle == null ? null : registry(bundle, invitation.orElse(null), file, settings)) {
+            if (registry != null) {
+                registry.revoked().thenAccept(reason -> {
+                    console.error("This node stops: " + reason);
+                    shutdown.complete(CommandFailure.FAILED);
+                });
+            }
+            if (!settings.isControl()) {
+                return runWorkerNode(settings, shutdown);
+            }
+            return runControlNode(file, settings, tokens, shutdown, node -> {
+                if (registry != null) {
+                    registry.serve(local.bind(), node::system);
+                    registry.watch(node.watch());
+                }
             });
-            return settings.isControl()
-                    ? runControlNode(file, settings, shutdown, node -> registry.serve(local.bind(), node::system))
-                    : runWorkerNode(settings, shutdown);
         }
     }
 
-    private RegistryService registry(JoinBundle bundle, Path file, NodeFile settings) {
+    private RegistryService registry(JoinBundle bundle, Invitation invitation, Path file, NodeFile settings) {
         try {
-            return RegistryService.start(bundle, file.getParent(), settings.database());
+            return RegistryService.start(bundle, file.getParent(), settings.database(), invitation);
         } catch (IOException e) {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + e.getMessage(), e);
         }
     }
 
-    private JoinBundle enrol(Invitation invitation, LocalSettings local) {
+    private JoinBundle enrol(Invitation invitation, LocalSettings local) throws InterruptedException {
         if (https) {
             throw new CommandFailure(
                     CommandFailure.USAGE, "--https is for control nodes, and an invitation grants worker roles only");
@@ -191,18 +223,22 @@ public final class NodeCommand implements Callable<Integer> {
             CommandFailure.checkRange("--workers", workers, 0, 1022);
         }
         try {
-            Enrolment enrolment = new Enrolment(invitation, invitationOptions.applicant(dir, local.bind()));
-            boolean isFirstEnrolment = enrolment.existing().isEmpty();
-            JoinBundle bundle = enrolment.enrolIfNeeded();
-            if (isFirstEnrolment) {
-                Invocation.of(spec).note("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
-            }
-            return bundle;
+            EnrolmentOptions applicant = invitationOptions.applicant(dir, local.bind());
+            return StartupWait.until(() -> enrolOnce(new Enrolment(invitation, applicant)), console);
         } catch (IOException e) {
             String reason =
                     e instanceof FileSystemException ? FailureMessage.of(e).text() : e.getMessage();
             throw new CommandFailure(CommandFailure.FAILED, "cannot enrol with " + joinFile + ": " + reason, e);
         }
+    }
+
+    private JoinBundle enrolOnce(Enrolment enrolment) throws IOException {
+        boolean isFirstEnrolment = enrolment.existing().isEmpty();
+        JoinBundle bundle = enrolment.enrolIfNeeded();
+        if (isFirstEnrolment) {
+            console.note("Enrolled as " + bundle.node() + " at " + bundle.host() + ".");
+        }
+        return bundle;
     }
 
     private static Path requireFile(Path file) {
@@ -230,14 +266,16 @@ public final class NodeCommand implements Callable<Integer> {
         return local;
     }
 
-    private Path unpack(JoinBundle bundle, LocalSettings local) throws IOException {
+    private Path unpack(JoinBundle bundle, LocalSettings local) throws IOException, InterruptedException {
+        if (local.bind().isEmpty() && HostRule.validationError(bundle.host()).isEmpty()) {
+            StartupWait.untilResolved(bundle.host(), console);
+        }
         String refusal = bundle.refusal(Instant.now(), local.bind());
         if (!refusal.isEmpty()) {
             throw new CommandFailure(CommandFailure.FAILED, joinFile + ": " + refusal);
         }
         if (local.bind().isEmpty()) {
-            bundle.loopbackProblem()
-                    .ifPresent(problem -> spec.commandLine().getErr().println("Warning: " + problem.text()));
+            bundle.loopbackProblem().ifPresent(problem -> console.warn("Warning: " + problem.text()));
         }
         if (https && !bundle.roles().contains("control")) {
             throw new CommandFailure(
@@ -259,9 +297,13 @@ public final class NodeCommand implements Callable<Integer> {
     }
 
     private int runControlNode(
-            Path file, NodeFile settings, CompletableFuture<Integer> shutdown, Consumer<LocalNode> onStarted)
+            Path file,
+            NodeFile settings,
+            List<ProvidedToken> tokens,
+            CompletableFuture<Integer> shutdown,
+            Consumer<LocalNode> onStarted)
             throws IOException, InterruptedException, ExecutionException {
-        try (LocalNode node = LocalNode.start(settings.options());
+        try (LocalNode node = LocalNode.start(settings.options(), tokens);
                 HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             onStarted.accept(node);
@@ -276,16 +318,15 @@ public final class NodeCommand implements Callable<Integer> {
             out.flush();
             String notice = joinFile == null ? null : UserToken.save(node.tokenFile());
             if (notice != null) {
-                spec.commandLine().getErr().println(notice);
+                console.warn(notice);
             }
             if (https) {
-                Invocation.of(spec)
-                        .note("On other machines: steel status --cluster "
-                                + node.externalUrl().orElseThrow() + " --ca FILE --token-file FILE, with copies of the"
-                                + " two files above.");
+                console.note("On other machines: steel status --cluster "
+                        + node.externalUrl().orElseThrow() + " --ca FILE --token-file FILE, with copies of the"
+                        + " two files above.");
             }
             int exitCode = awaitShutdown(shutdown);
-            node.suspend(spec.commandLine().getErr()::println);
+            node.suspend(console::info);
             return exitCode;
         }
     }
@@ -301,7 +342,7 @@ public final class NodeCommand implements Callable<Integer> {
             awaitCluster(node, settings, shutdown);
             int exitCode = awaitShutdown(shutdown);
             if (node.drain()) {
-                Invocation.of(spec).note("The workers have left their runs.");
+                console.note("The workers have left their runs.");
             }
             return exitCode;
         }
@@ -323,28 +364,32 @@ public final class NodeCommand implements Callable<Integer> {
 
     /** Waits until the node has joined the cluster. Prints troubleshooting hints if that takes long. */
     private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> shutdown)
-            throws InterruptedException, ExecutionException {
-        PrintWriter err = spec.commandLine().getErr();
+            throws IOException, InterruptedException, ExecutionException {
+        for (String host : settings.seedHosts()) {
+            if (!HostLocation.of(host).resolved()) {
+                console.warn("The control node's name " + host + " cannot be resolved here. This node keeps trying.");
+            }
+        }
         for (int seconds = 1; !node.isMember(); seconds++) {
             try {
                 shutdown.get(1, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException e) {
                 if (seconds == JOIN_WARNING_SECONDS && node.refusal().isEmpty()) {
-                    err.println("No control node has accepted this node for " + JOIN_WARNING_SECONDS + " s. Check that "
-                            + settings.seedNodesText()
-                            + " is running, that its port and this node's port are open between the two machines, and that"
-                            + " both join files come from the same steel cert init. Still trying.");
-                    err.flush();
+                    console.warn(
+                            "No control node has accepted this node for " + JOIN_WARNING_SECONDS + " s. Check that "
+                                    + settings.seedNodesText()
+                                    + " is running, that its port and this node's port are open between the two machines, and that"
+                                    + " both join files come from the same steel cert init. Still trying.");
                 }
             }
         }
-        Invocation.of(spec).note("Joined the cluster.");
+        console.note("Joined the cluster.");
     }
 
     private int awaitShutdown(CompletableFuture<Integer> shutdown) throws InterruptedException, ExecutionException {
         int exitCode = shutdown.get();
-        Invocation.of(spec).note("Leaving the cluster; other nodes take over unfinished work.");
+        console.note("Leaving the cluster; other nodes take over unfinished work.");
         return exitCode;
     }
 }

@@ -59,7 +59,7 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
 
     /** Creates a synchronous appender, so that a worker that exits does not lose its last line. */
     private static ConsoleAppender<ILoggingEvent> console(LoggerContext loggerContext) {
-        boolean json = "json".equals(System.getProperty("steel.log.format"));
+        boolean json = isJson();
         ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
         console.setContext(loggerContext);
         console.setName(json ? "json" : "text");
@@ -67,6 +67,10 @@ public final class LogSettings extends ContextAwareBase implements Configurator 
         console.setEncoder(started(json ? jsonLines() : text(), loggerContext));
         console.start();
         return console;
+    }
+
+    static boolean isJson() {
+        return "json".equals(System.getProperty("steel.log.format"));
     }
 
     private static Encoder<ILoggingEvent> text() {

@@ -1,5 +1,6 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.node.status.BuildRule;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.KnownNode;
@@ -33,6 +35,8 @@ record MembersSection(Html html, Words words, Sections sections) {
         Map<String, Integer> workerCounts = new HashMap<>();
         snapshot.workers().forEach(worker -> workerCounts.merge(worker.node(), 1, Integer::sum));
         Set<String> missing = snapshot.missing().stream().map(KnownNode::name).collect(Collectors.toSet());
+        Set<String> ephemeral =
+                snapshot.ephemeral().stream().map(EphemeralMachine::name).collect(Collectors.toSet());
         Set<String> nodesWithDifferentBuild = BuildRule.mismatchedNodes(snapshot.members(), snapshot.nodes());
         Page<ClusterView.Member> page = request.filterAndPage(
                 "members",
@@ -65,6 +69,7 @@ record MembersSection(Html html, Words words, Sections sections) {
                     member.address(),
                     Sections.text(member.node()),
                     words.memberBadge(member.status(), member.reachable())
+                            + (ephemeral.contains(member.node()) ? " " + words.ephemeralBadge() : "")
                             + (nodesWithDifferentBuild.contains(member.node()) ? " " + words.buildMismatchBadge() : ""),
                     missing.contains(member.node())
                             ? Action.dismiss(member.node(), words).toHtml()
@@ -96,18 +101,24 @@ record MembersSection(Html html, Words words, Sections sections) {
         html.close("section");
     }
 
-    /** Returns the members, followed by the missing nodes with the status {@code expected} or {@code lost}. */
+    /**
+     * Returns the members, followed by the missing nodes with the status {@code expected} or {@code lost}, and by the
+     * ephemeral machines with the status {@code away}.
+     */
     static List<ClusterView.Member> withMissing(ClusterSnapshot snapshot) {
-        return Stream.concat(
-                        snapshot.members().stream(),
-                        snapshot.missing().stream()
-                                .map(node -> new ClusterView.Member(
-                                        node.address(),
-                                        node.name(),
-                                        node.roles(),
-                                        node.state().name().toLowerCase(Locale.ROOT),
-                                        true)))
-                .toList();
+        List<ClusterView.Member> rows = new ArrayList<>(snapshot.members());
+        for (KnownNode node : snapshot.missing()) {
+            String status = node.state().name().toLowerCase(Locale.ROOT);
+            rows.add(new ClusterView.Member(node.address(), node.name(), node.roles(), status, true));
+        }
+        Set<String> away = snapshot.away();
+        for (EphemeralMachine machine : snapshot.ephemeral()) {
+            if (away.contains(machine.name())) {
+                // The address is the row's key, and only the part after the @ is shown.
+                rows.add(new ClusterView.Member(machine.name() + "@–", machine.name(), machine.roles(), "away", true));
+            }
+        }
+        return rows;
     }
 
     private static String percent(double fraction) {

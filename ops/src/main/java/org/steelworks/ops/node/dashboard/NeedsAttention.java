@@ -13,7 +13,8 @@ final class NeedsAttention {
     private NeedsAttention() {}
 
     static boolean member(ClusterView.Member member) {
-        return !member.reachable() || !member.status().equals("up");
+        return !member.reachable()
+                || !(member.status().equals("up") || member.status().equals("away"));
     }
 
     static boolean gpu(GpuHealth gpu) {

@@ -148,8 +148,13 @@ record Words(Language language) {
             case "down" -> badge("bad", "✕", "member.down");
             case "lost" -> badge("bad", "✕", "member.lost");
             case "expected" -> badge("busy", "◔", "member.expected");
+            case "away" -> badge("idle", "○", "member.away");
             default -> badge("busy", "◑", "member.leaving");
         };
+    }
+
+    String ephemeralBadge() {
+        return badge("idle", "◇", "member.ephemeral");
     }
 
     /** Returns a badge with the number of rows that need attention, or an empty string for 0. */

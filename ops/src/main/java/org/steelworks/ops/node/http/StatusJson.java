@@ -16,6 +16,7 @@ import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.core.json.SnakeCase;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.AlertMessages;
 import org.steelworks.ops.node.status.BuildRule;
@@ -46,7 +47,8 @@ public final class StatusJson {
             List<ObjectNode> jobs,
             List<ObjectNode> attention,
             List<Node> nodes,
-            List<MissingNode> missingNodes) {}
+            List<MissingNode> missingNodes,
+            List<EphemeralNode> ephemeralNodes) {}
 
     record Member(String address, List<String> roles, String status) {}
 
@@ -118,6 +120,9 @@ public final class StatusJson {
     record MissingNode(String name, String address, String status, String since, List<String> roles) {}
 
     @SnakeCase
+    record EphemeralNode(String name, boolean away, List<String> roles, String invitation, long dismissAfterSeconds) {}
+
+    @SnakeCase
     record Actor(
             String path,
             String role,
@@ -135,6 +140,7 @@ public final class StatusJson {
         Map<String, String> addresses = new HashMap<>();
         snapshot.members().forEach(member -> addresses.put(member.node(), member.address()));
         Set<String> otherBuilds = BuildRule.mismatchedNodes(snapshot.members(), snapshot.nodes());
+        Set<String> away = snapshot.away();
         return Mappers.JSON.valueToTree(new Status(
                 map(snapshot.members(), StatusJson::member),
                 map(snapshot.workers(), StatusJson::worker),
@@ -143,7 +149,8 @@ public final class StatusJson {
                 map(
                         snapshot.nodes(),
                         node -> node(node, addresses.get(node.node()), otherBuilds.contains(node.node()))),
-                map(snapshot.missing(), StatusJson::missing)));
+                map(snapshot.missing(), StatusJson::missing),
+                map(snapshot.ephemeral(), machine -> ephemeral(machine, away.contains(machine.name())))));
     }
 
     private static ObjectNode summary(ClusterSnapshot snapshot, JobView job) {
@@ -221,6 +228,11 @@ public final class StatusJson {
     private static MissingNode missing(KnownNode node) {
         String since = node.sinceMs() == 0 ? null : time(node.sinceMs());
         return new MissingNode(node.name(), node.address(), lowercaseName(node.state()), since, node.roles());
+    }
+
+    private static EphemeralNode ephemeral(EphemeralMachine machine, boolean away) {
+        return new EphemeralNode(
+                machine.name(), away, machine.roles(), machine.invitation(), machine.dismissAfterSeconds());
     }
 
     private static Member member(ClusterView.Member member) {

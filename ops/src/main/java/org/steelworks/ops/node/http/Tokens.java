@@ -53,14 +53,25 @@ public final class Tokens {
     private final TokenFile file;
     private final Clock clock;
     private final SecureRandom random;
+    /** Null unless the operator has provided an admin token. */
+    private final ProvidedToken providedAdmin;
+
     private volatile TokenFile.Stored stored;
+    /** The provided tokens, until the database has them. */
+    private List<ProvidedToken> unstored;
     /** Null until a database is attached. */
     private TokenDatabase database;
 
     private boolean synced;
     private boolean databaseDown;
 
-    private Tokens(TokenFile file, Clock clock, SecureRandom random, TokenFile.Stored stored) {
+    private Tokens(
+            TokenFile file, Clock clock, SecureRandom random, TokenFile.Stored stored, List<ProvidedToken> provided) {
+        this.unstored = provided;
+        this.providedAdmin = provided.stream()
+                .filter(token -> token.role() == Role.ADMIN)
+                .findFirst()
+                .orElse(null);
         this.file = file;
         this.clock = clock;
         this.random = random;
@@ -73,21 +84,37 @@ public final class Tokens {
      * @throws IOException if the files cannot be read or written
      */
     public static Tokens open(Path dir, Clock clock, SecureRandom random) throws IOException {
+        return open(dir, clock, random, List.of());
+    }
+
+    /**
+     * Like {@link #open(Path, Clock, SecureRandom)}. At the first start, a provided admin token replaces the created
+     * one. At later starts, provided tokens take effect with the database, which knows whether they were revoked.
+     */
+    public static Tokens open(Path dir, Clock clock, SecureRandom random, List<ProvidedToken> provided)
+            throws IOException {
         Files.createDirectories(dir);
         TokenFile file = new TokenFile(dir);
         TokenFile.Stored stored = file.read();
         if (stored != null) {
-            return new Tokens(file, clock, random, stored);
+            return new Tokens(file, clock, random, stored, provided);
         }
-        Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), List.of()));
-        file.writeAdmin(tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null)
-                .token());
+        List<TokenEntry> entries =
+                provided.stream().map(token -> token.entry(clock.millis())).toList();
+        Tokens tokens = new Tokens(file, clock, random, new TokenFile.Stored(secret(random), entries), provided);
+        if (tokens.providedAdmin == null) {
+            file.writeAdmin(tokens.create(new JobOwner("admin", 0, 0), Role.ADMIN, null, null)
+                    .token());
+        } else {
+            file.writeAdmin(tokens.providedAdmin.token());
+            file.write(tokens.stored);
+        }
         return tokens;
     }
 
     /** The file with the administrator's token. */
     public Path tokenFile() {
-        return file.admin();
+        return providedAdmin == null ? file.admin() : providedAdmin.file();
     }
 
     /**
@@ -220,6 +247,7 @@ public final class Tokens {
             return;
         }
         try {
+            storeProvided();
             TokenDatabase.Contents contents = database.read();
             List<TokenEntry> entries = new ArrayList<>();
             for (TokenEntry local : retained()) {
@@ -260,6 +288,28 @@ public final class Tokens {
             }
             databaseDown = true;
         }
+    }
+
+    private void storeProvided() throws SQLException, IOException {
+        for (ProvidedToken token : unstored) {
+            String problem = token.storeIn(database, clock.millis());
+            if (!problem.isEmpty()) {
+                LOG.error("The token in {} is ignored, because {}: put a new token there", token.file(), problem);
+            } else if (token.role() == Role.ADMIN && adminFileHasProvidedToken()) {
+                file.writeAdmin(token.token());
+            }
+        }
+        unstored = List.of();
+    }
+
+    /** A token that the node created stays in its file, which may be the only copy. */
+    private boolean adminFileHasProvidedToken() throws IOException {
+        String sha256 = Files.exists(file.admin())
+                ? Sha256.of(Files.readString(file.admin()).strip())
+                : "";
+        return stored.tokens().stream()
+                .noneMatch(entry -> entry.sha256().equals(sha256)
+                        && !ProvidedToken.option(Role.ADMIN).equals(entry.madeBy()));
     }
 
     private void persist(TokenFile.Stored next) throws IOException {

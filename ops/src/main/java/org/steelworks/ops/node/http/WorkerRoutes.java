@@ -82,7 +82,7 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
             if (!dismissed) {
                 throw ErrorCode.NO_SUCH_WORKER.exception(
                         "no node named " + node + " is missing",
-                        "Only a missing node can be dismissed; steel status lists them");
+                        "Only a missing node can be dismissed; steel status lists them. An ephemeral machine is dismissed automatically");
             }
             return Responses.json(200, JsonNodeFactory.instance.objectNode().put("node", node));
         });

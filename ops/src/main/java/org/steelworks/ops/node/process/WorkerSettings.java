@@ -49,6 +49,11 @@ public record WorkerSettings(
 
     /** File that a slot's processes write their output to. */
     Path log(int slot) {
+        return log(dir, slot);
+    }
+
+    /** @param dir the node's folder */
+    public static Path log(Path dir, int slot) {
         return dir.resolve("logs").resolve("worker-" + slot + ".log");
     }
 }

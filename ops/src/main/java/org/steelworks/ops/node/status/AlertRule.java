@@ -121,7 +121,11 @@ final class AlertRule {
         for (ClusterView.Member member : facts.members()) {
 
             Long since = facts.unreachableSinceMs().get(member.address());
-            if (!member.reachable() && since != null && now - since >= UNREACHABLE_MS) {
+            // An ephemeral machine may vanish. A run that suffers from it has its own alert.
+            if (!member.reachable()
+                    && !facts.ephemeral().contains(member.node())
+                    && since != null
+                    && now - since >= UNREACHABLE_MS) {
                 add(Kind.NODE_UNREACHABLE, member.node(), since, Reason.NONE, member.node(), member.address());
             }
             controlNodesUp += member.reachable()

@@ -131,7 +131,7 @@ final class BoardHistory {
 
     ClusterFacts facts(
             List<ClusterView.Member> members,
-            List<KnownNode> missing,
+            NodeRoster roster,
             List<JoinRefusals.Refusal> refused,
             List<NodeFigures> nodes,
             List<WorkerView> workers,
@@ -148,7 +148,8 @@ final class BoardHistory {
         return new ClusterFacts(
                 scheduler,
                 members,
-                missing,
+                roster.missing(),
+                roster.ephemeral(),
                 refused,
                 unreachableSinceMs,
                 nodes,

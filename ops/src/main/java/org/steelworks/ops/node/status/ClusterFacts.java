@@ -2,6 +2,7 @@ package org.steelworks.ops.node.status;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
@@ -14,6 +15,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param scheduler the job scheduler's latest report
  * @param refused the nodes that the cluster refuses to admit
  * @param missing the nodes that are not members although they never left
+ * @param ephemeral the names of the ephemeral machines
  * @param unreachableSinceMs when each member became unreachable, by address
  * @param workerExits the number of process exits within {@link AlertRule#RESTART_WINDOW_MS}, by worker
  * @param refusedWorkers the nodes whose workers a run has excluded
@@ -27,6 +29,7 @@ record ClusterFacts(
         Scheduler scheduler,
         List<ClusterView.Member> members,
         List<KnownNode> missing,
+        Set<String> ephemeral,
         List<JoinRefusals.Refusal> refused,
         Map<String, Long> unreachableSinceMs,
         List<NodeFigures> nodes,

@@ -1,9 +1,12 @@
 package org.steelworks.ops.node.status;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
+import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
 
@@ -21,6 +24,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param runs the observed history of unfinished jobs, by id
  * @param alerts the alerts, most severe first
  * @param missing the nodes that are not members although they never left, sorted by name
+ * @param ephemeral the ephemeral machines that are enrolled, sorted by name
  */
 public record ClusterSnapshot(
         long takenAtMs,
@@ -33,7 +37,8 @@ public record ClusterSnapshot(
         List<NodeFigures> nodes,
         Map<String, RunFacts> runs,
         List<Alert> alerts,
-        List<KnownNode> missing) {
+        List<KnownNode> missing,
+        List<EphemeralMachine> ephemeral) {
     public ClusterSnapshot {
         members = List.copyOf(members);
         workers = List.copyOf(workers);
@@ -44,11 +49,47 @@ public record ClusterSnapshot(
         runs = Map.copyOf(runs);
         alerts = List.copyOf(alerts);
         missing = List.copyOf(missing);
+        ephemeral = List.copyOf(ephemeral);
+    }
+
+    /** A cluster without ephemeral machines. */
+    public ClusterSnapshot(
+            long takenAtMs,
+            long changeId,
+            List<ClusterView.Member> members,
+            List<WorkerView> workers,
+            List<JobView> jobs,
+            List<ActorView> actors,
+            List<RunEvent> events,
+            List<NodeFigures> nodes,
+            Map<String, RunFacts> runs,
+            List<Alert> alerts,
+            List<KnownNode> missing) {
+        this(takenAtMs, changeId, members, workers, jobs, actors, events, nodes, runs, alerts, missing, List.of());
+    }
+
+    /** The names of the ephemeral machines that are enrolled and are not members. */
+    public Set<String> away() {
+        Set<String> names = new HashSet<>();
+        ephemeral.forEach(machine -> names.add(machine.name()));
+        members.forEach(member -> names.remove(member.node()));
+        return names;
     }
 
     /** Returns a copy with a new time and new alerts. */
     ClusterSnapshot withAlerts(long nowMs, List<Alert> currentAlerts) {
         return new ClusterSnapshot(
-                nowMs, changeId, members, workers, jobs, actors, events, nodes, runs, currentAlerts, missing);
+                nowMs,
+                changeId,
+                members,
+                workers,
+                jobs,
+                actors,
+                events,
+                nodes,
+                runs,
+                currentAlerts,
+                missing,
+                ephemeral);
     }
 }

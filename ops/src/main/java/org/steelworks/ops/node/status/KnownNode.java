@@ -17,7 +17,7 @@ public record KnownNode(String name, String address, List<String> roles, long st
         EXPECTED,
         /** The node disappeared without leaving the cluster. */
         LOST,
-        /** The node left the cluster gracefully, is drained, or was dismissed. */
+        /** The node left the cluster gracefully, is drained or ephemeral, or was dismissed. */
         RELEASED
     }
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.ops.node.status.KnownNode.State;
 
@@ -29,6 +30,7 @@ final class NodeRoster {
     private final Map<String, Long> absentSinceMs = new HashMap<>();
     private List<ClusterView.Member> members = List.of();
     private Set<String> memberNames = Set.of();
+    private Set<String> ephemeral = Set.of();
     private boolean changed;
 
     /** @param self name of the control node that owns this roster */
@@ -39,6 +41,19 @@ final class NodeRoster {
     /** Merges entries loaded from disk or received from another control node. */
     void merge(Collection<KnownNode> entries) {
         entries.forEach(this::put);
+    }
+
+    /**
+     * Names the ephemeral machines, which are never missing. One that has lost its enrolment counts until it is no
+     * longer a member.
+     */
+    void setEphemeral(Collection<String> enrolled) {
+        ephemeral = Stream.concat(enrolled.stream(), ephemeral.stream().filter(memberNames::contains))
+                .collect(Collectors.toSet());
+    }
+
+    Set<String> ephemeral() {
+        return ephemeral;
     }
 
     private void put(KnownNode entry) {
@@ -59,6 +74,8 @@ final class NodeRoster {
         List<ClusterView.Member> previous = members;
         members = currentMembers;
         memberNames = currentMembers.stream().map(ClusterView.Member::node).collect(Collectors.toSet());
+        // A machine can join before this control node has read its enrolment.
+        ephemeral.forEach(name -> setState(name, State.RELEASED, 0));
         // Skip the update while this node is not up: when it leaves or is downed, all other nodes appear to vanish.
         if (currentMembers.stream().noneMatch(member -> member.node().equals(self) && isUp(member))) {
             absentSinceMs.clear();
@@ -69,7 +86,7 @@ final class NodeRoster {
                 .map(ClusterView.Member::node)
                 .collect(Collectors.toSet());
         for (ClusterView.Member member : currentMembers) {
-            if (isUp(member) && !drained.contains(member.node())) {
+            if (isUp(member) && !drained.contains(member.node()) && !ephemeral.contains(member.node())) {
                 markExpected(member);
             } else if (isUp(member) || (isLeaving(member) && !up.contains(member.node()))) {
                 setState(member.node(), State.RELEASED, 0);

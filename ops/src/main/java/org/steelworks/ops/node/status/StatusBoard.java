@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -29,6 +30,8 @@ import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
 import org.steelworks.core.run.machine.WorkerTime;
+import org.steelworks.ops.admin.join.ClusterWatch;
+import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.node.status.StatusChange.Subject;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.health.StatusMessage;
@@ -114,6 +117,9 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     /** The members as this board's node sees them. Only sent locally. */
     public record MembersChanged(ClusterView view) implements Command {}
 
+    /** The ephemeral machines in the registry. Only sent locally. */
+    record EphemeralChanged(List<EphemeralMachine> machines) implements Command {}
+
     record GetSnapshot(ActorRef<ClusterSnapshot> replyTo) implements Command {}
 
     record Subscribe(long after, ActorRef<StatusChange> subscriber) implements Command {}
@@ -139,6 +145,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private Set<ActorRef<Command>> boards = Set.of();
     private Set<String> unreachable = Set.of();
     private List<KnownNode> missing = List.of();
+    private List<EphemeralMachine> ephemeral = List.of();
     private boolean rosterBroadcastPending;
     private final Deque<RunEvent> events = new ArrayDeque<>();
     private final Deque<StatusChange> changes = new ArrayDeque<>();
@@ -187,6 +194,11 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         return new BoardSource(board, system);
     }
 
+    /** Returns the registry's connection to the board that is current at each call. */
+    public static ClusterWatch watch(Supplier<ActorRef<Command>> board, Supplier<ActorSystem<?>> system) {
+        return new BoardWatch(board, system);
+    }
+
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
@@ -205,6 +217,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .onMessage(BroadcastRoster.class, share -> broadcastRoster())
                 .onMessage(SchedulerNoticeReceived.class, this::onSchedulerNotice)
                 .onMessage(MembersChanged.class, this::onMembersChanged)
+                .onMessage(EphemeralChanged.class, this::onEphemeralChanged)
                 .onMessage(GetSnapshot.class, this::onGetSnapshot)
                 .onMessage(Subscribe.class, this::onSubscribe)
                 .onMessage(Unsubscribe.class, this::onUnsubscribe)
@@ -242,6 +255,17 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
     private Behavior<Command> onRosterBatch(NodesKnown batch) {
         roster.merge(batch.nodes());
         updateRoster();
+        return this;
+    }
+
+    private Behavior<Command> onEphemeralChanged(EphemeralChanged changed) {
+        roster.setEphemeral(
+                changed.machines().stream().map(EphemeralMachine::name).toList());
+        if (!changed.machines().equals(ephemeral)) {
+            ephemeral = changed.machines();
+            updateRoster();
+            publish(Subject.MEMBERS, "", members.members());
+        }
         return this;
     }
 
@@ -341,7 +365,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
         long now = clock.millis();
         ClusterFacts facts = history.facts(
                 members.members(),
-                roster.missing(),
+                roster,
                 JoinRefusals.now(),
                 nodes.sorted(Comparator.comparing(NodeFigures::node)),
                 workers.sorted(Comparator.comparing(WorkerView::id)),
@@ -463,7 +487,8 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                     nodes.sorted(Comparator.comparing(NodeFigures::node)),
                     history.runs(),
                     List.of(),
-                    roster.missing());
+                    roster.missing(),
+                    ephemeral);
         }
         get.replyTo().tell(snapshot.withAlerts(clock.millis(), alerts()));
         return this;

@@ -36,13 +36,16 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.schedule.Policy;
+import org.steelworks.ops.admin.join.ClusterWatch;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.http.HttpServer;
+import org.steelworks.ops.node.http.ProvidedToken;
 import org.steelworks.ops.node.http.Tokens;
 import org.steelworks.ops.node.notify.NotifySettings;
 import org.steelworks.ops.node.process.RetainedWorkers;
 import org.steelworks.ops.node.process.WorkerStreams;
 import org.steelworks.ops.node.process.WorkerSupervisor;
+import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.remote.webhook.Webhooks;
 import org.steelworks.ops.transfer.track.RunTrackers;
@@ -104,6 +107,7 @@ public final class LocalNode implements AutoCloseable {
     record Started(
             ActorRef<JobScheduler.Command> scheduler,
             ActorRef<WorkerSupervisor.Command> workers,
+            ActorRef<StatusBoard.Command> board,
             RunTrackers trackers,
             List<HttpServer> http) {}
 
@@ -128,11 +132,16 @@ public final class LocalNode implements AutoCloseable {
      * @throws NodeFailure if a component cannot start. The message names the component and the cause
      */
     public static LocalNode start(Options options) {
+        return start(options, List.of());
+    }
+
+    /** Like {@link #start(Options)}, and accepts the tokens that an operator has provided. */
+    public static LocalNode start(Options options, List<ProvidedToken> provided) {
         Config config = config(options);
         Webhooks webhooks =
                 Webhooks.start(NotifySettings.webhooks(config), config.getString("steel.node.name"), LOG::warn);
         try {
-            LocalNode node = start(options, webhooks);
+            LocalNode node = start(options, webhooks, provided);
             node.ownWebhooks = webhooks;
             return node;
         } catch (RuntimeException e) {
@@ -143,11 +152,15 @@ public final class LocalNode implements AutoCloseable {
 
     /** Like {@link #start(Options)}, with webhooks that the caller closes instead of those in the settings. */
     public static LocalNode start(Options options, Webhooks webhooks) {
+        return start(options, webhooks, List.of());
+    }
+
+    private static LocalNode start(Options options, Webhooks webhooks, List<ProvidedToken> provided) {
         Config config = config(options);
         NodeSettings settings = NodeSettings.from(config);
         Deque<AutoCloseable> openResources = new ArrayDeque<>();
         try {
-            return start(options, config, settings, webhooks, openResources);
+            return start(options, config, settings, webhooks, provided, openResources);
         } catch (IOException e) {
             throw closeAfterFailure(
                     openResources,
@@ -174,11 +187,12 @@ public final class LocalNode implements AutoCloseable {
             Config config,
             NodeSettings settings,
             Webhooks webhooks,
+            List<ProvidedToken> provided,
             Deque<AutoCloseable> openResources)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         NodeFeed feed = NodeFeed.start(config, settings, options.slots());
         openResources.push(feed);
-        Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom());
+        Tokens tokens = Tokens.open(settings.dir(), Clock.systemUTC(), new SecureRandom(), provided);
         CompletableFuture<Started> ready = new CompletableFuture<>();
         AtomicReference<Started> started = new AtomicReference<>();
         SlotTracker slots = new SlotTracker(options.slots());
@@ -237,6 +251,11 @@ public final class LocalNode implements AutoCloseable {
     /** The experiment trackers of the runs that this node coordinates. */
     public RunTrackers trackers() {
         return started.get().trackers();
+    }
+
+    /** This node's view of the cluster, for the registry. */
+    public ClusterWatch watch() {
+        return StatusBoard.watch(() -> started.get().board(), this::system);
     }
 
     /** Address of API and dashboard. */

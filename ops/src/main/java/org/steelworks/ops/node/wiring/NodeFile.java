@@ -15,13 +15,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.ops.admin.join.BindAddress;
 import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.LocalSettings;
+import org.steelworks.ops.node.process.WorkerSettings;
 
 /**
  * A node's configuration file, which overrides the modules' {@code reference.conf}. Unknown keys, wrong types and
@@ -210,6 +213,22 @@ public final class NodeFile {
                 mergedConfig.getInt("steel.worker.threads"),
                 mergedConfig.getInt("steel.http.port"),
                 values);
+    }
+
+    /** The log file of each of the node's workers. */
+    public Map<WorkerId, Path> workerLogs() {
+        Map<WorkerId, Path> logs = new TreeMap<>();
+        for (int slot = 0; slot < options().slots(); slot++) {
+            logs.put(new WorkerId(name(), slot), WorkerSettings.log(settings.dir(), slot));
+        }
+        return logs;
+    }
+
+    /** The names or addresses of the control nodes that this node joins. */
+    public List<String> seedHosts() {
+        return settings.seedNodes().stream()
+                .map(seed -> seed.replaceFirst(":[0-9]+$", ""))
+                .toList();
     }
 
     /** Formats the control nodes that this node joins, for a message. */

@@ -191,7 +191,7 @@ record NodeGuardian(
                         system, config, settings, tokens, access, StatusBoard.source(board, system), scheduler, meters)
                 .whenComplete((servers, failure) -> {
                     if (failure == null) {
-                        currentHandles.set(new LocalNode.Started(scheduler, workers, trackers, servers));
+                        currentHandles.set(new LocalNode.Started(scheduler, workers, board, trackers, servers));
                         ready.complete(currentHandles.get());
                     } else {
                         ready.completeExceptionally(failure);

@@ -48,7 +48,7 @@ class AlertRuleTest {
         return AlertRule.decide(
                 history.facts(
                         members,
-                        roster.missing(),
+                        roster,
                         refused,
                         nodes,
                         List.copyOf(workers.values()),
