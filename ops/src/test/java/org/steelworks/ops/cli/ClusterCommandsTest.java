@@ -33,6 +33,8 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.admin.join.ClusterWatch;
+import org.steelworks.ops.admin.join.EphemeralMachine;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.process.WorkerControl;
@@ -247,6 +249,20 @@ class ClusterCommandsTest {
         CliRun again = steel("dismiss", "gpu-9");
         assertThat(again.exitCode()).isEqualTo(4);
         assertThat(again.err()).contains("no node named gpu-9 is missing");
+    }
+
+    @Test
+    void shouldListAnEphemeralMachineWhileItIsEnrolled() throws Exception {
+        ClusterWatch registry = StatusBoard.watch(() -> server.board, () -> null);
+        registry.show(List.of(new EphemeralMachine("pod-7", 1, "0123456789ab", List.of("gpu"), 600)));
+        assertThat(steel("status").out()).containsPattern("gpu +away, ephemeral +pod-7");
+        assertThat(steel("status", "--json").out().replaceAll("\\s", ""))
+                .contains("\"ephemeral_nodes\":[{\"name\":\"pod-7\",\"away\":true,\"roles\":[\"gpu\"],"
+                        + "\"invitation\":\"0123456789ab\",\"dismiss_after_seconds\":600}]");
+        assertThat(steel("dismiss", "pod-7").err()).contains("An ephemeral machine is dismissed automatically");
+
+        registry.show(List.of());
+        assertThat(steel("status").out()).doesNotContain("pod-7");
     }
 
     @Test

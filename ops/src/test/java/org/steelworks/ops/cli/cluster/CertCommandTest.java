@@ -1,18 +1,21 @@
 package org.steelworks.ops.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
 import org.steelworks.ops.cli.CliRun;
 
@@ -44,6 +47,32 @@ class CertCommandTest {
         assertThat(bundle("node-1").roles()).containsExactly("control", "data", "gpu");
         assertThat(bundle("node-1").jobs()).isNull();
         assertThat(bundle("gpu-2").control()).containsExactly("10.0.0.1:7701");
+    }
+
+    private Invitation.Terms invite(Object... arguments) throws Exception {
+        return Invitation.read(Path.of(cert("invite", arguments).out().strip()))
+                .orElseThrow()
+                .terms();
+    }
+
+    @Test
+    void shouldGiveAnEphemeralInvitationLimitsThatSuitAFleet() throws Exception {
+        cert("init", "--host", "10.0.0.1");
+
+        assertThat(List.of(
+                        invite(),
+                        invite("--ephemeral"),
+                        invite("--ephemeral", "--dismiss-after=10s", "--uses=2", "--expires=1h")))
+                .extracting(
+                        Invitation.Terms::uses,
+                        terms -> Duration.between(terms.made(), terms.expires()),
+                        Invitation.Terms::dismissAfterSeconds)
+                .containsExactly(
+                        tuple(1, Duration.ofHours(12), 0L),
+                        tuple(1000, Duration.ofDays(3650), 600L),
+                        tuple(2, Duration.ofHours(1), 10L));
+        assertThat(cert("invite", "--dismiss-after=1m").err()).contains("--dismiss-after requires --ephemeral");
+        assertThat(cert("invite", "--ephemeral", "--dismiss-after=9s").err()).contains("give at least 10s");
     }
 
     @Test

@@ -428,6 +428,23 @@ class AlertRuleTest {
     }
 
     @Test
+    void shouldNeverAlertOnAnEphemeralMachineThatVanishes() {
+        members(0, CONTROL, new ClusterView.Member("pekko://steel@b:1", "pod", List.of("gpu"), "up", true));
+        // Another control node enrolled it, so this one learns of that after the join.
+        roster.setEphemeral(List.of("pod"));
+        members(SECOND, CONTROL, new ClusterView.Member("pekko://steel@b:1", "pod", List.of("gpu"), "up", false));
+        assertThat(alertsAt(15 * SECOND)).isEmpty();
+
+        members(20 * SECOND, CONTROL);
+        assertThat(alertsAt(20 * SECOND)).isEmpty();
+
+        roster.setEphemeral(List.of());
+        members(10 * MINUTE, CONTROL);
+        assertThat(alertsAt(10 * MINUTE)).isEmpty();
+        assertThat(roster.missing()).isEmpty();
+    }
+
+    @Test
     void shouldAlertOnMissingControlNodes() {
         members(0, CONTROL);
         nodes.add(new NodeFigures(
