@@ -1,5 +1,6 @@
 # Add this to the scrape_configs of your Prometheus. The token needs the role viewer:
 #   steel token create --role viewer --name prometheus
+# Or give the control nodes the same file with steel node --viewer-token-file.
 scrape_configs:
   - job_name: steelworks
     metrics_path: /metrics

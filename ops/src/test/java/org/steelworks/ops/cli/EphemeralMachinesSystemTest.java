@@ -44,7 +44,7 @@ class EphemeralMachinesSystemTest {
         pods = new PodProcesses(dir);
         httpPort = FreePort.find();
         podPort = FreePort.find();
-        pods.cert("init", "--host", "control.test", "--port", FreePort.find(), "--data-port", 0);
+        pods.cert("init", "--host", "control.localhost", "--port", FreePort.find(), "--data-port", 0);
         invitation = pods.cert("invite", "--ephemeral", "--dismiss-after", "10s", "--uses", 3);
         Files.writeString(dir.resolve("admin"), "3f9a1c77e2b04d5896a0c3e1f7b2d648\n");
         Files.writeString(dir.resolve("viewer"), "7c2e9b05f1a84d63c0e7b3925a6f18d4\n");
@@ -153,13 +153,13 @@ class EphemeralMachinesSystemTest {
 
     private void startBeforeTheNamesResolve(Path recipe) throws IOException {
         startControl();
-        startPod("pod-a", "pod-a.test");
+        startPod("pod-a", "pod-a.localhost");
         startPod("pod-b", "127.0.0.3");
-        pods.awaitMessage(CONTROL, "this node's name control.test cannot be resolved");
-        pods.awaitMessage("pod-a", "this node's name pod-a.test cannot be resolved");
+        pods.awaitMessage(CONTROL, "this node's name control.localhost cannot be resolved");
+        pods.awaitMessage("pod-a", "this node's name pod-a.localhost cannot be resolved");
         pods.awaitMessage("pod-b", "its name cannot be resolved");
-        pods.publish("control.test", "127.0.0.1");
-        pods.publish("pod-a.test", "127.0.0.2");
+        pods.publish("control.localhost", "127.0.0.1");
+        pods.publish("pod-a.localhost", "127.0.0.2");
         awaitEnrolled("pod-a", "pod-b");
 
         assertThat(steel("viewer", "submit", recipe).exitCode()).isEqualTo(CommandFailure.UNAUTHORISED);

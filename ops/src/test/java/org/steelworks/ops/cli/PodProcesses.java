@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 
 /** Runs nodes as pods do: with JSON logs on standard error, and with names that the test publishes when it likes. */
 final class PodProcesses {
@@ -100,10 +101,11 @@ final class PodProcesses {
     void awaitOrDumpLogs(String description, Callable<Boolean> condition) throws IOException {
         try {
             await(description)
-                    .atMost(LabRun.TIMEOUT.multipliedBy(2))
+                    .atMost(LabRun.TIMEOUT.plusMinutes(1))
                     .pollInterval(Duration.ofMillis(500))
+                    .failFast(() -> anyHasFailed() && !condition.call())
                     .until(condition);
-        } catch (ConditionTimeoutException e) {
+        } catch (ConditionTimeoutException | TerminalFailureException e) {
             StringBuilder logs = new StringBuilder(description);
             for (String name : nodes.keySet()) {
                 logs.append("\n=== ").append(name);
@@ -113,6 +115,10 @@ final class PodProcesses {
             }
             throw new AssertionError(logs.toString(), e);
         }
+    }
+
+    private boolean anyHasFailed() {
+        return nodes.values().stream().anyMatch(node -> !node.isAlive() && node.exitValue() == 1);
     }
 
     void killAll() throws InterruptedException {

@@ -12,8 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.steelworks.ops.admin.hosts.HealthPort;
@@ -22,7 +20,6 @@ import org.steelworks.ops.admin.hosts.ReadinessSocket;
 import org.steelworks.ops.admin.join.BindAddress;
 import org.steelworks.ops.admin.join.Enrolment;
 import org.steelworks.ops.admin.join.EnrolmentOptions;
-import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.HostRule;
 import org.steelworks.ops.admin.join.Invitation;
 import org.steelworks.ops.admin.join.JoinBundle;
@@ -68,8 +65,6 @@ import picocli.CommandLine.Spec;
                     + " node can have several roles."
         })
 public final class NodeCommand implements Callable<Integer> {
-    private static final int JOIN_WARNING_SECONDS = 20;
-
     @Spec
     private CommandSpec spec;
 
@@ -339,7 +334,7 @@ public final class NodeCommand implements Callable<Integer> {
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.description());
             out.flush();
-            awaitCluster(node, settings, shutdown);
+            StartupWait.untilJoined(node, settings, shutdown, console);
             int exitCode = awaitShutdown(shutdown);
             if (node.drain()) {
                 console.note("The workers have left their runs.");
@@ -360,31 +355,6 @@ public final class NodeCommand implements Callable<Integer> {
                     "--health-port " + healthPort + " cannot be opened (" + e.getMessage() + "): choose a free port",
                     e);
         }
-    }
-
-    /** Waits until the node has joined the cluster. Prints troubleshooting hints if that takes long. */
-    private void awaitCluster(JoinedNode node, NodeFile settings, CompletableFuture<Integer> shutdown)
-            throws IOException, InterruptedException, ExecutionException {
-        for (String host : settings.seedHosts()) {
-            if (!HostLocation.of(host).resolved()) {
-                console.warn("The control node's name " + host + " cannot be resolved here. This node keeps trying.");
-            }
-        }
-        for (int seconds = 1; !node.isMember(); seconds++) {
-            try {
-                shutdown.get(1, TimeUnit.SECONDS);
-                return;
-            } catch (TimeoutException e) {
-                if (seconds == JOIN_WARNING_SECONDS && node.refusal().isEmpty()) {
-                    console.warn(
-                            "No control node has accepted this node for " + JOIN_WARNING_SECONDS + " s. Check that "
-                                    + settings.seedNodesText()
-                                    + " is running, that its port and this node's port are open between the two machines, and that"
-                                    + " both join files come from the same steel cert init. Still trying.");
-                }
-            }
-        }
-        console.note("Joined the cluster.");
     }
 
     private int awaitShutdown(CompletableFuture<Integer> shutdown) throws InterruptedException, ExecutionException {

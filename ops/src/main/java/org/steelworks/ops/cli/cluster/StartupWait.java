@@ -1,15 +1,21 @@
 package org.steelworks.ops.cli.cluster;
 
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.NotReachableYet;
 import org.steelworks.ops.cli.console.NodeConsole;
+import org.steelworks.ops.node.wiring.JoinedNode;
+import org.steelworks.ops.node.wiring.NodeFile;
 
-/** Repeats a step of a node's start until names resolve and a control node answers, and says what it waits for. */
+/** The waits of a starting node, for names to resolve and for a control node. Each says what it waits for. */
 final class StartupWait {
     private static final long INTERVAL_MS = 2000;
     private static final int ATTEMPTS_PER_REMINDER = 30;
+    private static final int JOIN_WARNING_SECONDS = 20;
 
     private StartupWait() {}
 
@@ -18,7 +24,7 @@ final class StartupWait {
         T run() throws IOException;
     }
 
-    /** Waits without a limit, as a node waits for its cluster. A signal ends the process. */
+    /** Repeats a step without a limit. A signal ends the process. */
     static <T> T until(Step<T> step, NodeConsole console) throws IOException, InterruptedException {
         String reported = "";
         for (long attempt = 0; ; attempt++) {
@@ -42,5 +48,31 @@ final class StartupWait {
                     return host;
                 },
                 console);
+    }
+
+    /** Waits until the node has joined the cluster. Prints troubleshooting hints if that takes long. */
+    static void untilJoined(
+            JoinedNode node, NodeFile settings, CompletableFuture<Integer> shutdown, NodeConsole console)
+            throws IOException, InterruptedException, ExecutionException {
+        for (String host : settings.seedHosts()) {
+            if (!HostLocation.of(host).resolved()) {
+                console.warn("The control node's name " + host + " cannot be resolved here. This node keeps trying.");
+            }
+        }
+        for (int seconds = 1; !node.isMember(); seconds++) {
+            try {
+                shutdown.get(1, TimeUnit.SECONDS);
+                return;
+            } catch (TimeoutException e) {
+                if (seconds == JOIN_WARNING_SECONDS && node.refusal().isEmpty()) {
+                    console.warn(
+                            "No control node has accepted this node for " + JOIN_WARNING_SECONDS + " s. Check that "
+                                    + settings.seedNodesText()
+                                    + " is running, that its port and this node's port are open between the two machines, and that"
+                                    + " both join files come from the same steel cert init. Still trying.");
+                }
+            }
+        }
+        console.note("Joined the cluster.");
     }
 }

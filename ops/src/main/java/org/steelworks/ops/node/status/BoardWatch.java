@@ -30,7 +30,7 @@ record BoardWatch(Supplier<ActorRef<StatusBoard.Command>> board, Supplier<ActorS
         }
     }
 
-    static Optional<Attendance> attendance(ClusterSnapshot snapshot) {
+    private static Optional<Attendance> attendance(ClusterSnapshot snapshot) {
         if (snapshot.alerts().stream().anyMatch(alert -> alert.kind() == Alert.Kind.NO_SCHEDULER)) {
             return Optional.empty();
         }

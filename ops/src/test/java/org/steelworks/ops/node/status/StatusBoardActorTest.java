@@ -13,6 +13,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -33,7 +34,9 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.SchedulerNotice;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.ops.admin.join.ClusterWatch;
 import org.steelworks.ops.node.status.StatusChange.Subject;
 import org.steelworks.ops.platform.health.ActorView;
 
@@ -70,12 +73,16 @@ class StatusBoardActorTest {
     }
 
     private static JobView job(String id, JobState state) {
+        return job(id, state, Reason.plain(""));
+    }
+
+    private static JobView job(String id, JobState state, Reason reason) {
         return new JobView(
                 new JobId(id),
                 id,
                 "pretrain",
                 state,
-                Reason.plain(""),
+                reason,
                 0,
                 0,
                 9,
@@ -164,6 +171,17 @@ class StatusBoardActorTest {
                 .isTrue();
         await().atMost(DEADLINE).until(() -> lostNodeNames(source).isEmpty());
         await().atMost(DEADLINE).until(() -> RosterFile.read(dir).get(0).state() == KnownNode.State.RELEASED);
+    }
+
+    @Test
+    void shouldTellTheRegistryForWhichMachinesARunWaits() {
+        ClusterWatch watch = StatusBoard.watch(() -> board, kit::system);
+        board.tell(new StatusBoard.JobChanged(job("pretrain-0001", JobState.RUNNING)));
+        assertThat(watch.attendance()).contains(new ClusterWatch.Attendance(List.of(), false, Set.of()));
+
+        Reason waits = ReasonCode.AWAITS_HOLDERS.of(120, "pod-a/w0, pod-a/w1, pod-c/w0", 7);
+        board.tell(new StatusBoard.JobChanged(job("pretrain-0001", JobState.RUNNING, waits)));
+        assertThat(watch.attendance()).contains(new ClusterWatch.Attendance(List.of(), true, Set.of("pod-a", "pod-c")));
     }
 
     @Test
