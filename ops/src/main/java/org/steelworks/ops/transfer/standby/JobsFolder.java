@@ -161,7 +161,7 @@ final class JobsFolder implements Source {
     private Path resolve(String name) throws IOException {
         Path path = FileRanges.resolve(dir, name);
         if (path.equals(dir)) {
-            throw new IOException("'" + name + "' leaves the folder of the jobs");
+            throw new IOException("'" + name + "' is outside the jobs folder");
         }
         return path;
     }

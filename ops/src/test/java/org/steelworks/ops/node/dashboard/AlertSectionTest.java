@@ -49,7 +49,7 @@ class AlertSectionTest {
     @Test
     void shouldShowTheAllClearWithoutAlerts() {
         assertThat(OverviewPage.render(Language.EN, cluster(), PageRequest.EMPTY))
-                .contains("Nothing needs you now")
+                .contains("Nothing needs attention")
                 .doesNotContain("data-kind=");
     }
 }
