@@ -1,0 +1,4 @@
+apiVersion: v2
+name: steelworks
+description: A Steelworks cluster with one control node and disposable worker pods
+version: 0.1.0

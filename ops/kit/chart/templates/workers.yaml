@@ -1,0 +1,70 @@
+{{- $pod := dict "Values" .Values "Release" .Release "role" "workers" "joinFile" "workers.invite" }}
+{{- $resources := deepCopy .Values.workers.resources }}
+{{- $gpus := int .Values.workers.gpus }}
+{{- if $gpus }}
+{{- $resources = merge $resources (dict "limits" (dict "nvidia.com/gpu" $gpus)) }}
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ .Release.Name }}-workers
+  labels:
+    {{- include "steelworks.labels" $pod | nindent 4 }}
+spec:
+  replicas: {{ int .Values.workers.replicas }}
+  # An additional pod would wait for GPUs that the old pods have.
+  strategy:
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 1}
+  selector:
+    matchLabels:
+      {{- include "steelworks.labels" $pod | nindent 6 }}
+  template:
+    metadata:
+      {{- include "steelworks.podMetadata" $pod | nindent 6 }}
+    spec:
+      {{- include "steelworks.pod" $pod | nindent 6 }}
+      {{- with .Values.workers.runtimeClassName }}
+      runtimeClassName: {{ quote . }}
+      {{- end }}
+      # Two pods on one host could hold all copies of a part of a run's state.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  {{- include "steelworks.labels" $pod | nindent 18 }}
+      containers:
+        - name: node
+          args:
+            - node
+            - --join=/run/steel/join/workers.invite
+            - --config=/run/steel/settings/node.conf
+            - --dir=/var/lib/steelworks/node
+            - --name=$(POD_NAME)
+            - --host=$(POD_IP)
+            - --health-port=7601
+            - --workers={{ $gpus | default (int .Values.workers.cpuProcesses) }}
+            - --worker-logs-to-stderr
+          ports:
+            - {name: health, containerPort: 7601}
+          resources: {{ toJson $resources }}
+          {{- include "steelworks.container" $pod | nindent 10 }}
+          volumeMounts:
+            {{- include "steelworks.mounts" $pod | nindent 12 }}
+      volumes:
+        - {name: state, emptyDir: {}}
+        {{- include "steelworks.volumes" $pod | nindent 8 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-workers
+  labels:
+    {{- include "steelworks.labels" $pod | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "steelworks.labels" $pod | nindent 6 }}

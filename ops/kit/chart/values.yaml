@@ -1,0 +1,72 @@
+# See docs/guides/kubernetes.md.
+
+# Required: an image built from the Containerfile, such as registry.example/steelworks:0.2.0.
+image: ""
+# Names of Secrets with the registry's login.
+imagePullSecrets: []
+
+# Required: either both files (--set-file) or existingSecret.
+join:
+  # The join file from: steel cert init --host RELEASE-control
+  control: ""
+  # The invitation from: steel cert invite --ephemeral
+  invitation: ""
+  # A Secret with the same files, under the keys control.join and workers.invite.
+  existingSecret: ""
+
+# Seconds that a deleted pod has before it is killed. It must exceed the time that a checkpoint takes.
+gracePeriodSeconds: 600
+
+# A ReadWriteMany PersistentVolumeClaim that every pod mounts at /shared.
+sharedClaim: ""
+
+control:
+  # The volume with the jobs, runs, uploads and downloaded models. Neither value can change after the installation.
+  storage: 100Gi
+  storageClass: ""
+  # Secrets whose key "token" holds an API token with that role.
+  adminTokenSecret: ""
+  viewerTokenSecret: ""
+  # The memory limit includes what is used of sharedMemory.
+  resources:
+    requests: {cpu: "1", memory: 4Gi}
+    limits: {memory: 4Gi}
+  # The size of /dev/shm.
+  sharedMemory: 2Gi
+  # Settings of the node (HOCON), as for steel node --config.
+  settings: ""
+  # Environment variables, and a Secret with further ones such as HF_TOKEN.
+  env: {}
+  envSecret: ""
+  nodeSelector: {}
+  tolerations: []
+
+workers:
+  # The number of pods.
+  replicas: 2
+  # NVIDIA GPUs of each pod. The pod runs one worker process for each.
+  gpus: 0
+  # Worker processes of a pod without GPUs.
+  cpuProcesses: 1
+  runtimeClassName: ""
+  # The remaining keys are as for control.
+  resources:
+    requests: {cpu: "1", memory: 8Gi}
+    limits: {memory: 8Gi}
+  sharedMemory: 4Gi
+  settings: ""
+  env: {}
+  envSecret: ""
+  nodeSelector: {}
+  tolerations: []
+
+# Admits only this release's pods to all ports except that of the API.
+networkPolicy: true
+
+ingress:
+  # The host name of the API and the dashboard. Without it, there is no Ingress.
+  host: ""
+  className: ""
+  # The Secret with the host's certificate. Without it, the controller uses its default certificate.
+  tlsSecret: ""
+  annotations: {}
