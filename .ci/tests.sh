@@ -84,6 +84,10 @@ install_test_packages() {
         ensure_program nft nftables "address translation"
         ensure_program g++ g++ "faulty devices"
         ! long_rows | rows_use "$home" SlurmCluster || ensure_program sbatch slurm-wlm "the sbatch script"
+        if long_rows | rows_use "$home" ControlPlane; then
+            ensure_program tini tini "the Helm chart"
+            ensure_program curl curl "the Helm chart"
+        fi
     fi
 }
 
@@ -204,6 +208,9 @@ They need only a JDK and Maven, and take a few minutes.
     fi
     if [ "$mode" = long ] && long_rows | rows_use "$home" S3Server; then
         "$home/.ci/s3-tools" >/dev/null || fail "SeaweedFS could not be installed"
+    fi
+    if [ "$mode" = long ] && long_rows | rows_use "$home" ControlPlane; then
+        "$home/.ci/kubernetes-tools" >/dev/null || fail "Helm and Kubernetes could not be installed"
     fi
     if [ "$mode" = long ] && long_rows | rows_use "$home" MlflowServer; then
         ensure_venv
