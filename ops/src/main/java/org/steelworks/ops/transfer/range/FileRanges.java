@@ -22,7 +22,7 @@ public final class FileRanges {
     public static Path resolve(Path folder, String name) throws IOException {
         Path path = folder.resolve(name).normalize();
         if (!path.startsWith(folder.normalize())) {
-            throw new IOException("'" + name + "' leaves the folder " + folder);
+            throw new IOException("'" + name + "' is outside the folder " + folder);
         }
         return path;
     }
