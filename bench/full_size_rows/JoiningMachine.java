@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.agrona.concurrent.SystemNanoClock;
@@ -86,6 +87,12 @@ final class JoiningMachine {
         workers.forEach(Worker::connect);
         form(1, MACHINES - 1, Base.initial());
         List<Worker> senders = workers.subList(0, (MACHINES - 1) * PER_MACHINE);
+        // Links to a joining worker open ahead of its plan.
+        List<PeerId> joiners = IntStream.range(senders.size(), workers.size())
+                .mapToObj(Worker::peer)
+                .toList();
+        senders.forEach(worker -> worker.plane.openBulk(Set.copyOf(joiners)));
+        await(senders, worker -> joiners.stream().allMatch(worker.plane::usesTcp));
         long before = bytesSent(senders);
         form(2, MACHINES, new Base(0, 0, Base.Source.MEMBERS, ""));
         await(workers, worker -> worker.peers().stream().allMatch(peer -> worker.plane.queued(peer) == 0));
@@ -192,16 +199,18 @@ final class JoiningMachine {
             }
         }
 
+        /** Polls before it ticks, like a real worker. */
         int doWork() {
             while (!loads.isEmpty()) {
                 loads.remove().run();
             }
-            machine.onTick(System.nanoTime());
+            long nowNs = System.nanoTime();
             long parts = plane.counters().get(Counter.PARTS_IN);
             int workCount = plane.doWork();
             if (plane.counters().get(Counter.PARTS_IN) > parts) {
-                machine.onArriving(System.nanoTime());
+                machine.onArriving(nowNs);
             }
+            machine.onTick(nowNs);
             return workCount;
         }
 
