@@ -9,7 +9,6 @@ import java.util.Set;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 import org.steelworks.core.frame.FrameKey;
-import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.RoutedFrame;
 import org.steelworks.core.frame.RoutesFrame;
 import org.steelworks.core.tcp.TcpTransport;
@@ -54,7 +53,9 @@ public final class DataPlane implements Agent, AutoCloseable {
                 isWorker && !bound.udp().isEmpty() ? MachineRouter.addressOf(context.driverFolder()) : "";
         this.endpoint = new Endpoint(bound.machine(), bound.stream(), bound.udp(), routerAddress);
         this.clock = context.nanoClock();
-        ChunkSink sink = routerAddress.isEmpty() ? context.sink() : new RoutedSink(context.sink());
+        ChunkSink sink = routerAddress.isEmpty()
+                ? context.sink()
+                : new RouterClient.Sink(context.sink(), this::onRouted, this::onRouterAnswer);
         SharedFiles files = new SharedFiles(context.driverFolder());
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
         SenderContext senderContext =
@@ -340,40 +341,11 @@ public final class DataPlane implements Agent, AutoCloseable {
         }
     }
 
-    /** Takes the items from the router, and leaves all others to the worker's sink. */
-    private final class RoutedSink implements ChunkSink {
-        private final ChunkSink sink;
+    private void onRouted(RoutedFrame frame) {
+        receiver.onRouted(frame.key(), frame.item());
+    }
 
-        RoutedSink(ChunkSink sink) {
-            this.sink = sink;
-        }
-
-        @Override
-        public ByteBuffer destination(FrameKey key, int totalLength) {
-            return key.kind().isRouting() ? ByteBuffer.allocate(totalLength) : sink.destination(key, totalLength);
-        }
-
-        @Override
-        public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
-            return !key.kind().isRouting() && sink.onRemote(key, totalLength, item);
-        }
-
-        @Override
-        public void onComplete(FrameKey key, ByteBuffer bytes) {
-            if (key.kind() == FrameKind.ROUTED) {
-                RoutedFrame.decode(bytes).ifPresent(frame -> receiver.onRouted(frame.key(), frame.item()));
-            } else if (key.kind() == FrameKind.ROUTES) {
-                RoutesFrame.decode(bytes).ifPresent(router::onAnswer);
-            } else {
-                sink.onComplete(key, bytes);
-            }
-        }
-
-        @Override
-        public void onAbandoned(FrameKey key, ByteBuffer bytes) {
-            if (!key.kind().isRouting()) {
-                sink.onAbandoned(key, bytes);
-            }
-        }
+    private void onRouterAnswer(RoutesFrame answer) {
+        router.onAnswer(answer);
     }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.RoutedFrame;
@@ -91,5 +92,37 @@ final class RouterClient {
         return inboundStreams > 0
                 ? ""
                 : reached.stream().filter(wanted::contains).sorted().findFirst().orElse("");
+    }
+
+    /** Takes the items from the router, and leaves all others to the worker's sink. */
+    record Sink(ChunkSink sink, Consumer<RoutedFrame> onRouted, Consumer<RoutesFrame> onAnswer) implements ChunkSink {
+
+        @Override
+        public ByteBuffer destination(FrameKey key, int totalLength) {
+            return key.kind().isRouting() ? ByteBuffer.allocate(totalLength) : sink.destination(key, totalLength);
+        }
+
+        @Override
+        public boolean onRemote(FrameKey key, int totalLength, RemoteItem item) {
+            return !key.kind().isRouting() && sink.onRemote(key, totalLength, item);
+        }
+
+        @Override
+        public void onComplete(FrameKey key, ByteBuffer bytes) {
+            if (key.kind() == FrameKind.ROUTED) {
+                RoutedFrame.decode(bytes).ifPresent(onRouted);
+            } else if (key.kind() == FrameKind.ROUTES) {
+                RoutesFrame.decode(bytes).ifPresent(onAnswer);
+            } else {
+                sink.onComplete(key, bytes);
+            }
+        }
+
+        @Override
+        public void onAbandoned(FrameKey key, ByteBuffer bytes) {
+            if (!key.kind().isRouting()) {
+                sink.onAbandoned(key, bytes);
+            }
+        }
     }
 }
