@@ -38,7 +38,7 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
     private static final String COPIES = "steel.data.copies";
 
     /**
-     * Starts the media driver and the feed agent.
+     * Starts the media driver, its router if the node can have peers, and the feed agent.
      *
      * @param workers the number of workers on this machine
      * @throws org.steelworks.core.aeron.MediaDriverStartException if the driver's folder cannot be used
@@ -49,6 +49,9 @@ record NodeFeed(MediaDriverOwner driver, FeedAgent agent) implements AutoCloseab
         MediaDriverOwner driver = MediaDriverOwner.start(
                 aeron, settings.name(), StreamPlan.sharedMemoryBytes(workers + 1, udp.isEmpty() ? 0 : 1, aeron));
         try {
+            if (!udp.isEmpty()) {
+                driver.startRouter(udp);
+            }
             AtomicReference<Endpoint> inbox =
                     new AtomicReference<>(new Endpoint(settings.name(), StreamPlan.inboxStream(FEED_SLOT, 0), udp));
             FeedAgent agent = FeedAgent.start(
