@@ -8,6 +8,7 @@ Prints one JSON object per case.
 """
 
 import argparse
+import contextlib
 import json
 import os
 import statistics
@@ -15,7 +16,7 @@ import struct
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -41,14 +42,14 @@ def seconds(job: str, after: int, through: int) -> list[float]:
 
 
 class Fleet:
-    def __init__(self, steel: str, folder: Path) -> None:
+    def __init__(self, steel: str, folder: Path, vocabulary: int = 64) -> None:
         self.steel, self.folder = steel, folder
         ids = [i * i % 59 for i in range(17 * 4096)]
         (folder / "shards").mkdir()
         (folder / "shards/a_0000000000.bin").write_bytes(
             b"LITPKDS" + struct.pack(f"<QBQ{len(ids)}H", 1, 8, len(ids), *ids)
         )
-        sizes = {"vocab_size": 64, "hidden_size": 16, "intermediate_size": 32, "max_position_embeddings": 32}
+        sizes = {"vocab_size": vocabulary, "hidden_size": 16, "intermediate_size": 32, "max_position_embeddings": 32}
         layers = {"num_hidden_layers": 1, "num_attention_heads": 2, "num_key_value_heads": 2}
         (folder / "config.json").write_text(json.dumps({"model_type": "qwen2"} | sizes | layers))
         self.workers = [worker["id"] for worker in get("status")["workers"]]
@@ -79,6 +80,20 @@ class Fleet:
     def stop(self, job: str) -> None:
         run(self.steel, "stop", job)
         wait(job, lambda view: view["state"] == "stopped")
+
+
+@contextlib.contextmanager
+def timed_fleet(steel: str, folder: Path, workers: int, vocabulary: int = 64) -> Iterator[Fleet]:
+    """Starts a node whose workers have the preloaded library."""
+    run("g++", "-shared", "-fPIC", "-o", folder / "device.so", LIBRARY, "-ldl")
+    before = dict(os.environ)
+    os.environ.update(LD_PRELOAD=str(folder / "device.so"), FAULT_FOLDER=str(folder))
+    try:
+        with node(steel, folder, folder / "cluster", workers):
+            yield Fleet(steel, folder, vocabulary)
+    finally:
+        os.environ.clear()
+        os.environ.update(before)
 
 
 def audit(fleet: Fleet) -> dict[str, object]:
@@ -125,14 +140,12 @@ def main() -> None:
     parser.add_argument("--work", required=True)
     parser.add_argument("--steel", default="./steel")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=options.work) as name:
-        folder = Path(name).resolve()
-        run("g++", "-shared", "-fPIC", "-o", folder / "device.so", LIBRARY, "-ldl")
-        os.environ.update(LD_PRELOAD=str(folder / "device.so"), FAULT_FOLDER=str(folder))
-        with node(options.steel, folder, folder / "cluster", 4):
-            fleet = Fleet(options.steel, folder)
-            for case in options.case:
-                print(json.dumps({case: cases[case](fleet)}), flush=True)
+    with (
+        tempfile.TemporaryDirectory(dir=options.work) as name,
+        timed_fleet(options.steel, Path(name).resolve(), 4) as fleet,
+    ):
+        for case in options.case:
+            print(json.dumps({case: cases[case](fleet)}), flush=True)
 
 
 if __name__ == "__main__":
