@@ -8,6 +8,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.step.SimDeviceFaults.Fault;
 
@@ -42,10 +44,14 @@ class AuditSimulationTest {
         assertCoverage("repaired runs", repaired.get(), SCHEDULES / 10);
     }
 
-    /** In this schedule, the wrong device trains on alone while the others roll back, and its state is then adopted. */
-    @Test
-    void shouldDoubtTheStepsOfADeviceThatTrainedWithoutItsCoordinator() {
-        SimWorld world = new SimWorld(108_500_224);
+    /**
+     * A generation that was given up can train on, and the run may adopt its state later. These schedules fail if the audit
+     * record has forgotten its workers. A change of the protocol changes the schedules, and may need new seeds.
+     */
+    @ParameterizedTest
+    @ValueSource(longs = {1418, 4530})
+    void shouldDoubtTheStepsOfADeviceThatTrainedWithoutItsCoordinator(long seed) {
+        SimWorld world = new SimWorld(seed);
         world.devices.inject(Fault.GRADIENTS);
 
         world.run();
