@@ -23,13 +23,17 @@ def measure(bench: Bench, size: int) -> Figures:
         workers.microseconds *= 8
         workers.slow_first_worker(1)
         job = workers.submit(4, 4, fleet.ENDLESS)
-        step_seconds = statistics.median(fleet.seconds(job, 6, 16))
+        workers.microseconds /= statistics.median(fleet.seconds(job, 10, 20))
+        workers.slow_first_worker(1)
+        fleet.seconds(job, 22, 24)
         first_step, began = get(f"jobs/{job}")["step"], time.monotonic()
         for kill in range(KILLS):
             members = [worker for worker in get("status")["workers"] if worker.get("job") == job]
             os.kill(members[kill % len(members)]["pid"], signal.SIGKILL)
             time.sleep(KILL_INTERVAL)
         steps, elapsed = get(f"jobs/{job}")["step"] - first_step, time.monotonic() - began
+        # Most steps are undisturbed, so the median is their time.
+        step_seconds = statistics.median(fleet.seconds(job, first_step, first_step + steps))
         workers.stop(job)
     return {"step_seconds": step_seconds, "effective_time": steps * step_seconds / elapsed}
 
