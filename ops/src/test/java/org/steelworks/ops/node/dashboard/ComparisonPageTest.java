@@ -146,7 +146,7 @@ class ComparisonPageTest {
 
         page.navigate(compare + pendingJobId);
         assertThat(page.locator("#compared"))
-                .hasText(pendingJobId + " has no results yet: they come when all its questions" + " are answered");
+                .hasText(pendingJobId + " has no results yet. They appear when all its questions" + " are answered");
         page.navigate(compare + "never-was");
         assertThat(page.locator("#compared")).containsText("There is no evaluation never-was any more");
         page.navigate(compare + trainingJobId);
