@@ -144,7 +144,7 @@ final class LabRun implements AutoCloseable {
 
     void forwardPorts() throws IOException {
         await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
-        for (int machine = ports.size() + 1; machine <= controlNodeCount; machine++) {
+        for (int machine = 1; machine <= controlNodeCount; machine++) {
             ports.add(FreePort.find());
             lab.serve(machine, ports.get(machine - 1));
         }
