@@ -247,7 +247,7 @@ public final class CoordinatorMachine {
             }
             tryLeaveWaiting(nowNs);
         } else if (phase == Phase.STOPPING) {
-            workers.askToStop(member);
+            workers.askToStop(member, nowNs);
         } else if (phase == Phase.RUNNING && workers.canGrow()) {
             joiningMember = member;
         }
@@ -471,7 +471,7 @@ public final class CoordinatorMachine {
         }
         enter(Phase.STOPPING, nowNs);
         notices.emit(Type.STOPPING, lastAcceptedStep(), reason);
-        workers.all().forEach(workers::askToStop);
+        workers.all().forEach(member -> workers.askToStop(member, nowNs));
     }
 
     private void changeGenerationAfterTimeout(Reason reason, long nowNs) {
@@ -885,7 +885,7 @@ public final class CoordinatorMachine {
         if (tryStartResend(nowNs)) {
             stopRound.pendingMembers().forEach(member -> port.stop(member, generationNumber()));
         }
-        if (nowNs - phaseStartNs >= STOP_REPLY_TIMEOUT_NS && workers.expelSilent(nowNs - phaseStartNs)) {
+        if (nowNs - phaseStartNs >= STOP_REPLY_TIMEOUT_NS && workers.expelSilent(phaseStartNs, nowNs)) {
             progressWatch.dropBlame();
             tryFinishStopping(nowNs);
         }

@@ -196,8 +196,8 @@ final class Membership {
 
     // ---- stopping
 
-    void askToStop(Member member) {
-        stopRound.asked(member);
+    void askToStop(Member member, long nowNs) {
+        stopRound.asked(member, nowNs);
         port.stop(member, generations.number());
     }
 
@@ -213,13 +213,19 @@ final class Membership {
     /**
      * Expels workers that have not answered Stop in time, and returns whether there were any. The thread that answers also
      * sends the heartbeats, so a worker that is still heard has not received Stop. It keeps its process and its state.
+     *
+     * @param roundStartNs the start of the round, moved forward by the coordinator's own pauses
      */
-    boolean expelSilent(long waitedNs) {
-        List<Member> silent = stopRound.pendingMembers().stream()
-                .filter(member -> liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs(member))
-                .toList();
-        silent.forEach(member -> expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000), true));
-        return !silent.isEmpty();
+    boolean expelSilent(long roundStartNs, long nowNs) {
+        boolean expelledAny = false;
+        for (Member member : stopRound.pendingMembers()) {
+            long waitedNs = stopRound.waitedNs(member, roundStartNs, nowNs);
+            if (liveness.isSilent(member) || waitedNs >= liveness.heartbeatTimeoutNs(member)) {
+                expel(member, ReasonCode.NO_STOP_ANSWER.of(waitedNs / 1_000_000), true);
+                expelledAny = true;
+            }
+        }
+        return expelledAny;
     }
 
     // ---- after a restart of the coordinator

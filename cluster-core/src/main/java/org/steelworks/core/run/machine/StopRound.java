@@ -7,27 +7,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 
 /** Tracks which members were asked to stop, collects their reports and selects the members of the next generation. */
 final class StopRound {
-    private final Set<Member> asked = new TreeSet<>();
+    /** The time of each member's first request. A worker that registers during the round is asked later. */
+    private final Map<Member, Long> askedAtNs = new TreeMap<>();
+
     private final Map<Member, StopReport> reports = new TreeMap<>();
 
     void begin() {
-        asked.clear();
+        askedAtNs.clear();
         reports.clear();
     }
 
-    void asked(Member member) {
-        asked.add(member);
+    void asked(Member member, long nowNs) {
+        askedAtNs.putIfAbsent(member, nowNs);
+    }
+
+    /** Returns how long a member has had to answer, counted from {@code earliestNs} at the earliest. */
+    long waitedNs(Member member, long earliestNs, long nowNs) {
+        return Math.min(nowNs - askedAtNs.get(member), nowNs - earliestNs);
     }
 
     boolean isAsked(Member member) {
-        return asked.contains(member);
+        return askedAtNs.containsKey(member);
     }
 
     /** Records the report of a member that was asked. */
@@ -37,16 +43,18 @@ final class StopRound {
 
     /** Removes a member that is gone. The round no longer waits for it and discards its report. */
     void remove(Member member) {
-        asked.remove(member);
+        askedAtNs.remove(member);
         reports.remove(member);
     }
 
     List<Member> pendingMembers() {
-        return asked.stream().filter(member -> !reports.containsKey(member)).toList();
+        return askedAtNs.keySet().stream()
+                .filter(member -> !reports.containsKey(member))
+                .toList();
     }
 
     boolean isComplete() {
-        return !asked.isEmpty() && reports.size() == asked.size();
+        return !askedAtNs.isEmpty() && reports.size() == askedAtNs.size();
     }
 
     boolean isEmpty() {

@@ -940,6 +940,19 @@ class CoordinatorMachineTest {
         assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 1");
     }
 
+    @Test
+    void shouldGiveAWorkerThatRegistersDuringAStopItsOwnTimeToAnswer() {
+        startRun(member(0, 1), member(1, 1));
+        machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
+        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        advanceTime(3, this::idle);
+        machine.onRegistered(member(2, 1), 0, nowNs);
+
+        advanceTime(1, this::idle);
+
+        assertThat(effects.calls).contains("stop 2", "expel if silent 1").doesNotContain("expel if silent 2");
+    }
+
     @ParameterizedTest
     @CsvSource({"true, 99, 101", "false, 7, 9"})
     void shouldAllowALongSilenceOnlyUntilTheFirstStepOfAGeneration(boolean inFirstStep, int from, int to) {
