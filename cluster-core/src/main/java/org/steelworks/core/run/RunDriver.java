@@ -623,7 +623,7 @@ final class RunDriver implements CoordinatorPort {
     private void expel(Member member, ToSlot command) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
-            slots.exited(member, nowNs());
+            slots.expelled(member, nowNs());
             slot.tell(command);
         }
     }

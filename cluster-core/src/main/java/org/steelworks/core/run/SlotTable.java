@@ -21,8 +21,8 @@ import org.steelworks.core.reason.ReasonCode;
 
 /**
  * One run's view of the cluster's worker slots: the claim state of each slot and the member running in it. The run
- * claims no more slots than it was granted. A slot whose process has been absent for long does not count, so that a
- * spare can replace it. Confined to the coordinator's thread.
+ * claims no more slots than it was granted. A slot whose process has exited, or has been absent for long, does not
+ * count, so that a spare can replace it. Confined to the coordinator's thread.
  */
 final class SlotTable {
     /** The interval at which an unanswered claim is resent. */
@@ -39,7 +39,7 @@ final class SlotTable {
     static final long UNREACHABLE_BACKOFF_NS = 60_000_000_000L;
 
     private static final int MAX_BACKOFF_DOUBLINGS = 5;
-    /** How long a claimed slot may have no member, for example during a process restart, before a spare is claimed. */
+    /** How long a newly claimed slot, or that of an expelled member, may have no member before a spare is claimed. */
     static final long ABSENCE_TIMEOUT_NS = 10_000_000_000L;
 
     private enum ClaimState {
@@ -68,6 +68,9 @@ final class SlotTable {
         /** How long the slot is not claimed while the run has other workers. */
         private long restNs;
 
+        /** Whether the member's process has ended. A spare's process already runs, so it is ready sooner than a new one. */
+        private boolean restarting;
+
         Slot(ActorRef<ToSlot> ref) {
             this.ref = ref;
             this.hasGpu = SlotProtocol.hasGpu(ref);
@@ -87,6 +90,7 @@ final class SlotTable {
             stateSinceNs = nowNs;
             backoffNs = BACKOFF_NS;
             restNs = 0;
+            restarting = false;
             refusal = Reason.NONE;
             if (next != ClaimState.HELD) {
                 assign(null);
@@ -102,8 +106,8 @@ final class SlotTable {
         }
 
         boolean countsTowardsLimit(long nowNs) {
-            return claim == ClaimState.REQUESTED
-                    || (claim == ClaimState.HELD && (member != null || nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS));
+            boolean expectsMember = !restarting && nowNs - stateSinceNs < ABSENCE_TIMEOUT_NS;
+            return claim == ClaimState.REQUESTED || (claim == ClaimState.HELD && (member != null || expectsMember));
         }
     }
 
@@ -341,11 +345,22 @@ final class SlotTable {
         return peakFlops;
     }
 
+    /** Records that a member's process has ended. A spare may replace it at once. */
     void exited(Member member, long nowNs) {
+        vacate(member, true, nowNs);
+    }
+
+    /** Records that a member was expelled. It may only be cut off, so its slot waits for it. */
+    void expelled(Member member, long nowNs) {
+        vacate(member, false, nowNs);
+    }
+
+    private void vacate(Member member, boolean restarting, long nowNs) {
         Slot slot = slotsByMember.get(member);
         if (slot != null) {
             slot.assign(null);
             slot.stateSinceNs = nowNs;
+            slot.restarting = restarting;
         }
     }
 

@@ -92,10 +92,36 @@ class SlotTableTest {
     }
 
     @Test
-    void shouldClaimASpareWhenAWorkerDoesNotRestart() {
+    void shouldClaimASpareAsSoonAsAProcessHasExited() {
         slots.toClaim(1, 0);
         occupy(a, 0, SECOND);
         slots.exited(member(0), 20 * SECOND);
+
+        assertThat(slots.toClaim(1, 20 * SECOND)).containsExactly(b);
+        assertThat(slots.surplus(1, Set.of(), 20 * SECOND))
+                .as("kept while another run may hold the spare")
+                .isEmpty();
+        occupy(b, 1, 20 * SECOND);
+        assertThat(slots.surplus(1, Set.of(), 20 * SECOND)).containsExactly(a);
+    }
+
+    @Test
+    void shouldKeepTheSlotOfARestartingWorkerIfThereIsNoSpare() {
+        slots.toClaim(3, 0);
+        occupy(a, 0, 0);
+        occupy(b, 1, 0);
+        occupy(c, 2, 0);
+        slots.exited(member(0), SECOND);
+
+        assertThat(slots.toClaim(3, SECOND)).isEmpty();
+        assertThat(slots.surplus(3, Set.of(), SECOND)).isEmpty();
+    }
+
+    @Test
+    void shouldClaimASpareWhenAnExpelledWorkerDoesNotReturn() {
+        slots.toClaim(1, 0);
+        occupy(a, 0, SECOND);
+        slots.expelled(member(0), 20 * SECOND);
 
         assertThat(slots.toClaim(1, 29 * SECOND)).isEmpty();
         assertThat(slots.toClaim(1, 30 * SECOND)).containsExactly(b);
