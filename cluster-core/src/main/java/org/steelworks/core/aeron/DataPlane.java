@@ -55,7 +55,7 @@ public final class DataPlane implements Agent, AutoCloseable {
         this.clock = context.nanoClock();
         ChunkSink sink = routerAddress.isEmpty()
                 ? context.sink()
-                : new RouterClient.Sink(context.sink(), this::onRouted, this::onRouterAnswer);
+                : new RouterClient.Sink(context.sink(), this::onRouted, this::onRouterAnswer, counters);
         SharedFiles files = new SharedFiles(context.driverFolder());
         this.memory = new SharedMemory(context.settings().shareMemory(), files);
         SenderContext senderContext =

@@ -68,6 +68,11 @@ public final class DataPlaneCounters {
         values.setOpaque(index, values.getOpaque(index) + amount);
     }
 
+    /** Counts an intact item whose content does not decode. */
+    void refuseMalformed() {
+        refuse(FrameRejection.BOUNDS);
+    }
+
     void refuse(FrameRejection reason) {
         int index = reason.ordinal();
         refusals.setOpaque(index, refusals.getOpaque(index) + 1);

@@ -10,12 +10,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.SystemNanoClock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.FrameKey;
 import org.steelworks.core.frame.FrameKind;
+import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.frame.RoutedFrame;
 import org.steelworks.core.frame.RoutesFrame;
 
@@ -39,6 +41,7 @@ final class MachineRouter implements Agent, ChunkSink {
     private final AeronSettings settings;
     private final Path driverFolder;
     private final Endpoint inbox;
+    private final IntConsumer onMachineCount;
     /** For each open stream, the tick at which it was last requested. */
     private final Map<PeerId, Long> requestedAt = new HashMap<>();
     /** The routers that local workers have requested since the last tick. */
@@ -52,9 +55,12 @@ final class MachineRouter implements Agent, ChunkSink {
     /**
      * Opens the inbox, and publishes its address to the machine's workers.
      *
+     * @param onMachineCount is told every second how many other machines send to this one
      * @throws DataPlaneLost if the port cannot be opened
      */
-    MachineRouter(AeronSettings settings, Path driverFolder, String machine, String udp) throws IOException {
+    MachineRouter(AeronSettings settings, Path driverFolder, String machine, String udp, IntConsumer onMachineCount)
+            throws IOException {
+        this.onMachineCount = onMachineCount;
         this.settings = settings;
         this.driverFolder = driverFolder;
         this.plane = open(new Endpoint(machine, StreamPlan.ROUTER_STREAM, udp));
@@ -112,6 +118,7 @@ final class MachineRouter implements Agent, ChunkSink {
             plane = open(inbox);
         }
         ticks++;
+        onMachineCount.accept(plane.remoteSenderCount());
         for (PeerId peer : List.copyOf(requestedAt.keySet())) {
             if (ticks - requestedAt.get(peer) > KEEP_TICKS) {
                 requestedAt.remove(peer);
@@ -133,18 +140,30 @@ final class MachineRouter implements Agent, ChunkSink {
     public void onComplete(FrameKey key, ByteBuffer bytes) {
         boolean fromWorker = key.sender() != StreamPlan.ROUTER_STREAM;
         if (key.kind() == FrameKind.ROUTED) {
-            RoutedFrame.decode(bytes).ifPresent(frame -> forward(frame, bytes, fromWorker));
+            RoutedFrame.decode(bytes).ifPresentOrElse(frame -> forward(frame, bytes, fromWorker), this::onMalformed);
             return;
         }
         RoutesFrame.decode(bytes)
                 .map(RoutesFrame::routers)
                 .filter(routers -> routers.stream().allMatch(Endpoint::isAddress))
-                .ifPresent(routers -> {
-                    routers.forEach(router -> keepOpen(router, fromWorker));
-                    if (fromWorker) {
-                        answer(key.sender(), routers);
-                    }
-                });
+                .ifPresentOrElse(
+                        routers -> {
+                            routers.forEach(router -> keepOpen(router, fromWorker));
+                            if (fromWorker) {
+                                answer(key.sender(), routers);
+                            }
+                        },
+                        this::onMalformed);
+    }
+
+    /** Only the first one is logged, because a sender repeats its items. */
+    private void onMalformed() {
+        if (plane.counters().refused(FrameRejection.BOUNDS) == 0) {
+            LOG.warn(
+                    "the router of {} drops items that it cannot decode: check that all nodes run the same version",
+                    inbox.machine());
+        }
+        plane.counters().refuseMalformed();
     }
 
     /** An item from another router never returns to the network, so it cannot circle. */

@@ -10,6 +10,7 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemEpochClock;
@@ -94,18 +95,24 @@ public final class MediaDriverOwner implements AutoCloseable {
      * @throws DataPlaneLost if the port cannot be opened
      */
     public void startRouter(String udp) {
+        boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
+        MediaDriver.Context context = driver.context();
+        WakingIdleStrategy idle = new WakingIdleStrategy(settings);
+        WakingIdleStrategy sending =
+                (WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.senderIdleStrategy());
+        WakingIdleStrategy receiving =
+                (WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.receiverIdleStrategy());
+        List<WakingIdleStrategy> paced = List.of(idle, sending, receiving);
         MachineRouter agent;
         try {
-            agent = new MachineRouter(settings, driverFolder(), node, udp);
+            agent = new MachineRouter(
+                    settings, driverFolder(), node, udp, count -> paced.forEach(each -> each.setOtherMachines(count)));
         } catch (IOException e) {
             throw new MediaDriverStartException(
                     "the router's address cannot be written to " + folder + " (" + e + "): free space there", e);
         }
-        boolean shared = settings.threading() == AeronSettings.Threading.SHARED;
-        MediaDriver.Context context = driver.context();
-        WakingIdleStrategy idle = new WakingIdleStrategy(settings.idleStrategy());
-        idle.wakes((WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.senderIdleStrategy()));
-        ((WakingIdleStrategy) (shared ? context.sharedIdleStrategy() : context.receiverIdleStrategy())).wakes(idle);
+        idle.wakes(sending);
+        receiving.wakes(idle);
         router = new AgentRunner(
                 idle, e -> LOG.error("the router of node {} failed and continues", node, e), null, agent);
         AgentRunner.startOnThread(router);
@@ -169,10 +176,10 @@ public final class MediaDriverOwner implements AutoCloseable {
                 .dirDeleteOnStart(true)
                 .dirDeleteOnShutdown(true)
                 .threadingMode(sharedThreading ? ThreadingMode.SHARED : ThreadingMode.DEDICATED)
-                .sharedIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
+                .sharedIdleStrategy(new WakingIdleStrategy(settings))
                 .conductorIdleStrategy(settings.idleStrategy())
-                .senderIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
-                .receiverIdleStrategy(new WakingIdleStrategy(settings.idleStrategy()))
+                .senderIdleStrategy(new WakingIdleStrategy(settings))
+                .receiverIdleStrategy(new WakingIdleStrategy(settings))
                 .asyncExecutorIdleStrategy(settings.idleStrategy())
                 .ipcTermBufferLength(settings.ipcTermBytes())
                 .publicationTermBufferLength(settings.udpTermBytes())

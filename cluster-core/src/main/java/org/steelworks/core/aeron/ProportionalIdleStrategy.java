@@ -14,7 +14,13 @@ final class ProportionalIdleStrategy implements IdleStrategy {
 
     private static final long MIN_SLEEP_NS = 1_000;
 
+    /** See {@link #setOtherMachines}. */
+    private static final long MIN_SLEEP_NS_PER_MACHINE = 250_000;
+
+    private static final long LARGEST_MIN_SLEEP_NS = 4_000_000;
+
     private final long maxSleepNs;
+    private volatile long minSleepNs;
     private long sleptNs;
 
     ProportionalIdleStrategy(long maxSleepNs) {
@@ -34,8 +40,21 @@ final class ProportionalIdleStrategy implements IdleStrategy {
     public void idle() {
         // Measure the actual sleep: the kernel extends even the shortest to 50 microseconds or more.
         long startNs = System.nanoTime();
-        LockSupport.parkNanos(sleepNs(sleptNs, maxSleepNs));
+        LockSupport.parkNanos(Math.max(minSleepNs, sleepNs(sleptNs, maxSleepNs)));
         sleptNs += System.nanoTime() - startNs;
+    }
+
+    /**
+     * Lengthens the shortest sleep for a thread that talks to several machines. Their keep-alive frames count as work,
+     * and arrive so often that the thread would otherwise poll all the time. Thread-safe.
+     */
+    void setOtherMachines(int count) {
+        minSleepNs = minSleepNs(count, maxSleepNs);
+    }
+
+    static long minSleepNs(int otherMachines, long maxSleepNs) {
+        return Math.min(
+                Math.min(LARGEST_MIN_SLEEP_NS, maxSleepNs), Math.max(0, otherMachines - 1) * MIN_SLEEP_NS_PER_MACHINE);
     }
 
     /** Returns the next sleep duration, given the total time slept since the last work. */

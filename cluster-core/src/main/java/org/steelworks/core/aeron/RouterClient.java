@@ -95,7 +95,9 @@ final class RouterClient {
     }
 
     /** Takes the items from the router, and leaves all others to the worker's sink. */
-    record Sink(ChunkSink sink, Consumer<RoutedFrame> onRouted, Consumer<RoutesFrame> onAnswer) implements ChunkSink {
+    record Sink(
+            ChunkSink sink, Consumer<RoutedFrame> onRouted, Consumer<RoutesFrame> onAnswer, DataPlaneCounters counters)
+            implements ChunkSink {
 
         @Override
         public ByteBuffer destination(FrameKey key, int totalLength) {
@@ -110,9 +112,9 @@ final class RouterClient {
         @Override
         public void onComplete(FrameKey key, ByteBuffer bytes) {
             if (key.kind() == FrameKind.ROUTED) {
-                RoutedFrame.decode(bytes).ifPresent(onRouted);
+                RoutedFrame.decode(bytes).ifPresentOrElse(onRouted, counters::refuseMalformed);
             } else if (key.kind() == FrameKind.ROUTES) {
-                RoutesFrame.decode(bytes).ifPresent(onAnswer);
+                RoutesFrame.decode(bytes).ifPresentOrElse(onAnswer, counters::refuseMalformed);
             } else {
                 sink.onComplete(key, bytes);
             }

@@ -8,12 +8,17 @@ import org.agrona.concurrent.IdleStrategy;
  * other this way, so that the router adds no sleep to an item's latency. Each instance idles one thread.
  */
 final class WakingIdleStrategy implements IdleStrategy {
-    private final IdleStrategy delegate;
+    private final ProportionalIdleStrategy delegate;
     private volatile Thread thread;
     private volatile WakingIdleStrategy next;
 
-    WakingIdleStrategy(IdleStrategy delegate) {
-        this.delegate = delegate;
+    WakingIdleStrategy(AeronSettings settings) {
+        this.delegate = new ProportionalIdleStrategy(settings.idleParkNs());
+    }
+
+    /** See {@link ProportionalIdleStrategy#setOtherMachines}. */
+    void setOtherMachines(int count) {
+        delegate.setOtherMachines(count);
     }
 
     /** Makes work on this strategy's thread wake the thread of another. Thread-safe. */

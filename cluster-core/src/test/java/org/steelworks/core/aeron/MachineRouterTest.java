@@ -10,9 +10,11 @@ import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.DataPlaneCounters.Counter;
 import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.frame.FrameKind;
 import org.steelworks.core.frame.FrameRejection;
 import org.steelworks.core.testkit.InterruptAfter;
 
@@ -215,7 +218,8 @@ class MachineRouterTest {
     @Test
     void shouldReturnOnItsPortAfterThePausedRouterLostItsDriver() throws IOException {
         Machine paused = new Machine("a", TestPeer.settings(folder, "client-timeout = 2s"));
-        MachineRouter router = new MachineRouter(paused.settings, paused.driver.driverFolder(), "a", ANY_PORT);
+        MachineRouter router =
+                new MachineRouter(paused.settings, paused.driver.driverFolder(), "a", ANY_PORT, count -> {});
         resources.push(router::onClose);
         String address = MachineRouter.addressOf(paused.driver.driverFolder());
         TestPeer worker = machineWithRouter("b", "tcp = on").worker(1, ANY_PORT);
@@ -226,6 +230,20 @@ class MachineRouterTest {
         await("the timeout", () -> !worker.plane().connected(peer), worker);
 
         await("the router again", () -> router.doWork() >= 0 && worker.plane().connected(peer), worker);
+    }
+
+    @Test
+    void shouldCountAnItemFromTheRouterThatDoesNotDecode() {
+        DataPlaneCounters counters = new DataPlaneCounters();
+        List<Object> delivered = new ArrayList<>();
+        RouterClient.Sink sink = new RouterClient.Sink(null, delivered::add, delivered::add, counters);
+
+        for (FrameKind kind : List.of(FrameKind.ROUTED, FrameKind.ROUTES)) {
+            sink.onComplete(new FrameKey(kind, 0, 0, 0, 0, 0, 0, 0, 0), ByteBuffer.allocate(1));
+        }
+
+        assertThat(delivered).isEmpty();
+        assertThat(counters.refused(FrameRejection.BOUNDS)).isEqualTo(2);
     }
 
     private static void connectAll(TestPeer... workers) {

@@ -16,6 +16,15 @@ class ProportionalIdleStrategyTest {
     }
 
     @Test
+    void shortestSleepGrowsWithMachinesBeyondTwo() {
+        assertThat(ProportionalIdleStrategy.minSleepNs(0, MAX_SLEEP_NS)).isZero();
+        assertThat(ProportionalIdleStrategy.minSleepNs(1, MAX_SLEEP_NS)).isZero();
+        assertThat(ProportionalIdleStrategy.minSleepNs(3, MAX_SLEEP_NS)).isEqualTo(500_000);
+        assertThat(ProportionalIdleStrategy.minSleepNs(127, MAX_SLEEP_NS)).isEqualTo(4_000_000);
+        assertThat(ProportionalIdleStrategy.minSleepNs(127, 1_000)).isEqualTo(1_000);
+    }
+
+    @Test
     void reachesTheMaximumSleepQuickly() {
         long slept = 0;
         int sleeps = 0;
