@@ -23,7 +23,7 @@ public final class ExchangeMain {
         List<Endpoint> inboxes = new ArrayList<>();
         for (JsonNode stream : config.path("streams")) {
             String address = config.path("addresses").path(inboxes.size()).asText();
-            inboxes.add(new Endpoint("bench" + address, stream.asInt(), address));
+            inboxes.add(new Endpoint("bench" + address, stream.asInt(), address, address));
         }
         ExchangeProbe.Settings settings = new ExchangeProbe.Settings(
                 config.path("member").asInt(),
@@ -32,15 +32,29 @@ public final class ExchangeMain {
                 1);
         AeronSettings aeron = ExchangeSettings.aeron();
         String sharedDriverFolder = config.path("driver").asText();
-        try (MediaDriverOwner privateDriver = sharedDriverFolder.isEmpty()
-                        ? MediaDriverOwner.start(aeron, "bench", StreamPlan.sharedMemoryBytes(1, inboxes.size(), aeron))
-                        : null;
+        try (MediaDriverOwner privateDriver = sharedDriverFolder.isEmpty() ? startMachine(aeron, settings) : null;
                 ExchangeProbe probe = new ExchangeProbe(
                         settings,
                         aeron,
                         privateDriver == null ? Path.of(sharedDriverFolder) : privateDriver.driverFolder())) {
             System.out.println(JSON.writeValueAsString(probe.run(
                     config.path("warmUp").asInt(), config.path("rounds").asInt())));
+        }
+    }
+
+    /** Starts what a node would run for this member: the media driver, and a router on the member's port. */
+    private static MediaDriverOwner startMachine(AeronSettings aeron, ExchangeProbe.Settings settings) {
+        Endpoint inbox = settings.inboxes().get(settings.member());
+        MediaDriverOwner driver = MediaDriverOwner.start(
+                aeron,
+                "bench",
+                StreamPlan.sharedMemoryBytes(1, settings.inboxes().size(), aeron));
+        try {
+            driver.startRouter(inbox.router());
+            return driver;
+        } catch (RuntimeException e) {
+            driver.close();
+            throw e;
         }
     }
 }
