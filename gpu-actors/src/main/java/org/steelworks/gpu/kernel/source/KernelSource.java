@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -15,23 +16,30 @@ import java.util.regex.Pattern;
 
 /**
  * The text of all kernel files: method definitions in TorchScript, without indentation, which together are the methods
- * of one module class.
+ * of one module class. {@link KernelSyntax} translates their PyTorch spellings.
  */
 public final class KernelSource {
-    /** Name of the module class; the files name it as the type of {@code self}. */
+    /** Name of the module class. The files of earlier builds name it as the type of {@code self}. */
     static final String CLASS_NAME = "Kernels";
 
+    private static final List<String> LINE_STARTS = List.of("def ", ") -> ", "#", "  ");
     private static final Pattern DEFINITION = Pattern.compile("def (\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("\\bself\\)?\\.(\\w+)\\(");
 
     private final SortedMap<String, String> files;
+    /** The translated lines of all files, in order of the files' names. */
+    private final List<String> lines;
 
     private KernelSource(SortedMap<String, String> files) {
         this.files = files;
+        KernelSyntax syntax = new KernelSyntax(files);
+        this.lines = files.values().stream()
+                .flatMap(text -> syntax.translate(text).stream())
+                .toList();
     }
 
     /**
-     * Checks that each file holds definitions only.
+     * Checks that each file holds only definitions and constants.
      *
      * @param files file name to text
      */
@@ -48,10 +56,10 @@ public final class KernelSource {
         for (String line : text.split("\n", -1)) {
             lineNumber++;
             boolean validStart =
-                    line.isEmpty() || line.startsWith("def ") || line.startsWith("#") || line.startsWith("  ");
+                    line.isEmpty() || LINE_STARTS.stream().anyMatch(line::startsWith) || KernelSyntax.isConstant(line);
             if (!validStart || line.indexOf('\t') >= 0 || line.indexOf('\r') >= 0) {
                 throw new IllegalArgumentException("kernel file " + name + ", line " + lineNumber
-                        + ": must be empty, a comment, a definition or indented by spaces: " + line);
+                        + ": must be empty, a comment, a constant, a definition or indented by spaces: " + line);
             }
         }
     }
@@ -60,13 +68,7 @@ public final class KernelSource {
     String moduleText() {
         StringBuilder text = new StringBuilder("class " + CLASS_NAME + "(Module):\n"
                 + "  __parameters__ = []\n  __buffers__ = []\n  training : bool\n");
-        for (String file : files.values()) {
-            for (String line : file.split("\n", -1)) {
-                if (!line.isBlank() && !line.startsWith("#")) {
-                    text.append("  ").append(line).append('\n');
-                }
-            }
-        }
+        lines.forEach(line -> text.append("  ").append(line).append('\n'));
         return text.toString();
     }
 
@@ -91,20 +93,16 @@ public final class KernelSource {
         }
     }
 
-    /** Text of every kernel by name, without comments and empty lines. */
+    /** The translated text of every kernel by name, without comments and empty lines. */
     public SortedMap<String, String> kernels() {
         SortedMap<String, String> kernels = new TreeMap<>();
-        for (String file : files.values()) {
-            String name = "";
-            for (String line : file.split("\n", -1)) {
-                Matcher definition = DEFINITION.matcher(line);
-                if (definition.lookingAt()) {
-                    name = definition.group(1);
-                }
-                if (!line.isBlank() && !line.strip().startsWith("#")) {
-                    kernels.merge(name, line + "\n", String::concat);
-                }
+        String name = "";
+        for (String line : lines) {
+            Matcher definition = DEFINITION.matcher(line);
+            if (definition.lookingAt()) {
+                name = definition.group(1);
             }
+            kernels.merge(name, line + "\n", String::concat);
         }
         return kernels;
     }
