@@ -1,85 +1,99 @@
 # Matmuls in the dtype of the weights, and RMSNorm. N rows, O output features, K input features, D hidden size.
-# Dtypes are ScalarType codes: 3 int32, 4 int64, 6 fp32, 7 fp64, 11 bool, 15 bf16.
-# A CPU without bf16 instructions is several times faster if it upcasts bf16 operands to fp32 and rounds the result. That is
-# equivalent to a bf16 matmul with fp32 accumulation.
+# `accumulate` is a tensor with one integer: 0 overwrites a gradient, and 1 adds to it.
 
-def widened(self: __torch__.Kernels, x: Tensor, dims: List[int]) -> bool:
-  return ops.prim.dtype(x) == 15 and (self).widens(dims, )
+
+# A CPU without bf16 instructions is several times faster if it upcasts bf16 operands to fp32 and rounds the result.
+# That is equivalent to a bf16 matmul with fp32 accumulation.
+def needs_upcast(self, x: Tensor, dims: List[int]) -> bool:
+    return x.dtype == torch.bfloat16 and dims[UPCASTS_BF16] == 1
+
 
 # Returns x w^T + bias. x may have any number of leading dimensions. Differentiable.
-def linear(self: __torch__.Kernels, x: Tensor, w_OK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
-  if (self).widened(x, dims, ):
-    b = bias
-    if bias is not None:
-      b = torch.to(bias, 6)
-    r = torch.to(torch.linear(torch.to(x, 6), torch.to(w_OK, 6), b), 15)
-  else:
-    r = torch.linear(x, w_OK, bias)
-  return r
+def linear(self, x: Tensor, w_OK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
+    if self.needs_upcast(x, dims):
+        fp32_bias = bias
+        if bias is not None:
+            fp32_bias = bias.float()
+        return F.linear(x.float(), w_OK.float(), fp32_bias).to(torch.bfloat16)
+    return F.linear(x, w_OK, bias)
+
 
 # Returns a @ b, with batched or broadcast leading dimensions. Differentiable.
-def matmul(self: __torch__.Kernels, a: Tensor, b: Tensor, dims: List[int]) -> Tensor:
-  if (self).widened(a, dims, ):
-    r = torch.to(torch.matmul(torch.to(a, 6), torch.to(b, 6)), 15)
-  else:
-    r = torch.matmul(a, b)
-  return r
+def matmul(self, a: Tensor, b: Tensor, dims: List[int]) -> Tensor:
+    if self.needs_upcast(a, dims):
+        return (a.float() @ b.float()).to(torch.bfloat16)
+    return a @ b
+
 
 # Returns h + x w^T + bias. The residual h is fp32.
-def add_linear(self: __torch__.Kernels, h_BSD: Tensor, x: Tensor, w_DK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
-  D = torch.size(w_DK, 0)
-  if ops.prim.dtype(x) == 6:
-    K = torch.size(w_DK, 1)
-    r = torch.view_as(torch.addmm(torch.view(h_BSD, [-1, D]), torch.view(x, [-1, K]), torch.t(w_DK)), h_BSD)
-    if bias is not None:
-      torch.add_(r, bias)
-  else:
-    r = torch.add(h_BSD, torch.view_as((self).linear(x, w_DK, bias, dims, ), h_BSD))
-  return r
+def add_linear(self, h_BSD: Tensor, x: Tensor, w_DK: Tensor, bias: Optional[Tensor], dims: List[int]) -> Tensor:
+    D = w_DK.size(0)
+    if x.dtype == torch.float32:
+        K = w_DK.size(1)
+        out = torch.addmm(h_BSD.view(-1, D), x.view(-1, K), w_DK.t()).view_as(h_BSD)
+        if bias is not None:
+            out.add_(bias)
+        return out
+    return h_BSD + self.linear(x, w_DK, bias, dims).view_as(h_BSD)
 
-# Returns g @ w, the input gradient of a linear layer.
-def product_back(self: __torch__.Kernels, g_NO: Tensor, w_OK: Tensor, dims: List[int]) -> Tensor:
-  if (self).widened(g_NO, dims, ):
-    r = torch.to(torch.mm(torch.to(g_NO, 6), torch.to(w_OK, 6)), 15)
-  else:
-    r = torch.mm(g_NO, w_OK)
-  return r
 
-# Accumulates the weight gradient of a linear layer in fp32: sum = mode * sum + g^T x.
-def add_product(self: __torch__.Kernels, sum_OK: Tensor, g_NO: Tensor, x_NK: Tensor, mode: Tensor, dims: List[int]) -> Tensor:
-  if ops.prim.dtype(g_NO) == 6 or (self).widened(g_NO, dims, ):
-    r = torch.addmm_(sum_OK, torch.t(torch.to(g_NO, 6)), torch.to(x_NK, 6), beta=int(mode), alpha=1)
-  else:
-    r = (self).store(sum_OK, torch.mm(torch.t(g_NO), x_NK), mode, )
-  return r
+# Returns dy @ w, the input gradient of a linear layer.
+def linear_input_grad(self, dy_NO: Tensor, w_OK: Tensor, dims: List[int]) -> Tensor:
+    if self.needs_upcast(dy_NO, dims):
+        return torch.mm(dy_NO.float(), w_OK.float()).to(torch.bfloat16)
+    return torch.mm(dy_NO, w_OK)
 
-# Accumulates the bias gradient in fp32: sum = mode * sum + g.sum(0). Does nothing if the model has no such bias.
-def add_bias_gradient(self: __torch__.Kernels, sum_O: Tensor, g_NO: Tensor, mode: Tensor) -> Tensor:
-  if torch.numel(sum_O) != 0:
-    stored = (self).store(sum_O, torch.sum(g_NO, [0], False, dtype=6), mode, )
-  return sum_O
+
+# Stores dy^T x, the weight gradient of a linear layer, in the fp32 tensor grad.
+def store_weight_grad(
+    self, grad_OK: Tensor, dy_NO: Tensor, x_NK: Tensor, accumulate: Tensor, dims: List[int]
+) -> Tensor:
+    if dy_NO.dtype == torch.float32 or self.needs_upcast(dy_NO, dims):
+        return grad_OK.addmm_(dy_NO.float().t(), x_NK.float(), beta=int(accumulate), alpha=1)
+    return self.store_grad(grad_OK, torch.mm(dy_NO.t(), x_NK), accumulate)
+
+
+# Stores the bias gradient in the fp32 tensor grad. Does nothing if the model has no such bias.
+def store_bias_grad(self, grad_O: Tensor, dy_NO: Tensor, accumulate: Tensor) -> Tensor:
+    if grad_O.numel() != 0:
+        self.store_grad(grad_O, dy_NO.sum(0, dtype=torch.float32), accumulate)
+    return grad_O
+
 
 # Runs one matmul to measure peak FLOP/s. Copying one element to the CPU synchronizes with the GPU.
-def square_and_wait(self: __torch__.Kernels, x_NN: Tensor) -> Tensor:
-  return torch.cpu(torch.mm(x_NN, x_NN)[0][0])
+def square_and_wait(self, x_NN: Tensor) -> Tensor:
+    return torch.mm(x_NN, x_NN)[0][0].cpu()
+
 
 # Returns 1 / sqrt(mean(h^2) + eps) over the last dimension: [.., D] -> [.., 1].
-def reciprocal_rms(self: __torch__.Kernels, h: Tensor, eps: Tensor) -> Tensor:
-  n = torch.linalg_vector_norm(h, 2, [-1], True)
-  return torch.rsqrt(torch.add(torch.div(torch.mul(n, n), torch.size(h, -1)), float(eps)))
+def rms_rstd(self, h: Tensor, eps: Tensor) -> Tensor:
+    norm = torch.linalg.vector_norm(h, 2, dim=-1, keepdim=True)
+    return torch.rsqrt(norm * norm / h.size(-1) + float(eps))
 
-def normed(self: __torch__.Kernels, h: Tensor, r: Tensor, gain: Tensor) -> Tensor:
-  return torch.mul_(torch.mul(h, r), gain)
 
-# RMSNorm backward. Returns the gradient of h plus the residual gradient skip:
-# gain dx r - h r^3 / D sum(dx h gain) + skip.
-# Overwrites dx. Accumulates the gradient of gain in sum_gain, which is empty if gain is frozen.
-def norm_backward(self: __torch__.Kernels, dx: Tensor, h: Tensor, r: Tensor, gain: Tensor, sum_gain: Tensor, skip: Tensor, mode: Tensor) -> Tensor:
-  D = torch.size(h, -1)
-  t_ND = torch.view(torch.mul(dx, h), [-1, D])
-  s = torch.view_as(torch.mv(t_ND, gain), r)
-  if torch.numel(sum_gain) != 0:
-    torch.addmv_(sum_gain, torch.t(t_ND), torch.view(r, [-1]), beta=int(mode), alpha=1)
-  k = torch.mul(torch.mul(torch.mul(torch.mul(r, r), r), s), -1. / D)
-  torch.mul_(torch.mul_(dx, gain), r)
-  return torch.add_(torch.addcmul_(dx, h, k), skip)
+# RMSNorm, given the result of rms_rstd.
+def rms_norm(self, h: Tensor, rstd: Tensor, weight: Tensor) -> Tensor:
+    return (h * rstd).mul_(weight)
+
+
+# RMSNorm backward. Returns the gradient of h, plus the gradient that bypasses the norm:
+# dy weight rstd - h rstd^3 / D sum(dy h weight) + d_residual.
+# Overwrites dy. Stores the gradient of weight in weight_grad, which is empty if the weight is frozen.
+def rms_norm_backward(
+    self,
+    dy: Tensor,
+    h: Tensor,
+    rstd: Tensor,
+    weight: Tensor,
+    weight_grad: Tensor,
+    d_residual: Tensor,
+    accumulate: Tensor,
+) -> Tensor:
+    D = h.size(-1)
+    dy_h_ND = (dy * h).view(-1, D)
+    dot = torch.mv(dy_h_ND, weight).view_as(rstd)
+    if weight_grad.numel() != 0:
+        weight_grad.addmv_(dy_h_ND.t(), rstd.view(-1), beta=int(accumulate), alpha=1)
+    coefficient = rstd * rstd * rstd * dot * (-1.0 / D)
+    dy.mul_(weight).mul_(rstd)
+    return dy.addcmul_(h, coefficient).add_(d_residual)

@@ -1,87 +1,97 @@
-# Accessors for the model's dimensions. KernelLayout.java writes them into the tensor `layout`. Each kernel that Java calls
-# converts it once to the list dims, because reading a tensor element costs two operators. Only this file indexes dims.
-# A layer's parameters are two flat vectors with the parts of LayerPart.java. A part that the model lacks has length 0.
-# matmul, in the compute dtype: 0 QKV weights, 1 QKV biases, 2 output projection, 3 its bias, then the feed-forward parts.
-# Feed-forward parts: 0 projections from D to I, 1 projections from I to D, 2 router, 3 router bias, 4 biases of part 0, 5
-# bias of part 1.
-# plain, always fp32: 0 input gain, 1 post-attention gain, 2 phi, 3 the scale of phi, 4 query gain, 5 key gain.
-# A gain is the weight of an RMSNorm.
+# The model's dimensions, and the layout of a layer's parameters.
 
-def read_layout(self: __torch__.Kernels, layout: Tensor) -> List[int]:
-  return annotate(List[int], layout.tolist())
+# Indices into `dims`. KernelLayout.java writes these values into the tensor `layout`.
+HIDDEN_SIZE = 0
+NUM_HEADS = 1
+NUM_KV_HEADS = 2
+INTERMEDIATE_SIZE = 3  # of one MLP
+NUM_EXPERTS = 4
+SLOTS_PER_EXPERT = 5
+MOE_KIND = 6
+IS_SENET = 7
+UPCASTS_BF16 = 8  # 1 if bf16 matmuls are computed in fp32
+HEAD_SIZE = 9
+ATTENTION_LENGTHS = 10  # where the lengths of the 4 attention parts begin
+FFN_LENGTHS = 14  # where the lengths of the 6 feed-forward parts begin
+FP32_LENGTHS = 20  # where the lengths of the 6 fp32 parts begin
+Q_NORM_LENGTH = 24  # 0 if the model has no QK-norm
+END_OF_LENGTHS = 26
+READS_CACHE_IN_PLACE = 26  # 1 changes the rounding of decoding, see Arithmetic.java
 
-def width(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[0]
+# Values of dims[MOE_KIND].
+SINGLE_MLP = 0
+SOFTMOE_V1 = 1
+SOFTMOE_V2 = 2
+SOFTMOE_V3 = 3
 
-def query_heads(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[1]
+# A layer's parameters are two flat vectors, whose parts LayerPart.java lists. A part that the model lacks has length 0.
+# Indices into `weights`, the parts of the vector that has the compute dtype.
+QKV_WEIGHT = 0
+QKV_BIAS = 1
+O_WEIGHT = 2
+O_BIAS = 3
+FIRST_FFN_PART = 4
 
-def kv_heads(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[2]
+# Indices into `ffn`, which is weights[FIRST_FFN_PART:].
+GATE_UP_WEIGHT = 0  # the gate matrices of all experts, then their up matrices
+DOWN_WEIGHT = 1  # the down matrices of all experts; senet puts its second gate matrices before them
+ROUTER_WEIGHT = 2  # the score matrix in softmoe_v2
+ROUTER_BIAS = 3
+GATE_UP_BIAS = 4  # only for a single MLP without senet, like the next one
+DOWN_BIAS = 5
 
-# The intermediate size of one MLP.
-def inner_width(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[3]
+# Indices into `norms`, the parts of the vector that is always fp32. All but phi and its scale are RMSNorm weights.
+INPUT_NORM = 0
+POST_ATTENTION_NORM = 1
+PHI = 2  # softmoe_v3's phi, followed by its scale
+Q_NORM = 4
+K_NORM = 5
 
-def experts(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[4]
 
-# The number of slots per expert.
-def slots(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[5]
+# Each kernel that Java calls converts `layout` once, because reading a tensor element costs two operators.
+def to_ints(self, x: Tensor) -> List[int]:
+    values: List[int] = x.tolist()
+    return values
 
-# 0 for a single MLP (raw), and 1 to 3 for softmoe_v1 to softmoe_v3.
-def mixture_kind(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[6]
 
-def senet(self: __torch__.Kernels, dims: List[int]) -> bool:
-  return dims[7] == 1
+def split_weights(self, flat_weights: Tensor, dims: List[int]) -> List[Tensor]:
+    return flat_weights.split_with_sizes(dims[ATTENTION_LENGTHS:FP32_LENGTHS])
 
-# Whether bf16 matmuls are computed in fp32.
-def widens(self: __torch__.Kernels, dims: List[int]) -> bool:
-  return dims[8] == 1
 
-def head_size(self: __torch__.Kernels, dims: List[int]) -> int:
-  return dims[9]
+def split_norms(self, flat_norms: Tensor, dims: List[int]) -> List[Tensor]:
+    return flat_norms.split_with_sizes(dims[FP32_LENGTHS:END_OF_LENGTHS])
 
-# Whether the model uses QK-norm, an RMSNorm on each query and key head.
-def normalizes_heads(self: __torch__.Kernels, dims: List[int]) -> bool:
-  return dims[24] != 0
 
-# Whether attention of a single new position reads the KV cache in place. That rounds differently: see Arithmetic.java.
-def reads_cache_in_place(self: __torch__.Kernels, dims: List[int]) -> bool:
-  return dims[26] == 1
+def has_qk_norm(self, dims: List[int]) -> bool:
+    return dims[Q_NORM_LENGTH] != 0
 
-def feed_forward_sizes(self: __torch__.Kernels, dims: List[int]) -> List[int]:
-  return torch.slice(dims, 14, 20)
 
-def matmul_parts(self: __torch__.Kernels, matmul: Tensor, dims: List[int]) -> List[Tensor]:
-  return torch.split_with_sizes(matmul, torch.slice(dims, 10, 20))
+def is_senet(self, dims: List[int]) -> bool:
+    return dims[IS_SENET] == 1
 
-def plain_parts(self: __torch__.Kernels, plain: Tensor, dims: List[int]) -> List[Tensor]:
-  return torch.split_with_sizes(plain, torch.slice(dims, 20, 26))
 
-def feed_forward_parts(self: __torch__.Kernels, parts: List[Tensor]) -> List[Tensor]:
-  return torch.slice(parts, 4)
+# Whether dense_ffn in feed_forward.ts computes the feed-forward block. All other blocks use autograd.
+def has_dense_ffn(self, dims: List[int]) -> bool:
+    return not self.is_senet(dims) and dims[MOE_KIND] < SOFTMOE_V2
 
-# The feed-forward parts as one vector.
-def mixture_matrices(self: __torch__.Kernels, matmul: Tensor, layout: Tensor) -> Tensor:
-  dims = (self).read_layout(layout, )
-  return torch.slice(matmul, 0, torch.sum(torch.slice(dims, 10, 14)))
+
+# Returns the feed-forward parts as one vector.
+def mixture_matrices(self, flat_weights: Tensor, layout: Tensor) -> Tensor:
+    dims = self.to_ints(layout)
+    return flat_weights[sum(dims[ATTENTION_LENGTHS:FFN_LENGTHS]) :]
+
 
 # Returns the part, or None if the model lacks it.
-def present(self: __torch__.Kernels, part: Tensor) -> Optional[Tensor]:
-  r = annotate(Optional[Tensor], None)
-  if torch.numel(part) != 0:
-    r = part
-  return r
+def or_none(self, part: Tensor) -> Optional[Tensor]:
+    return part if part.numel() != 0 else None
+
 
 # Returns the row blocks of a vocabulary matrix, each [rows, D]. See RowBlocks.java.
 # `first` is the first block. `more` has the remaining blocks of one or two matrices, starting with those of matrix 0.
-def row_blocks(self: __torch__.Kernels, first: Tensor, more: Optional[List[Tensor]], matrix: int, matrices: int, D: int) -> List[Tensor]:
-  blocks = [torch.view(first, [-1, D])]
-  if more is not None:
-    n = torch.len(more) // matrices
-    for i in range(n):
-      torch.append(blocks, torch.view(more[matrix * n + i], [-1, D]))
-  return blocks
+def row_blocks(self, first: Tensor, more: Optional[List[Tensor]], matrix: int, matrices: int, D: int) -> List[Tensor]:
+    blocks = [first.view(-1, D)]
+    if more is not None:
+        n = len(more) // matrices
+        for i in range(n):
+            blocks.append(more[matrix * n + i].view(-1, D))
+    return blocks

@@ -25,6 +25,7 @@ public final class KernelLibrary implements AutoCloseable {
     static final List<String> FILES = List.of(
             "adamw.ts",
             "arithmetic.ts",
+            "attention.ts",
             "embedding.ts",
             "feed_forward.ts",
             "flash.ts",

@@ -59,12 +59,12 @@ public final class EvaluationKernels {
 
     /**
      * Returns the kernel identifier for the fingerprint. Bitwise equivalence of kernel sources is tested only on CPUs.
-     * On a GPU, any source other than the released one is therefore identified by its digest.
+     * On a GPU, a source therefore keeps a released name only if it has that release's operators.
      */
     static String name(KernelSource source, ModelSpec model, Placement placement) {
-        String digest = KernelEquivalences.NONE.name(source, of(model));
+        String digest = KernelEquivalences.forGpu().name(source, of(model));
         return placement == Placement.CUDA && !RELEASED_DIGESTS.contains(digest)
                 ? digest
-                : KernelEquivalences.ofResources().name(source, of(model));
+                : KernelEquivalences.forCpu().name(source, of(model));
     }
 }

@@ -32,9 +32,8 @@ public final class FingerprintItems {
             Arithmetic arithmetic) {
         Map<String, String> items = DeviceFingerprint.items(library);
         Placement placement = library.memory().placement();
-        // bit equality between kernel sources is tested only on CPUs
         KernelEquivalences equivalences =
-                placement == Placement.CUDA ? KernelEquivalences.NONE : KernelEquivalences.ofResources();
+                placement == Placement.CUDA ? KernelEquivalences.forGpu() : KernelEquivalences.forCpu();
         items.put("kernels", equivalences.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
         if (train.optimizer().muon() != null) {
             items.put("kernels.muon", equivalences.name(library.source(), Muon.KERNELS));

@@ -12,7 +12,7 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Packs a model's dimensions for the kernels. {@code kernels/layout.ts} provides named access to them. */
+/** Packs a model's dimensions for the kernels. {@code kernels/layout.ts} names their indices. */
 final class KernelLayout {
     private KernelLayout() {}
 

@@ -17,6 +17,7 @@ import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.kernel.source.KernelEquivalences;
 import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -39,6 +40,24 @@ class EvaluationKernelsTest {
         kernelSources.merge("linear", "  pass\n", String::concat);
         assertThat(EvaluationKernels.name(KernelSource.of(kernelSources), model, placement))
                 .isNotEqualTo(released.digest());
+    }
+
+    /** The expected digests were computed by 58805836, which used them on a GPU. */
+    @ParameterizedTest
+    @CsvSource({
+        "raw_raw, 095fa8fb8c4431326bf00bc4df462f71c5d702423e8efa70308fa7425eb88877",
+        "softmoe_v3_senet, 15693952d3471e82f6156dac6186203b60e810976c4eb5e5aefc324160626285"
+    })
+    void shouldKeepTheNamesOfStoredEvaluations(String variant, String releasedDigest) {
+        ModelSpec model = GoldenFiles.spec(variant);
+        KernelSource current = KernelLibrary.kernelSource();
+
+        assertThat(KernelEquivalences.forGpu().name(current, EvaluationKernels.of(model)))
+                .isEqualTo(releasedDigest);
+        for (Placement placement : List.of(Placement.HOST, Placement.CUDA)) {
+            assertThat(EvaluationKernels.name(current, model, placement))
+                    .isEqualTo(EvaluationKernels.name(KeptKernels.released(), model, placement));
+        }
     }
 
     /** The library holds only the listed kernels, so a call of any other fails. */

@@ -50,15 +50,15 @@ class CudaValuesSystemTest {
             delimiter = '|',
             textBlock =
                     """
-            rows of the embedding are not added | FP32 | add_rows | gradient_ND, True) | gradient_ND, False) | self-test: .*embed_tokens
-            the backward pass is not causal | FP32 | attend_backward | no_dropout, int(causal) | no_dropout, 0 | self-test: .*gradient of
-            dk and dv are exchanged | FP32 | attend_backward | dq, dk, dv, dbias | dq, dv, dk, dbias | self-test: .*gradient of
-            log-sum-exps are strided | BF16_MIXED | flash_attend_backward | torch.contiguous(torch.slice(lse | (torch.slice(lse | logsumexp must be contiguous
+            rows of the embedding are not added | FP32 | add_rows | accumulate=True | accumulate=False | self-test: .*embed_tokens
+            the backward pass is not causal | FP32 | sdpa_backward | unused, int(causal) | unused, 0 | self-test: .*gradient of
+            dk and dv are exchanged | FP32 | sdpa_backward | dq, dk, dv, _ | dq, dv, dk, _ | self-test: .*gradient of
+            log-sum-exps are strided | BF16_MIXED | flash_attention_backward | q_end).contiguous() | q_end) | logsumexp must be contiguous
             padding is not written | BF16_MIXED | causal_bounds | bounds[-1] != (b + 1) * S | False | failed its self-test
-            the longest sequence is understated | BF16_MIXED | flash_attend | ops.prim.max(S, 2) | 128 | longer than max_q
-            the head loses its factor | BF16_MIXED | store_scaled | alpha=factor | alpha=1. | self-test: .*lm_head
-            the factor of the head is 10 % off | BF16_MIXED | store_scaled | alpha=factor | alpha=1.1 * factor | self-test: the norm of .*lm_head
-            the head keeps its old gradient | BF16_MIXED | store_scaled | torch.zero_(sum) | pass | self-test: .*lm_head
+            the longest sequence is understated | BF16_MIXED | flash_attention | max(S, 2) | 128 | longer than max_q
+            the head loses its factor | BF16_MIXED | store_scaled_grad | alpha=factor | alpha=1. | self-test: .*lm_head
+            the factor of the head is 10 % off | BF16_MIXED | store_scaled_grad | alpha=factor | alpha=1.1 * factor | self-test: the norm of .*lm_head
+            the head keeps its old gradient | BF16_MIXED | store_scaled_grad | grad.zero_() | pass | self-test: .*lm_head
             """)
     void catchesAnInjectedKernelBug(
             String fault,

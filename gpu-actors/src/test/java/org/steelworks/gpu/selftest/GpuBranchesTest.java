@@ -39,7 +39,7 @@ class GpuBranchesTest {
     private static final String FORWARD =
             """
             out = torch.matmul(torch.softmax(scores, -1), v)
-            return [torch.contiguous(torch.transpose(out, 0, 1)), torch.logsumexp(scores, [-1])]
+            return torch.contiguous(torch.transpose(out, 0, 1)), torch.logsumexp(scores, [-1])
             """;
 
     /**
@@ -48,7 +48,7 @@ class GpuBranchesTest {
      */
     private static final String BACKWARD =
             """
-            g = torch.transpose(g_NHE, 0, 1)
+            g = torch.transpose(dout_NHE, 0, 1)
             p = torch.exp(torch.sub(scores, torch.unsqueeze(lse, -1)))
             mean = torch.sum(torch.mul(g, torch.transpose(out_NHE, 0, 1)), [-1], True)
             ds = torch.mul(torch.mul(p, torch.sub(torch.matmul(g, torch.transpose(v, 1, 2)), mean)), scale)
@@ -92,7 +92,7 @@ class GpuBranchesTest {
         OnDevice.run(cpu -> {
             try (KernelLibrary unfused = withBf16Head().open();
                     KernelLibrary fused = withBf16Head()
-                            .replace("store_scaled", "ops.prim.is_cuda(sum)", "True")
+                            .replace("store_scaled_grad", "grad.is_cuda", "True")
                             .open()) {
                 // The only difference is an fp32 fused multiply-add.
                 assertThat(SelfTest.run(unfused, fused, test).maxRelativeError())
@@ -103,7 +103,7 @@ class GpuBranchesTest {
 
     /**
      * Forces bf16 LM head weights. A CPU without bf16 instructions would otherwise multiply in fp32 and never call
-     * {@code store_scaled}.
+     * {@code store_scaled_grad}.
      */
     private static EditedKernels withBf16Head() {
         return new EditedKernels().body("head_weights", "return weight");

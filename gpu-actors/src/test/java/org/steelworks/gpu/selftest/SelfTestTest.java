@@ -68,12 +68,12 @@ class SelfTestTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "attend_backward | r = [dq, dk, dv] | r = [torch.mul(dq, 0.7), dk, dv] | q_proj",
-                "attend_backward | r = [dq, dk, dv] | r = [torch.mul(dq, 1.1), dk, dv] | the norm of",
-                "add_rows | torch.zero_(sum_VD) | pass | embed_tokens",
+                "sdpa_backward | return [dq, dk, dv] | return [dq * 0.7, dk, dv] | q_proj",
+                "sdpa_backward | return [dq, dk, dv] | return [dq * 1.1, dk, dv] | the norm of",
+                "add_rows | grad_VD.zero_() | pass | embed_tokens",
                 "attention_forward | True | False | differs from the CPU's",
-                "add_rows | return sum_VD | return torch.div_(sum_VD, 0.) | embed_tokens",
-                "add_rows | return sum_VD | return torch.add_(sum_VD, torch.rand_like(sum_VD), alpha=1e-7) | different bits"
+                "add_rows | return grad_VD | return grad_VD.div_(0.0) | embed_tokens",
+                "add_rows | return grad_VD | return grad_VD.add_(torch.rand_like(grad_VD), alpha=1e-7) | different bits"
             })
     void refusesADeviceWithAWrongKernel(String kernel, String originalCode, String buggyCode, String message) {
         OnDevice.run(cpu -> {

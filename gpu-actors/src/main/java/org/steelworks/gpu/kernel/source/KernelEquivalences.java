@@ -18,10 +18,6 @@ import java.util.TreeMap;
  * source digest. Adding a kernel, or rewriting one without changing its results, therefore keeps the fingerprint.
  */
 public final class KernelEquivalences {
-    /** An empty table, so every name is a source digest. */
-    public static final KernelEquivalences NONE = new KernelEquivalences(List.of());
-
-    private static final String RESOURCE = "/kernel-results.txt";
     private static final String GROUP_PREFIX = "results ";
 
     /**
@@ -38,15 +34,24 @@ public final class KernelEquivalences {
         this.groups = groups;
     }
 
-    /** Loads the table from the resource {@code kernel-results.txt}, which documents its own format. */
-    public static KernelEquivalences ofResources() {
-        try (InputStream in = KernelEquivalences.class.getResourceAsStream(RESOURCE)) {
+    /** The sources whose results tests have compared on CPUs. The resource documents its own format. */
+    public static KernelEquivalences forCpu() {
+        return read("/kernel-results.txt");
+    }
+
+    /** The sources that run the same operators with the same arguments, and so give equal results on any device. */
+    public static KernelEquivalences forGpu() {
+        return read("/kernel-graphs.txt");
+    }
+
+    private static KernelEquivalences read(String resource) {
+        try (InputStream in = KernelEquivalences.class.getResourceAsStream(resource)) {
             if (in == null) {
-                throw new IllegalStateException("resource " + RESOURCE + " is missing from the class path");
+                throw new IllegalStateException("resource " + resource + " is missing from the class path");
             }
             return parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
-            throw new UncheckedIOException("resource " + RESOURCE + " cannot be read", e);
+            throw new UncheckedIOException("resource " + resource + " cannot be read", e);
         }
     }
 

@@ -77,7 +77,7 @@ class KernelEquivalencesTest {
      */
     @Test
     void shouldIdentifyArchivedKernelsByTheirSourceDigest() {
-        KernelEquivalences equivalences = KernelEquivalences.ofResources();
+        KernelEquivalences equivalences = KernelEquivalences.forCpu();
         KernelSource first = KeptKernels.all().get(KeptKernels.FIRST_RELEASE);
         List<String> pretraining = List.of("attention_forward", "dense_forward", "mixture_forward", "head_chunk");
 
@@ -96,7 +96,7 @@ class KernelEquivalencesTest {
                     RecipeReader.objective(kind, List.of()).withSampleLength(8),
                     Arithmetic.V1);
 
-            assertThat(KernelEquivalences.ofResources().name(current, kernels))
+            assertThat(KernelEquivalences.forCpu().name(current, kernels))
                     .as(
                             "equivalence table entries for the current source:%n%s",
                             String.join("\n", KernelEquivalences.lines(current.kernels(kernels))))
@@ -117,7 +117,7 @@ class KernelEquivalencesTest {
             ModelSpec model = base.withLora(LoraSpec.allLinear(base, 2, 2));
             List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
 
-            assertThat(KernelEquivalences.ofResources().name(current, kernels))
+            assertThat(KernelEquivalences.forCpu().name(current, kernels))
                     .as(
                             "equivalence table entries for the current source:%n%s",
                             String.join("\n", KernelEquivalences.lines(current.kernels(kernels))))
@@ -134,7 +134,7 @@ class KernelEquivalencesTest {
                 .build();
         List<String> kernels = TrainingKernels.of(llama, new ObjectiveSpec(8, new ObjectiveSpec.Sft()), Arithmetic.V1);
 
-        assertThat(KernelEquivalences.ofResources().name(KernelLibrary.kernelSource(), kernels))
+        assertThat(KernelEquivalences.forCpu().name(KernelLibrary.kernelSource(), kernels))
                 .isEqualTo("04a2e27b96be47758af270eded6d787135b4ef9022a01ab72e76474f337c7a17");
     }
 }
