@@ -38,7 +38,7 @@ record CpuDecoderBackend(PackedBase base, VectorModel model, Digest128 digest, M
         }
         return new CpuDecoderBackend(
                 base,
-                new VectorModel(base.weights(), adapter, device.threads()),
+                new VectorModel(base.weights(), adapter, device.decoderThreads()),
                 digest,
                 Map.of("device", "cpu", "decoder", device.identity(table.spec())));
     }

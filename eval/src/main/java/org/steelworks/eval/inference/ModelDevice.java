@@ -10,11 +10,13 @@ import org.steelworks.gpu.vector.PackedWeights;
  * devices and thread counts.
  *
  * @param placement the location of the model's tensors
- * @param threads the number of threads for CPU kernels
+ * @param threads the number of threads for libtorch's CPU kernels
  * @param precision the precision of matrix multiplications
  * @param int8 whether weights are quantized to 8 bits, which only the CPU decoder supports
+ * @param decoderThreads the number of threads of the CPU decoder, whose results do not depend on it
  */
-public record ModelDevice(Placement placement, int threads, TrainSpec.Precision precision, boolean int8) {
+public record ModelDevice(
+        Placement placement, int threads, TrainSpec.Precision precision, boolean int8, int decoderThreads) {
     public ModelDevice {
         if (threads < 1) {
             throw new IllegalArgumentException("threads " + threads + " must be at least 1");
@@ -23,7 +25,7 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
 
     /** Creates settings without quantization. */
     public ModelDevice(Placement placement, int threads, TrainSpec.Precision precision) {
-        this(placement, threads, precision, false);
+        this(placement, threads, precision, false, threads);
     }
 
     /** Returns settings for fp32 on the CPU. */
@@ -33,12 +35,16 @@ public record ModelDevice(Placement placement, int threads, TrainSpec.Precision 
 
     /** The same threads and precision on the CPU. */
     public ModelDevice onHost() {
-        return new ModelDevice(Placement.HOST, threads, precision, int8);
+        return new ModelDevice(Placement.HOST, threads, precision, int8, decoderThreads);
     }
 
     /** Returns a copy with int8 quantization. */
     public ModelDevice quantized() {
-        return new ModelDevice(placement, threads, precision, true);
+        return new ModelDevice(placement, threads, precision, true, decoderThreads);
+    }
+
+    public ModelDevice withDecoderThreads(int count) {
+        return new ModelDevice(placement, threads, precision, int8, count);
     }
 
     public boolean isGpu() {

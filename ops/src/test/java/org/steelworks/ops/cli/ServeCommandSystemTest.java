@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code steel serve} as the guides show it, from its start to its shutdown. */
 @Timeout(600)
@@ -47,9 +49,9 @@ class ServeCommandSystemTest {
         }
     }
 
-    private void serve(String arguments) throws IOException {
+    private void serve(String arguments, String... jvmFlags) throws IOException {
         Path log = dir.resolve("serve.log");
-        server = SteelProcess.start(log, List.of(), guide.arguments("serve --port 0 " + arguments));
+        server = SteelProcess.start(log, List.of(jvmFlags), guide.arguments("serve --port 0 " + arguments));
         await().forever().until(() -> !server.isAlive() || Files.readString(log).contains("Ctrl-C stops"));
         assertThat(log).content().contains("API   ");
         api = Files.readString(log).replaceAll("(?s).*API   (\\S+).*", "$1");
@@ -97,6 +99,20 @@ class ServeCommandSystemTest {
         server.destroy();
         assertThat(server.waitFor()).as("the exit code for SIGTERM").isZero();
         assertThat(dir.resolve("serve.log")).content().contains("Shutting down").doesNotContain("Exception");
+    }
+
+    /** The launcher passes a cgroup's limit to the JVM with the same flag. */
+    @ParameterizedTest
+    @CsvSource({"./base, 3", "./base --threads 2, 2"})
+    void shouldDecodeOnAllAllowedCoresUnlessThreadsAreGiven(String arguments, int threads) throws Exception {
+        serve(arguments, "-XX:ActiveProcessorCount=3");
+        answer(send(HttpClient.newHttpClient(), question("base")));
+
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        Process dump = new ProcessBuilder(jcmd, Long.toString(server.pid()), "Thread.print").start();
+        assertThat(dump.inputReader().lines().filter(line -> line.startsWith("\"steel-device-vector")))
+                .as("the threads beside the caller's")
+                .hasSize(threads - 1);
     }
 
     @Test

@@ -15,7 +15,6 @@ import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.eval.inference.TextGenerator;
 import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.model.ComputeCancelled;
-import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
@@ -25,7 +24,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel chat}: a conversation with a model. */
@@ -53,19 +51,8 @@ public final class ChatCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "MODEL",
-            converter = HubArguments.Model.class,
-            description = HubArguments.MODEL_HELP)
-    private Path modelParameter;
-
-    @Option(
-            names = "--model",
-            paramLabel = "MODEL",
-            converter = HubArguments.Model.class,
-            description = "Same as the parameter MODEL.")
-    private Path modelOption;
+    @Mixin
+    private ModelArgument model;
 
     @Option(
             names = "--tokenizer",
@@ -102,13 +89,9 @@ public final class ChatCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if ((modelParameter == null) == (modelOption == null)) {
-            throw new CommandFailure(CommandFailure.USAGE, "name one model, as in steel chat MODEL");
-        }
-        Path model = modelParameter != null ? modelParameter : modelOption;
         Conversation conversation = new Conversation(system);
-        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.mode());
-        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice());
+        ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), thinking.mode());
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores());
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             languageModel.notes().forEach(err()::println);
             TextGenerator generator = new TextGenerator(languageModel);
@@ -116,7 +99,9 @@ public final class ChatCommand implements Callable<Integer> {
                     classes.isEnabled() ? Optional.of(ClassConstraint.of(languageModel)) : Optional.empty();
             TextGenerator.Settings settings = new TextGenerator.Settings(
                     maxNewTokens,
-                    classes.isEnabled() ? sampling.of(GenerationDefaults.GREEDY) : sampling.of(model, base.folder()),
+                    classes.isEnabled()
+                            ? sampling.of(GenerationDefaults.GREEDY)
+                            : sampling.of(model.path(), base.folder()),
                     generator.chatStopIds());
             if (input.isInteractive()) {
                 err().println("/help lists commands, Ctrl-C stops an answer, Ctrl-D exits");

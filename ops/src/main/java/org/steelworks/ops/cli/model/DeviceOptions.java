@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.model;
 
+import java.util.Objects;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.eval.inference.ModelDevice;
@@ -13,6 +14,9 @@ import picocli.CommandLine.Spec;
 
 /** The device and thread options of a command that computes in its own process. */
 final class DeviceOptions {
+    /** Memory bandwidth bounds decoding, and idle threads spin, so a large server's other cores are left alone. */
+    private static final int MAX_DEFAULT_THREADS = 16;
+
     @Option(
             names = "--device",
             paramLabel = "DEVICE",
@@ -22,13 +26,20 @@ final class DeviceOptions {
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Number of compute threads (default: ${DEFAULT-VALUE}).")
-    private int threads = 1;
+            description =
+                    "Number of compute threads. For chat, generate, sample and serve on the CPU decoder, the default"
+                            + " is the number of CPU cores, up to " + MAX_DEFAULT_THREADS + ". Otherwise it is 1.")
+    private Integer threads;
 
     @Spec
     private CommandSpec mixin;
 
     private boolean cpuNoticeShown;
+
+    /** Returns the CPU decoder's threads for a process that may use so many cores. */
+    int decoderThreads(int cores) {
+        return Objects.requireNonNullElse(threads, Math.min(cores, MAX_DEFAULT_THREADS));
+    }
 
     /** Returns the selected device with fp32 precision. */
     ModelDevice modelDevice() {
@@ -43,7 +54,7 @@ final class DeviceOptions {
                     .note(line));
         }
         return Keyed.find(TrainSpec.Device.class, device)
-                .map(kind -> new ModelDevice(Placement.of(kind), threads, precision))
+                .map(kind -> new ModelDevice(Placement.of(kind), Objects.requireNonNullElse(threads, 1), precision))
                 .orElseThrow(
                         () -> new CommandFailure(CommandFailure.USAGE, "--device " + device + ": give cpu or cuda"));
     }

@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "eval",
         description = "Evaluate a model on benchmarks, or on your own examples or text. An interrupted evaluation"
-                + " resumes. Needs --model, --tasks, --data and --out.",
+                + " resumes. Needs a model, --tasks, --data and --out.",
         mixinStandardHelpOptions = true,
         subcommands = EvalCompareCommand.class,
         footer = {
@@ -59,12 +59,8 @@ public final class EvalCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = "--model",
-            paramLabel = "D",
-            converter = HubArguments.Model.class,
-            description = HubArguments.MODEL_HELP)
-    private Path model;
+    @Mixin
+    private ModelArgument model;
 
     @Option(
             names = "--tokenizer",
@@ -212,7 +208,7 @@ public final class EvalCommand implements Callable<Integer> {
         data = DataArguments.local(spec, data, DataPart.ofEvaluation(tasks, split, fewShot > 0), out);
         baseline = DataArguments.local(spec, baseline, DataPart.of(DataPart.Kind.TRAIN), out);
         EvalSpec evalSpec = new EvalSpec(
-                model,
+                model.path(),
                 tokenizer,
                 evalTasks,
                 data,
@@ -277,7 +273,9 @@ public final class EvalCommand implements Callable<Integer> {
     /** Checks the required options here, because picocli would require them for subcommands such as rescore too. */
     private void requireOptions() {
         List<String> missing = Stream.of("--model", "--tasks", "--data", "--out")
-                .filter(option -> spec.findOption(option).getValue() == null)
+                .filter(option -> option.equals("--model")
+                        ? !model.isGiven()
+                        : spec.findOption(option).getValue() == null)
                 .toList();
         if (!missing.isEmpty()) {
             throw new ParameterException(spec.commandLine(), "Missing required options: " + String.join(", ", missing));

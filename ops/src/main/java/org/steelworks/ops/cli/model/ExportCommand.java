@@ -32,7 +32,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code steel export}: writes a checkpoint as a Hugging Face folder or a GGUF file. */
@@ -45,14 +44,8 @@ public final class ExportCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(
-            index = "0",
-            paramLabel = "CHECKPOINT",
-            converter = HubArguments.Model.class,
-            description =
-                    "Checkpoint, Hugging Face Hub name, run folder or RUN@STEP. For a run, the newest valid checkpoint is"
-                            + " used.")
-    private Path checkpoint;
+    @Mixin
+    private ModelArgument checkpoint;
 
     @Option(
             names = "--out",
@@ -147,11 +140,11 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private ModelExport.Report exportFolder(Path target) throws IOException {
-        try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
+        try (ModelFolder model = ModelFolder.open(checkpoint.path(), base.folder())) {
             model.notes().forEach(spec.commandLine().getErr()::println);
             Path tokenizerDir = tokenizer(model);
             String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
-            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint, scoreFolders());
+            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint.path(), scoreFolders());
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
             ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
@@ -194,7 +187,7 @@ public final class ExportCommand implements Callable<Integer> {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
         }
         PrintWriter err = spec.commandLine().getErr();
-        try (ModelFolder model = ModelFolder.open(checkpoint, base.folder())) {
+        try (ModelFolder model = ModelFolder.open(checkpoint.path(), base.folder())) {
             model.notes().forEach(err::println);
             Path tokenizerDir = tokenizer(model);
             String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
@@ -225,15 +218,16 @@ public final class ExportCommand implements Callable<Integer> {
         }
         throw new CommandFailure(
                 CommandFailure.USAGE,
-                checkpoint + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
+                checkpoint.path() + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
     }
 
     private ModelLicence licence(ModelFolder model) throws IOException {
-        return ExportDetails.licence(model, checkpoint, spec.commandLine().getErr()::println);
+        return ExportDetails.licence(
+                model, checkpoint.path(), spec.commandLine().getErr()::println);
     }
 
     private List<Path> scoreFolders() {
-        Path runParent = RunFolder.of(checkpoint).getParent();
+        Path runParent = RunFolder.of(checkpoint.path()).getParent();
         return !scores.isEmpty() || runParent == null ? scores : List.of(runParent, Path.of(""));
     }
 
@@ -254,8 +248,8 @@ public final class ExportCommand implements Callable<Integer> {
      */
     private Path findRunTokenizer(ModelFolder model) throws IOException {
         List<Path> candidates = new ArrayList<>();
-        if (!Files.exists(checkpoint.resolve("config.json"))) {
-            candidates.addAll(RunTokenizer.candidateFolders(RunFolder.of(checkpoint)));
+        if (!Files.exists(checkpoint.path().resolve("config.json"))) {
+            candidates.addAll(RunTokenizer.candidateFolders(RunFolder.of(checkpoint.path())));
         }
         model.tokenizer().ifPresent(candidates::add);
         IOException mismatch = null;

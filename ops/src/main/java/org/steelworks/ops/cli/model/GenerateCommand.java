@@ -49,13 +49,8 @@ public final class GenerateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = "--model",
-            required = true,
-            paramLabel = "D",
-            converter = HubArguments.Model.class,
-            description = HubArguments.MODEL_HELP)
-    private Path model;
+    @Mixin
+    private ModelArgument model;
 
     @Option(
             names = "--tokenizer",
@@ -122,10 +117,10 @@ public final class GenerateCommand implements Callable<Integer> {
                     CommandFailure.USAGE,
                     "--thinking is a setting of the chat template: use it with --chat and --prompt");
         }
-        Sampling samplingSettings = sampling.of(model, base.folder());
+        Sampling samplingSettings = sampling.of(model.path(), base.folder());
         List<int[]> prompts = prompt.ids == null ? List.of() : PromptIds.read(prompt.ids);
-        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), thinking.mode());
-        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice())) {
+        ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), thinking.mode());
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             TextGenerator generator = new TextGenerator(languageModel);
             Set<Integer> stops = ignoreEos ? Set.of() : chat ? generator.chatStopIds() : generator.defaultStopIds();

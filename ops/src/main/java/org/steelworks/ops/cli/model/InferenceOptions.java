@@ -35,6 +35,12 @@ final class InferenceOptions {
         return quantize == null ? unquantized() : unquantized().quantized();
     }
 
+    /** Like {@link #modelDevice}, but by default the CPU decoder uses the cores that the process's cgroup allows. */
+    ModelDevice modelDeviceOnAllCores() {
+        return modelDevice()
+                .withDecoderThreads(device.decoderThreads(Runtime.getRuntime().availableProcessors()));
+    }
+
     private ModelDevice unquantized() {
         return device.modelDevice(Arrays.stream(TrainSpec.Precision.values())
                 .filter(candidate -> candidate.key().equals(precision))

@@ -22,7 +22,6 @@ import org.steelworks.gpu.logits.ModelProbe;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.cli.console.HubArguments;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,13 +53,8 @@ public final class LogitsCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = "--model",
-            required = true,
-            paramLabel = "D",
-            converter = HubArguments.Model.class,
-            description = HubArguments.MODEL_HELP)
-    private Path model;
+    @Mixin
+    private ModelArgument model;
 
     @Option(names = "--in", required = true, paramLabel = "F", description = "Safetensors file with the input tensors.")
     private Path in;
@@ -94,7 +88,7 @@ public final class LogitsCommand implements Callable<Integer> {
         }
         ModelDevice modelDevice = device.modelDevice();
         if (objective.isRequested()) {
-            return writeResults(objective.compute(model, in, grads, modelDevice));
+            return writeResults(objective.compute(model.path(), in, grads, modelDevice));
         }
         HostTensor ids = required(IDS);
         HostTensor targets = TensorFile.read(in, TARGETS);
@@ -104,7 +98,7 @@ public final class LogitsCommand implements Callable<Integer> {
                     in + ": --grads needs the tensor " + TARGETS + " [B,S], which the file does not have");
         }
         List<HostTensor> results = new ArrayList<>();
-        try (ModelFolder folder = ModelFolder.open(model);
+        try (ModelFolder folder = ModelFolder.open(model.path());
                 DeviceThread thread =
                         DeviceThread.start(modelDevice.placement(), new DeviceSettings(modelDevice.threads(), 1))) {
             check(folder.spec(), ids);

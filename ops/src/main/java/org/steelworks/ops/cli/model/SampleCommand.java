@@ -56,13 +56,8 @@ public final class SampleCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(
-            names = "--model",
-            required = true,
-            paramLabel = "D",
-            converter = HubArguments.Model.class,
-            description = HubArguments.MODEL_HELP)
-    private Path model;
+    @Mixin
+    private ModelArgument model;
 
     @Option(
             names = "--tokenizer",
@@ -144,10 +139,10 @@ public final class SampleCommand implements Callable<Integer> {
                 false,
                 false);
         List<String> rows = SamplePrompts.read(prompts, rewardSpec);
-        Sampling samplingSettings = sampling.of(model, base.folder());
+        Sampling samplingSettings = sampling.of(model.path(), base.folder());
         recordOrCheckSettings(samplingSettings);
-        ModelChoice choice = new ModelChoice(model, tokenizer, base.folder(), Thinking.AUTO);
-        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDevice())) {
+        ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
+        try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new RejectionSampler(
                             languageModel,
@@ -163,8 +158,8 @@ public final class SampleCommand implements Callable<Integer> {
         if (tokenizer != null) {
             return tokenizer;
         }
-        try (ModelFolder folder = ModelFolder.open(model, base.folder())) {
-            return folder.tokenizer().orElse(model);
+        try (ModelFolder folder = ModelFolder.open(model.path(), base.folder())) {
+            return folder.tokenizer().orElse(model.path());
         }
     }
 
@@ -173,7 +168,7 @@ public final class SampleCommand implements Callable<Integer> {
      */
     private void recordOrCheckSettings(Sampling samplingSettings) throws IOException {
         ObjectNode settings = JsonNodeFactory.instance.objectNode();
-        settings.put("model", model.toAbsolutePath().normalize().toString());
+        settings.put("model", model.path().toAbsolutePath().normalize().toString());
         if (base.folder() != null) {
             settings.put("base", base.folder().toAbsolutePath().normalize().toString());
         }

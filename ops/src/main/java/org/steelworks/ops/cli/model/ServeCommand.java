@@ -161,7 +161,7 @@ public final class ServeCommand implements Callable<Integer> {
                 port,
                 key(),
                 tls(),
-                device.modelDevice(),
+                device.modelDeviceOnAllCores(),
                 memoryLimit(),
                 maxBatchSize,
                 maxQueued,
