@@ -3,6 +3,7 @@ package org.steelworks.ops.cli;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
 import org.steelworks.ops.cli.cluster.VersionCommand;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
@@ -15,7 +16,6 @@ import org.steelworks.ops.node.process.ProcessLimits;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
@@ -36,7 +36,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "A model or tokenizer can be a Hugging Face Hub name, owner/name[@revision]. It is downloaded"
                     + " once, into the huggingface_hub cache. HF_HOME, HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE"
                     + " apply.",
-            "steel COMMAND --help describes a command and its options.",
+            "steel help COMMAND describes a command and its options.",
             "Exit codes: 0 done, 1 failed, 2 usage or recipe, 3 cluster unreachable, 4 not found, 5 unauthorised,"
                     + " 130 interrupted."
         })
@@ -92,7 +92,7 @@ public final class SteelMain implements Runnable, Invocation {
         commandLine.setExecutionStrategy(HubArguments::execute);
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         commandLine.setParameterExceptionHandler(SteelMain::reportUsage);
-        commandLine.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, CommandGroups::render);
+        CommandGroups.showOverview(commandLine);
         int exitCode = executeReportingErrors(commandLine, arguments);
         streams.out().flush();
         streams.err().flush();
@@ -140,10 +140,25 @@ public final class SteelMain implements Runnable, Invocation {
     private static int reportUsage(ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
         PrintWriter err = command.getErr();
-        err.println(command.getColorScheme().errorText("steel: " + failure.getMessage()));
-        UnmatchedArgumentException.printSuggestions(failure, err);
+        Optional<String> unknownCommand = unknownCommand(failure);
+        err.println(command.getColorScheme().errorText("steel: " + unknownCommand.orElse(failure.getMessage())));
+        if (unknownCommand.isEmpty()) {
+            UnmatchedArgumentException.printSuggestions(failure, err);
+        }
         err.println("Try '" + command.getCommandSpec().qualifiedName() + " --help'.");
         return CommandFailure.USAGE;
+    }
+
+    /** Describes an unmatched word that stands where only a subcommand can. */
+    private static Optional<String> unknownCommand(ParameterException failure) {
+        CommandLine command = failure.getCommandLine();
+        if (failure instanceof UnmatchedArgumentException unmatched
+                && !unmatched.isUnknownOption()
+                && !command.getSubcommands().isEmpty()
+                && command.getCommandSpec().positionalParameters().isEmpty()) {
+            return unmatched.getUnmatched().stream().findFirst().map(name -> HelpCommand.unknownCommand(command, name));
+        }
+        return Optional.empty();
     }
 
     @Override

@@ -67,6 +67,9 @@ import picocli.CommandLine;
 final class Subcommands {
     private static final Map<String, Class<?>> CLASSES = classes();
 
+    private static final List<Class<?>> DESCRIBE_OTHERS =
+            List.of(HelpCommand.class, GenerateCompletion.class, ManualPages.class);
+
     private Subcommands() {}
 
     private static Map<String, Class<?>> classes() {
@@ -126,6 +129,7 @@ final class Subcommands {
         classes.put("backup", BackupCommand.class);
         classes.put("restore", RestoreCommand.class);
         classes.put("support", SupportCommand.class);
+        classes.put("help", HelpCommand.class);
         classes.put("version", VersionCommand.class);
         classes.put("generate-completion", GenerateCompletion.class);
         classes.put("generate-man", ManualPages.class);
@@ -139,7 +143,7 @@ final class Subcommands {
     static void addTo(CommandLine line, String... arguments) {
         String commandName = name(arguments);
         Class<?> commandClass = CLASSES.get(commandName);
-        if (commandClass != null && commandClass != GenerateCompletion.class && commandClass != ManualPages.class) {
+        if (commandClass != null && !DESCRIBE_OTHERS.contains(commandClass)) {
             line.addSubcommand(commandName, commandClass);
         } else {
             CLASSES.forEach(line::addSubcommand);

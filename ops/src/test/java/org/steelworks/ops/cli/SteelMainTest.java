@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -17,8 +19,78 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 class SteelMainTest {
     @Test
-    void helpGroupsTheCommands() {
-        CliRun run = CliRun.of("--help");
+    void helpFitsAScreenAndNamesOnlyCommandsThatExist() {
+        List<String> lines = CliRun.of("--help").out().lines().toList();
+
+        assertThat(lines).hasSizeLessThanOrEqualTo(45).allMatch(line -> line.length() <= 80);
+        assertThat(lines).filteredOn(line -> line.startsWith("  steel ")).hasSize(3);
+        assertThat(lines)
+                .filteredOn(line -> line.matches(" {2}[a-z]+ {2,}[A-Z].*"))
+                .hasSize(15)
+                .allSatisfy(line -> assertThat(CliRun.of(line.strip().split(" ", 2)[0], "--help")
+                                .exitCode())
+                        .isZero());
+        assertThat(CliRun.of("help").out().lines()).isEqualTo(lines);
+        assertThat(CliRun.of().out().lines()).isEqualTo(lines);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"train", "cert", "cert invite"})
+    void helpDescribesACommand(String command) {
+        CliRun run = CliRun.of((Object[]) ("help " + command).split(" "));
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out())
+                .startsWith("Usage: steel " + command)
+                .isEqualTo(
+                        CliRun.of((Object[]) (command + " --help").split(" ")).out());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "trian, train",
+        "trian recipe.yaml --dir run, train",
+        "help trian, train",
+        "fine-tune, finetune",
+        "stauts, status",
+        "quick, quickstart",
+        "tset, test",
+        "cert invte, cert invite"
+    })
+    void aMisspeltCommandGetsTheNearestOne(String typed, String meant) {
+        CliRun run = CliRun.of((Object[]) typed.split(" "));
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("Did you mean 'steel " + meant + "'?");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "chat",
+                "generate --prompt Hi",
+                "export --out exported",
+                "eval --tasks bpb --data text --out scores",
+                "sample --prompts prompts --out answers",
+                "logits --in ids --out logits"
+            })
+    void aModelIsAParameterOrAnOption(String line) {
+        CliRun parameter =
+                CliRun.of((Object[]) line.replaceFirst("\\w+", "$0 /nowhere").split(" "));
+        CliRun option = CliRun.of((Object[]) (line + " --model /nowhere").split(" "));
+
+        assertThat(parameter.err()).isEqualTo(option.err()).doesNotContain("--help");
+        assertThat(parameter.exitCode()).isEqualTo(option.exitCode()).isNotZero();
+    }
+
+    @Test
+    void twoModelsAreRefused() {
+        assertThat(CliRun.of("chat", "/one", "--model", "/two").err()).contains("name one model");
+    }
+
+    @Test
+    void theWholeHelpGroupsTheCommands() {
+        CliRun run = CliRun.of("help", "--all");
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out())

@@ -3,7 +3,7 @@ package org.steelworks.core.recipe;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Suggests the closest known name for a typo, by Levenshtein distance. */
+/** Suggests the closest known name for a typo. Two exchanged neighbours count as one edit, like a wrong letter. */
 public final class NearestName {
     private NearestName() {}
 
@@ -31,20 +31,23 @@ public final class NearestName {
     }
 
     private static int distance(String a, String b) {
-        int[] row = new int[b.length() + 1];
-        for (int j = 0; j <= b.length(); j++) {
-            row[j] = j;
-        }
-        for (int i = 1; i <= a.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= b.length(); j++) {
-                int above = row[j];
-                int replace = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-                row[j] = Math.min(replace, Math.min(above, row[j - 1]) + 1);
-                diagonal = above;
+        int[][] edits = new int[3][b.length() + 1];
+        for (int i = 0; i <= a.length(); i++) {
+            int[] row = edits[i % 3];
+            int[] above = edits[(i + 2) % 3];
+            int[] twoAbove = edits[(i + 1) % 3];
+            for (int j = 0; j <= b.length(); j++) {
+                if (i == 0 || j == 0) {
+                    row[j] = i + j;
+                    continue;
+                }
+                int replace = above[j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                row[j] = Math.min(replace, Math.min(above[j], row[j - 1]) + 1);
+                if (i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1)) {
+                    row[j] = Math.min(row[j], twoAbove[j - 2] + 1);
+                }
             }
         }
-        return row[b.length()];
+        return edits[a.length() % 3][b.length()];
     }
 }
