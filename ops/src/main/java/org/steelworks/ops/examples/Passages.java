@@ -126,6 +126,10 @@ record Passages(World world) {
         return "请问%s属于哪一类？".formatted(thing.name().zh());
     }
 
+    static String englishCategoryQuestion(World.Thing thing) {
+        return "What is %s?".formatted(thing.name().enWithArticle());
+    }
+
     /**
      * Randomly keeps, replaces or drops the final punctuation mark, so that the model's answer does not depend on it.
      */
@@ -151,7 +155,7 @@ record Passages(World world) {
                         "在%s。".formatted(country.capital().zh()));
             case 15, 16 ->
                 new Turn(
-                        "What is %s?".formatted(thing.name().enWithArticle()),
+                        englishCategoryQuestion(thing),
                         "It is %s, and people think of %s."
                                 .formatted(
                                         category.name().enWithArticle(),

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Generates the quickstart's bilingual corpus and a benchmark on the same facts. The corpus describes a small synthetic
@@ -87,12 +88,21 @@ public final class QuickstartCorpus {
 
     /** Returns questions about the categories of distinct things, such as {@code 请问苹果属于哪一类？}. */
     public static List<Question> questions(int count, long seed) {
+        return questions(count, seed, Passages::categoryQuestion, World.Name::zh);
+    }
+
+    /** Returns the same questions in English, such as {@code What is an apple?}. */
+    public static List<Question> englishQuestions(int count, long seed) {
+        return questions(count, seed, Passages::englishCategoryQuestion, World.Name::en);
+    }
+
+    private static List<Question> questions(
+            int count, long seed, Function<World.Thing, String> question, Function<World.Name, String> spelling) {
         CounterRandom random = new CounterRandom(seed, "questions");
         List<Question> all = new ArrayList<>();
         for (World.Category category : World.load().categories()) {
             for (World.Thing thing : category.members()) {
-                all.add(new Question(
-                        Passages.categoryQuestion(thing), category.name().zh()));
+                all.add(new Question(question.apply(thing), spelling.apply(category.name())));
             }
         }
         return List.copyOf(random.sample(all, count));

@@ -11,32 +11,31 @@ import org.steelworks.text.chat.ChatMessage;
 /**
  * The result of asking a chat model factual questions and counting the answers that contain the expected fact.
  *
- * @param example the first question and its answer
+ * @param example the first correctly answered question and its answer, or the first of all if none is correct
  * @param firstCorrectQuestion the first correctly answered question; empty if there is none
  */
 record ChatQuiz(int questionCount, int correct, String example, String firstCorrectQuestion) {
     private static final int ANSWER_TOKENS = 24;
 
-    /** Asks the questions, then closes the model. */
     static ChatQuiz of(LanguageModel model, List<QuickstartCorpus.Question> questions) throws IOException {
-        try (model) {
-            TextGenerator generator = new TextGenerator(model);
-            TextGenerator.Settings settings =
-                    new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStopIds());
-            int correct = 0;
-            String example = "";
-            String firstCorrectQuestion = "";
-            for (QuickstartCorpus.Question question : questions) {
-                String answer = generator
-                        .chat(List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
-                        .text();
-                if (answer.contains(question.fact())) {
-                    correct++;
-                    firstCorrectQuestion = firstCorrectQuestion.isEmpty() ? question.text() : firstCorrectQuestion;
-                }
-                example = example.isEmpty() ? question.text() + " " + Stages.toSingleLine(answer) : example;
+        TextGenerator generator = new TextGenerator(model);
+        TextGenerator.Settings settings =
+                new TextGenerator.Settings(ANSWER_TOKENS, Sampling.GREEDY, generator.chatStopIds());
+        int correct = 0;
+        String example = "";
+        String firstCorrectQuestion = "";
+        for (QuickstartCorpus.Question question : questions) {
+            String answer = generator
+                    .chat(List.of(new ChatMessage("user", question.text())), settings, piece -> {}, () -> false)
+                    .text();
+            if (answer.contains(question.fact())) {
+                correct++;
             }
-            return new ChatQuiz(questions.size(), correct, example, firstCorrectQuestion);
+            if (firstCorrectQuestion.isEmpty() && (correct > 0 || example.isEmpty())) {
+                example = question.text() + " " + Stages.toSingleLine(answer);
+                firstCorrectQuestion = correct > 0 ? question.text() : "";
+            }
         }
+        return new ChatQuiz(questions.size(), correct, example, firstCorrectQuestion);
     }
 }

@@ -26,9 +26,10 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
      * Returns the suggestions after the bundled quickstart.
      *
      * @param question a question that the model can answer; may be empty
+     * @param prompt a text that the model can continue
      * @param deviceOption the option that selects the same device, with a leading space; may be empty
      */
-    List<String> lines(String question, long seed, String deviceOption) {
+    List<String> lines(String question, String prompt, long seed, String deviceOption) {
         String launcherCommand = launcherCommand();
         String model = shellPath(dir.resolve("model"));
         return List.of(
@@ -38,7 +39,8 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                         : "Chat with the model (" + question + "), or generate text:",
                 "  " + launcherCommand + " chat " + model,
                 "  " + launcherCommand + " serve " + model + "     # in a browser",
-                "  " + launcherCommand + " generate --model " + model + " --prompt '苹果是' --max-new-tokens 60",
+                "  " + launcherCommand + " generate --model " + model + " --prompt " + quoted(prompt)
+                        + " --max-new-tokens 60",
                 "Reproduce the same weights without kills, and verify every checksum:",
                 "  " + launcherCommand + " quickstart --workers 1 --kills 0" + deviceOption
                         + (seed == QuickstartPipeline.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "

@@ -10,6 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.core.recipe.Recipe;
@@ -45,7 +46,6 @@ public final class QuickstartRun {
     /** The number of chat questions asked at the end. */
     private static final int QUESTIONS = 50;
 
-    private static final String PROMPT = "苹果是";
     /** The accuracy of random guessing on the four-choice benchmark. */
     private static final double CHANCE = 0.25;
 
@@ -87,17 +87,17 @@ public final class QuickstartRun {
         Recipe recipe = QuickstartPipeline.readRecipe(
                 QuickstartRecipe.writeTo(dir, index, spec.workers(), spec.steps(), seed, device));
         ModelCard card = new ModelCard("Steelworks quickstart", List.of("the bundled corpus"), List.of());
-        QuickstartPipeline.Trained trained =
-                run.trainAndExport(recipe, PROMPT, Sampling.GREEDY, card, () -> run.train(node, recipe, spec.kills()));
+        DemoLanguage language = DemoLanguage.of(System.getenv());
+        QuickstartPipeline.Trained trained = run.trainAndExport(
+                recipe, language.prompt(), Sampling.GREEDY, card, () -> run.train(node, recipe, spec.kills()));
         Path model = trained.model();
         ScoreReport scores =
                 stages.run(Stage.EVALUATE, () -> evaluate(model, trained.device(), dir.resolve("corpus/exam")));
-        List<String> samples = run.samples(trained, List.of(PROMPT), Sampling.GREEDY);
-        ChatQuiz quiz = stages.run(
-                Stage.ASK,
-                () -> ChatQuiz.of(
-                        LanguageModel.load(model, null, trained.device()),
-                        QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
+        List<String> samples = run.samples(trained, List.of(language.prompt()), Sampling.GREEDY);
+        Map<DemoLanguage, ChatQuiz> quizzes = stages.run(Stage.ASK, () -> ask(trained));
+        ChatQuiz chinese = quizzes.get(DemoLanguage.CHINESE);
+        ChatQuiz english = quizzes.get(DemoLanguage.ENGLISH);
+        ChatQuiz quiz = quizzes.get(language);
         ObjectNode summary = run.summary(prepareReport, index, recipe, trained.sha256());
         RunRecord record = RunRecord.read(dir.resolve("run"));
         summary.put("kills", record.kills());
@@ -108,7 +108,8 @@ public final class QuickstartRun {
         eval.put("chance", CHANCE);
         summary.putObject("questions")
                 .put("asked", quiz.questionCount())
-                .put("right", quiz.correct())
+                .put("right", chinese.correct())
+                .put("right_in_english", english.correct())
                 .put("known", quiz.firstCorrectQuestion());
         summary.put("answer", quiz.example());
         Path file = run.finish(
@@ -122,17 +123,30 @@ public final class QuickstartRun {
                         100 * CHANCE),
                 List.of(
                         "Asked:   " + quiz.example(),
-                        "         " + quiz.correct() + " of " + quiz.questionCount()
-                                + " answers to questions like this one name the correct category",
+                        "         " + chinese.correct() + " of " + quiz.questionCount()
+                                + " answers to such questions name the correct category in Chinese, and "
+                                + english.correct()
+                                + " in English. Most of the corpus is Chinese.",
                         "         The questions and the benchmark ask for facts from the training text. They test recall, not general knowledge.",
                         "Weights: sha256 " + trained.sha256()));
         NextSteps.of(dir, spec.workers())
                 .lines(
                         summary.path("questions").path("known").asText(),
+                        language.prompt(),
                         recipe.training().train().seed(),
                         trained.device().isGpu() || !GpuSetup.detect().ready() ? "" : " --device cpu")
                 .forEach(console::println);
         return file;
+    }
+
+    private static Map<DemoLanguage, ChatQuiz> ask(QuickstartPipeline.Trained trained) throws IOException {
+        try (LanguageModel model = LanguageModel.load(trained.model(), null, trained.device())) {
+            return Map.of(
+                    DemoLanguage.CHINESE,
+                    ChatQuiz.of(model, QuickstartCorpus.questions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)),
+                    DemoLanguage.ENGLISH,
+                    ChatQuiz.of(model, QuickstartCorpus.englishQuestions(QUESTIONS, QuickstartCorpus.DEFAULT_SEED)));
+        }
     }
 
     /**

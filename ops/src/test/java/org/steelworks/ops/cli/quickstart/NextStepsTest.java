@@ -10,7 +10,7 @@ class NextStepsTest {
     private static final Path HOME = Path.of("/src/steelworks");
 
     private static List<String> lines(Path workingDir, Path dir) {
-        return new NextSteps(HOME, workingDir, dir, 3).lines("请问歌手属于哪一类？", 3407, "");
+        return new NextSteps(HOME, workingDir, dir, 3).lines("请问歌手属于哪一类？", "苹果是", 3407, "");
     }
 
     @Test

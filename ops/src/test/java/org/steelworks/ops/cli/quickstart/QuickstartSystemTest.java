@@ -62,6 +62,9 @@ class QuickstartSystemTest {
         JsonNode questions = new ObjectMapper().readTree(file.toFile()).path("questions");
         assertThat(questions.path("asked").asInt()).isEqualTo(50);
         assertThat(questions.path("right").asInt()).isGreaterThanOrEqualTo(45);
+        assertThat(questions.path("right_in_english").asInt())
+                .as("a question that the quickstart can suggest")
+                .isPositive();
     }
 
     @Test
@@ -82,9 +85,10 @@ class QuickstartSystemTest {
                 .anyMatch(line -> line.contains("facts from the training text"))
                 .anyMatch(line -> line.contains("--kills 0 --seed 7"));
         assertThat(summary.path("workers").asInt()).isEqualTo(3);
-        assertThat(summary.path("sample_before").asText()).startsWith("苹果是");
+        assertThat(summary.path("sample_before").asText())
+                .startsWith(DemoLanguage.of(System.getenv()).prompt());
         assertThat(summary.path("sample").asText())
-                .startsWith("苹果是")
+                .startsWith(DemoLanguage.of(System.getenv()).prompt())
                 .isNotEqualTo(summary.path("sample_before").asText());
         assertThat(folder.resolve("q")).doesNotExist();
 
