@@ -149,11 +149,6 @@ public final class DeviceThread implements AutoCloseable {
         return progress;
     }
 
-    /** The number of queued tasks. */
-    public int queueSize() {
-        return queue.size();
-    }
-
     @Override
     public void close() {
         synchronized (this) {

@@ -1,6 +1,7 @@
 package org.steelworks.core.recipe;
 
 import static org.steelworks.core.recipe.ValueType.items;
+import static org.steelworks.core.recipe.ValueType.quoted;
 import static org.steelworks.core.recipe.ValueType.scalar;
 import static org.steelworks.core.recipe.ValueType.schemaOfType;
 
@@ -8,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.steelworks.core.recipe.PathTypes.Paths;
+import java.util.stream.Collectors;
 import org.steelworks.core.recipe.ScalarTypes.Decimal;
 import org.steelworks.core.recipe.YamlValue.Scalar;
 
@@ -34,7 +35,8 @@ final class ListTypes {
 
         @Override
         public String write(Object value) {
-            return Paths.quotedList((List<?>) value);
+            return ((List<?>) value)
+                    .stream().map(text -> quoted((String) text)).collect(Collectors.joining(", ", "[", "]"));
         }
 
         @Override

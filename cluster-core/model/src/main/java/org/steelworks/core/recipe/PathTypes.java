@@ -13,7 +13,6 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
@@ -120,11 +119,7 @@ final class PathTypes {
 
         @Override
         public String write(Object value) {
-            return quotedList((List<?>) value);
-        }
-
-        static String quotedList(List<?> texts) {
-            return texts.stream().map(text -> quoted((String) text)).collect(Collectors.joining(", ", "[", "]"));
+            return new Strings().write(value);
         }
 
         @Override

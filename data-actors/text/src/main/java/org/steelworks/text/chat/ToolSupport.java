@@ -10,7 +10,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -104,15 +103,7 @@ public final class ToolSupport {
         return rendersResults;
     }
 
-    /**
-     * Returns the format in which the conversation's earlier tool calls are rendered, or empty if it was not
-     * recognized.
-     */
-    public Optional<CallFormat> primaryFormat() {
-        return formats.stream().findFirst();
-    }
-
-    /** All formats in which the model may write calls, starting with {@link #primaryFormat}. */
+    /** All formats in which the model may write calls, starting with that of the conversation's earlier calls. */
     public List<CallFormat> formats() {
         return List.copyOf(formats);
     }
