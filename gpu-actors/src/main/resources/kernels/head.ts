@@ -1,10 +1,11 @@
-# The final norm, the LM head and cross-entropy. Java calls head_norm, then head_chunk for each chunk of rows, and then
-# head_norm_backward. Only one chunk's logits exist at a time, and their gradient is computed without autograd.
+# The final norm, the LM head and cross-entropy. For a micro-batch, Java calls head_norm and head_weights, then
+# head_chunk for each chunk of rows, and then head_norm_backward. Only one chunk's logits exist at a time, and their
+# gradient is computed without autograd.
 #
 # A name's suffix gives its shape: B sequences, S positions, N = B * S rows, C rows per chunk, D hidden size,
 # V vocabulary size. dx is the gradient of x. Targets are already shifted: row i predicts targets[i].
-# The LM head's [V, D] matrix is split into blocks of rows if it exceeds 2 GiB. `weight` is the first block, and `more`
-# has any further ones. row_blocks in layout.ts collects them.
+# The LM head's [V, D] matrix is split along V if it exceeds the 2 GiB of a Java buffer. `weight` is the first block,
+# and `more` has any further ones. row_blocks in layout.ts collects them.
 # `is_bf16` is a tensor with one integer, which is 1 if the model's weights are bf16. head_weights may have upcast them.
 # `accumulate` is such a tensor too: 0 overwrites a gradient, and 1 adds to it.
 
@@ -12,13 +13,13 @@
 FIRST_ROW = 0
 END_ROW = 1
 IGNORE_INDEX = 2
-ACCUMULATES = 3
+ACCUMULATES = 3  # 0 if this chunk is the first to write the gradient
 
 # Indices into the tensor `factors`.
 LOSS_GRADIENT = 0  # the gradient of the summed loss, such as 1 / number of targets
 LABEL_SMOOTHING = 1
 Z_LOSS = 2
-LOGIT_SCALE = 3
+LOGIT_SCALE = 3  # multiplies the logits of the loss; generation and scoring do not use it
 
 
 # Returns the final RMSNorm's output, and the 1 / sqrt(mean(h^2) + eps) that its backward pass needs.
@@ -77,7 +78,7 @@ def chunk_logits(self, x_CD: Tensor, weights: List[Tensor], scale: float, is_bf1
 
 
 # grad = accumulate * grad + factor * x, in fp32. CUDA uses one fused pass.
-# That rounds differently, so the CPU keeps three separate passes.
+# That rounds differently, so the CPU keeps three separate passes, as stored runs need.
 def store_scaled_grad(self, grad: Tensor, x: Tensor, factor: float, accumulate: Tensor) -> Tensor:
     if grad.is_cuda:
         if int(accumulate) == 0:
@@ -87,7 +88,8 @@ def store_scaled_grad(self, grad: Tensor, x: Tensor, factor: float, accumulate: 
 
 
 # Backward pass of chunk_logits. Stores factor * dlogits^T x in `grads`, whose tensors are empty if the head is frozen.
-# Returns dlogits @ weight, which is the gradient of x without the factor.
+# Returns dlogits @ weight, which is the gradient of x without the factor. With upcast weights, neither product is
+# rounded to bf16.
 def chunk_logits_backward(
     self,
     dlogits_CV: Tensor,
@@ -237,7 +239,7 @@ def head_logits(
     return logits_NV[first:end].copy_(logits)
 
 
-# Writes the log-probabilities of one chunk's targets into log_probs_N.
+# Writes the log-probabilities of one chunk's targets into log_probs_N. All targets must be token ids.
 def head_log_probs(
     self,
     x_BSD: Tensor,
@@ -275,7 +277,7 @@ def head_alternatives(
     S, D = h_1SD.size(1), h_1SD.size(-1)
     h = torch.cat([previous_11D, h_1SD[:, : S - 1]], dim=1)
     x = self.rms_norm(h, self.rms_rstd(h, eps), norm_weight)
-    # A GPU prefills long chunks, so the rows of logits are limited. DecodingPlan.java relies on this bound.
+    # A GPU prefills long chunks, so the rows of logits are limited. DecodingPlan.java counts memory for these.
     C = 256 if x.is_cuda else S
     chunks = x.view(-1, D).split(C)
     targets = targets_1S.view(-1, 1).split(C)

@@ -3,19 +3,20 @@
 #   y = rms_norm(h1)
 #   output = h1 + feed_forward(y)
 # For training, Java calls attention_forward here, and then a kernel of feed_forward.ts. The backward pass is written by
-# hand, and runs in the opposite order. The residual stream (h, h1) is fp32. Matmuls use the dtype of the weights.
+# hand, and runs in the opposite order. h, h1 and y are fp32. Matmuls use the dtype of the weights.
 #
 # A name's suffix gives its shape: B sequences, S positions, N = B * S, D hidden size, H query heads, K key/value heads,
-# E head size, T cached positions. dx is the gradient of x.
-# `weights` and `norms` are the layer's parameters, as flat views. `grads` and `norm_grads` are their fp32 gradients.
+# E head size. dx is the gradient of x. `heads` has the query, key and value heads side by side in its third dimension.
+# `weights` and `norms` are the layer's parameters, as 1-D views that are empty if the model lacks one. `grads` and
+# `norm_grads` are their fp32 gradients. lora.ts has the layer with frozen weights.
 # `accumulate` is a tensor with one integer: 0 overwrites those gradients, and 1 adds to them.
-# `rstd` is an RMSNorm's 1 / sqrt(mean(x^2) + eps), and `lse` is attention's log-sum-exp for each query.
+# `rstd` is an RMSNorm's 1 / sqrt(mean(x^2) + eps), and `lse` is each query's log-sum-exp, [B, H, S] on a CPU.
 # layout.ts defines `dims` and the upper-case indices. arithmetic.ts has the linear layers and RMSNorm, and attention.ts
 # has the attention itself.
 
 
 # Applies RoPE in place: (x1, x2) -> (x1 cos - sign x2 sin, x2 cos + sign x1 sin), with x1 and x2 the halves of a head.
-# sign = -1 inverts the rotation, which is the backward pass.
+# sign = -1 inverts the rotation, which is the backward pass. Callers ignore the result.
 # cos and sin are [S, E] with two equal halves, or [B, S, E] if each row has its own positions.
 def apply_rope(self, x_BSHE: Tensor, cos_SE: Tensor, sin_SE: Tensor, sign: float) -> Tensor:
     dtype = x_BSHE.dtype
@@ -107,7 +108,8 @@ def project_output(
     return h1, rstd1, self.rms_norm(h1, rstd1, norms[POST_ATTENTION_NORM])
 
 
-# The forward pass with causal attention over whole rows. Returns h1 and y, followed by what the backward pass needs.
+# The forward pass with causal attention over whole rows. Returns h1 and y, followed by what the backward pass needs
+# besides h.
 def attention_forward(
     self, h_BSD: Tensor, flat_weights: Tensor, flat_norms: Tensor, cos: Tensor, sin: Tensor, layout: Tensor, eps: Tensor
 ) -> List[Tensor]:
@@ -124,7 +126,8 @@ def attention_forward(
     return [h1, y, rstd, heads, attn, lse, rstd1]
 
 
-# Like attention_forward, for rows with packed examples or padding. `segments` says which queries attend to which keys.
+# Like attention_forward, for rows with packed examples or padding. `segments` says which queries attend to which keys,
+# in the format that attention.ts describes.
 def apart_forward(
     self,
     h_BSD: Tensor,
@@ -177,7 +180,8 @@ def project_output_backward(
     return dh1, dattn_rows.view(attn_BHSE.transpose(1, 2).size()).transpose(1, 2)
 
 
-# Backward pass of prepare_heads, given the gradients of query, key and value.
+# Backward pass of prepare_heads. dqkv has the gradients of query, key and value. The last two have H heads, or K after
+# flash attention.
 # Returns the gradient of the QKV projection's output, [N, (H + 2 K) E].
 def prepare_heads_backward(
     self,
@@ -309,11 +313,11 @@ def apart_backward(
     )
 
 
-# Generation: runs the whole layer on the new positions of several sequences, one for each row of h. Any further rows
-# are padding. past_lengths has the number of cached positions of each sequence.
+# Generation: runs the whole layer on the new positions of several sequences. h may have further sequences, which are
+# padding. past_lengths has the number of cached positions of each sequence.
 # `caches` has each sequence's keys, then each sequence's values, and receives those of the new positions.
 # With a KV pool, caches = [pool, bounds], and past_lengths has the sequences' ends in the pool. See kv_pool.ts.
-# A row's attention result depends only on that row. The rounding of all other operations depends on the number of rows.
+# A sequence's attention depends only on that sequence. The rounding of all other operations depends on B.
 def layer_cached(
     self,
     h_BSD: Tensor,
@@ -332,12 +336,12 @@ def layer_cached(
     _, heads = self.project_qkv(h_BSD, weights, norms, cos, sin, dims, eps)
     attn = self.cached_attention_batch(heads, past_lengths, caches, dims)
     h1, _, y = self.project_output(h_BSD, attn, weights, norms, dims, eps)
-    ffn = weights[FIRST_FFN_PART:]
+    ffn = weights[FIRST_FFN_PART:]  # softmoe_v3 also has two fp32 parameters, which are norms[PHI:]
     if self.has_dense_ffn(dims):
-        return self.dense_ffn(y, h1, ffn, dims)[0]
+        return self.dense_ffn(y, h1, ffn, dims)[0]  # includes the residual
     if dims[MOE_KIND] < SOFTMOE_V2:
         return h1 + self.mixture_ffn(y, ffn, norms[PHI:], dims)
-    # These mixtures use batched matmuls, whose rounding depends on the index in the batch, so each row runs separately.
+    # softmoe_v2 and v3 use batched matmuls, whose rounding depends on the index in the batch, so each runs alone.
     for b in range(past_lengths.size(0)):
         out = self.mixture_ffn(y[b : b + 1], ffn, norms[PHI:], dims)
         h1[b : b + 1].add_(out)
