@@ -37,8 +37,8 @@ public final class TokenCommand implements Runnable {
                 "Every control node accepts the token within 5 seconds.",
                 "",
                 "viewer     can read everything except training data",
-                "submitter  can also submit jobs",
-                "operator   can also stop, resume, scale and delete jobs, change their data, restart workers"
+                "submitter  can also submit jobs, and stop, resume, scale and delete their own",
+                "operator   can also do that for all jobs, change their data, restart workers"
                         + " and drain nodes",
                 "admin      can also create and revoke tokens"
             },
