@@ -34,6 +34,11 @@ class SharingSimulationTest {
         assertThat(pauses).isPositive();
     }
 
+    @Test
+    void shouldDelayTheFirstJobByOneSaveIfALaterJobPausesTheRunThatShrinksForIt() {
+        assertThat(simulate(new SplittableRandom(77_738_090))).isPositive();
+    }
+
     private static int simulate(SplittableRandom random) {
         int workers = random.nextInt(2, 17);
         int gpus = random.nextBoolean() ? 0 : random.nextInt(1, workers + 1);
@@ -87,7 +92,9 @@ class SharingSimulationTest {
                 }
             }
             watched = head;
-            assertThat(cluster.now - couldStartSince)
+            // The first job would have waited for that shrink without any later job.
+            long ownWait = cluster.pausedWhileShrinkingAt >= couldStartSince ? SimulatedCluster.RESIZE_SECONDS : 0;
+            assertThat(cluster.now - couldStartSince - ownWait)
                     .as("the first job's delay")
                     .isLessThanOrEqualTo(SimulatedCluster.SAVE_SECONDS + SimulatedCluster.TICK_SECONDS);
         }

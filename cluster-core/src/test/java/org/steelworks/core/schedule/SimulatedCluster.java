@@ -13,8 +13,8 @@ import org.steelworks.core.id.JobId;
 final class SimulatedCluster {
     static final int TICK_SECONDS = 10;
     static final int SAVE_SECONDS = 60;
+    static final int RESIZE_SECONDS = 20;
     private static final int START_SECONDS = 60;
-    private static final int RESIZE_SECONDS = 20;
 
     final List<SimulatedJob> jobs = new ArrayList<>();
     final Capacity capacity;
@@ -22,6 +22,9 @@ final class SimulatedCluster {
     long usableIdleSeconds;
     long stalledSeconds;
     int pauses;
+    /** When a job was last paused while it was shrinking. */
+    long pausedWhileShrinkingAt = -1;
+
     private final Policy policy;
     private long submitted;
     private long places;
@@ -163,6 +166,7 @@ final class SimulatedCluster {
                         && (other.submission.priority() > job.submission.priority()
                                 || job.overtaken.contains(other.submission.job())));
         pauses++;
+        pausedWhileShrinkingAt = job.held > job.granted ? now : pausedWhileShrinkingAt;
         job.pausing = true;
         job.releasesAt = now + SAVE_SECONDS;
         job.busyUntil = job.releasesAt;
