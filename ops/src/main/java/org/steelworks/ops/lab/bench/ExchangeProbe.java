@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -95,12 +97,13 @@ public final class ExchangeProbe implements AutoCloseable {
     private final Map<Long, Round> rounds = new HashMap<>();
     private Throwable failure;
     private long currentRound;
+    private long lastHelloNs = System.nanoTime() - HELLO_INTERVAL_NS;
 
     /** The progress of one round. Its frames may arrive before this member starts it. */
     private final class Round {
         final int[] rootsReceived = new int[buckets.size()];
         int reducedCount;
-        int peersFinished;
+        final Set<Integer> finishedPeers = new HashSet<>();
     }
 
     /** Loads libtorch and connects to the media driver. */
@@ -170,24 +173,19 @@ public final class ExchangeProbe implements AutoCloseable {
         return processNs - device.progress().cpuNs();
     }
 
-    /** A start-up barrier: sends a hello message to each peer once its stream is open, and waits for theirs. */
+    /** A start-up barrier: waits for every peer's hello. */
     private void awaitPeers() {
-        long lastHelloNs = System.nanoTime() - HELLO_INTERVAL_NS;
-        boolean[] greeted = new boolean[members];
-        greeted[selfIndex] = true;
-        int peersToGreet = members - 1;
         long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
-        while (peersToGreet > 0 || roundState(0).peersFinished < members - 1) {
+        while (roundState(0).finishedPeers.size() < members - 1) {
             poll(deadlineNs);
-            if (System.nanoTime() - lastHelloNs >= HELLO_INTERVAL_NS) {
-                lastHelloNs = System.nanoTime();
-                for (int m : peerIndices()) {
-                    if (!greeted[m] && plane.connected(peer(m)) && sendPrepared(m, 0) == SendResult.SENT) {
-                        greeted[m] = true;
-                        peersToGreet--;
-                    }
-                }
-            }
+        }
+    }
+
+    /** A router drops items until the stream to its worker is open. The end of round 1 proves that all have arrived. */
+    private void repeatHello() {
+        if (currentRound <= 1 && System.nanoTime() - lastHelloNs >= HELLO_INTERVAL_NS) {
+            lastHelloNs = System.nanoTime();
+            peerIndices().stream().filter(m -> plane.connected(peer(m))).forEach(m -> sendPrepared(m, 0));
         }
     }
 
@@ -213,13 +211,14 @@ public final class ExchangeProbe implements AutoCloseable {
             poll(deadlineNs);
         }
         peerIndices().forEach(m -> sendPrepared(m, number));
-        while (round.peersFinished < members - 1) {
+        while (round.finishedPeers.size() < members - 1) {
             poll(deadlineNs);
         }
         rounds.remove(number);
     }
 
     private void poll(long deadlineNs) {
+        repeatHello();
         int workCount = plane.doWork();
         for (Runnable completion = completions.poll(); completion != null; completion = completions.poll()) {
             completion.run();
@@ -233,7 +232,7 @@ public final class ExchangeProbe implements AutoCloseable {
                     + " s in round "
                     + currentRound + ": " + roundState(currentRound).reducedCount + " of " + buckets.size()
                     + " buckets are here, "
-                    + roundState(currentRound).peersFinished + " of " + (members - 1) + " others are done");
+                    + roundState(currentRound).finishedPeers.size() + " of " + (members - 1) + " others are done");
         }
         idle.idle(workCount);
     }
@@ -390,7 +389,7 @@ public final class ExchangeProbe implements AutoCloseable {
             } else if (key.kind() == FrameKind.REDUCED) {
                 round.reducedCount++;
             } else {
-                round.peersFinished++;
+                round.finishedPeers.add(key.sender());
             }
         }
     }
