@@ -42,8 +42,8 @@ final class LabRun implements AutoCloseable {
         this(dir, 1, 1, Map.of(), flags);
     }
 
-    LabRun(Path dir, Map<String, String> environment) throws IOException {
-        this(dir, 1, 1, environment);
+    LabRun(Path dir, Map<String, String> environment, String... flags) throws IOException {
+        this(dir, 1, 1, environment, flags);
     }
 
     private LabRun(Path dir, int controlNodeCount, int workers, Map<String, String> environment, String... flags)
@@ -144,7 +144,7 @@ final class LabRun implements AutoCloseable {
 
     void forwardPorts() throws IOException {
         await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
-        for (int machine = 1; machine <= controlNodeCount; machine++) {
+        for (int machine = ports.size() + 1; machine <= controlNodeCount; machine++) {
             ports.add(FreePort.find());
             lab.serve(machine, ports.get(machine - 1));
         }
