@@ -102,8 +102,9 @@ class SixteenMachinesSystemTest {
     private static void addMachines(LabRun commands, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             String worker = "machine-" + commands.lab().add() + "/w0";
+            // Beside 15 machines that train on two cores, a start takes minutes. The class's timeout applies.
             await(worker + " is up")
-                    .atMost(LabRun.TIMEOUT)
+                    .forever()
                     .pollInterval(Duration.ofSeconds(1))
                     .until(() -> commands.steel("status")
                             .out()

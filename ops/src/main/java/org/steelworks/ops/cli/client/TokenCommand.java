@@ -38,8 +38,7 @@ public final class TokenCommand implements Runnable {
                 "",
                 "viewer     can read everything except training data",
                 "submitter  can also submit jobs, and stop, resume, scale and delete their own",
-                "operator   can also do that for all jobs, change their data, restart workers"
-                        + " and drain nodes",
+                "operator   can also do that for all jobs, change their data, restart workers" + " and drain nodes",
                 "admin      can also create and revoke tokens"
             },
             mixinStandardHelpOptions = true)
