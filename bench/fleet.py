@@ -38,7 +38,9 @@ def wait(job: str, condition: Callable[[Any], object]) -> float:
 
 def seconds(job: str, after: int, through: int) -> list[float]:
     wait(job, lambda view: view["step"] >= through)
-    return [point["seconds"] for point in get(f"jobs/{job}/metrics?after={after}")["points"][: through - after]]
+    points = get(f"jobs/{job}/metrics?after={after}")["points"][: through - after]
+    # A step that was decided while its generation stopped has no time.
+    return [point["seconds"] for point in points if point["seconds"] is not None]
 
 
 class Fleet:
