@@ -70,13 +70,13 @@ class SixteenMachinesSystemTest {
                 lab.disconnect(machine);
             }
             run.awaitRecovery();
+            System.out.println(run.report(start));
             awaitRemoval(lab, DISCONNECTED);
             for (int machine : DISCONNECTED) {
                 lab.kill(machine);
             }
             addMachines(commands, LOST);
             run.awaitSteadyTraining(MACHINES);
-            System.out.println(run.report(start));
 
             commands.stopAndCompare(copies, recipe, dir.resolve("one-worker"));
         }
