@@ -77,6 +77,8 @@ public final class CoordinatorMachine {
     private Phase phase = Phase.WAITING;
     /** A worker that is to join after the step in progress, or null. */
     private Member joiningMember;
+    /** The last decided step at the time when a join last interrupted a step. */
+    private long stepRepeatedForJoin = -1;
     /** Whether the current generation change was caused by a step or member timing out. */
     private boolean changeCausedByTimeout;
 
@@ -250,6 +252,23 @@ public final class CoordinatorMachine {
             workers.askToStop(member, nowNs);
         } else if (phase == Phase.RUNNING && workers.canGrow()) {
             joiningMember = member;
+            joinAtOnceIfFaster(nowNs);
+        }
+    }
+
+    /** Applies to a generation's first step, and only once to each step, so that arrivals cannot stop the progress. */
+    private void joinAtOnceIfFaster(long nowNs) {
+        long decided = progressWatch.lastDecidedStep();
+        if (decided == plan().base().step()
+                && decided != stepRepeatedForJoin
+                && JoinRule.repeatsStep(
+                        settings.leaves(),
+                        generations.size(),
+                        Math.min(workers.count(), workers.maxMembers()),
+                        balance.usualLeafSeconds(),
+                        (nowNs - phaseStartNs) / 1e9)) {
+            stepRepeatedForJoin = decided;
+            changeGeneration(ReasonCode.WORKER_JOINS.of(joiningMember.worker()), nowNs);
         }
     }
 

@@ -65,6 +65,11 @@ public final class WorkBalance {
         memory.put(worker, offered);
     }
 
+    /** The median time of a leaf in the latest reports, or 0 before the first. */
+    double usualLeafSeconds() {
+        return usualLeafSeconds;
+    }
+
     /** Returns the straggler that a spare worker should replace. */
     public Optional<Member> replaceable() {
         return Optional.ofNullable(replaceable);

@@ -18,6 +18,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
@@ -938,6 +939,34 @@ class CoordinatorMachineTest {
         advanceTime(60, this::idle);
 
         assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 1");
+    }
+
+    /** With leaves of 1 s, a second worker saves 2 s of a step. */
+    @ParameterizedTest
+    @CsvSource({"1, STOPPING", "3, RUNNING"})
+    void shouldRepeatAStepForASpareOnlyIfThatIsFasterAndOnlyOnce(int spentSeconds, Phase expected) {
+        startRun(member(0, 1), member(1, 1));
+        StepNotice.Computed twoLeaves = new StepNotice.Computed(
+                machine.generationNumber(), 1, 1, 2 * SECOND, 0, new LeafEffort(2 * SECOND, 2, 16, 128, 16, 2));
+        members.forEach(member -> machine.onNotice(member, twoLeaves, nowNs));
+        loseSecondMember();
+        advanceTime(spentSeconds, member -> busy(Activity.COMPUTING));
+
+        members.add(member(2, 1));
+        machine.onRegistered(members.get(1), 0, nowNs);
+
+        assertThat(machine.phase()).isEqualTo(expected);
+        if (expected == Phase.STOPPING) {
+            formGeneration();
+            loseSecondMember();
+            machine.onRegistered(member(3, 1), 0, nowNs);
+            assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
+        }
+    }
+
+    private void loseSecondMember() {
+        machine.onExited(members.remove(1), Reason.plain("killed"), nowNs);
+        formGeneration();
     }
 
     @Test
