@@ -17,6 +17,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
@@ -220,6 +221,10 @@ public final class DeviceVectors implements AutoCloseable {
         for (FlatVector vector : vectors(section)) {
             library.kernel("add_into").run(vectors[vector.ordinal()], other.vectors[vector.ordinal()]);
         }
+    }
+
+    public Placement placement() {
+        return library.memory().placement();
     }
 
     /** Sets a section of fp32 vectors to zero. */

@@ -8,6 +8,8 @@ import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.step.LeafSums;
 import org.steelworks.gpu.model.DeviceVectors;
+import org.steelworks.gpu.tensor.PinnedMemory;
+import org.steelworks.gpu.tensor.Placement;
 
 /** Hashes the fp32 gradients of a range's leaves, and passes the other hooks on. Device thread only. */
 final class GradientDigester implements RootListener, AutoCloseable {
@@ -17,19 +19,23 @@ final class GradientDigester implements RootListener, AutoCloseable {
     /** Receives one vector at a time from a device with separate memory. */
     private ByteBuffer staging = ByteBuffer.allocateDirect(0);
 
+    private PinnedMemory pinned = PinnedMemory.of(Placement.HOST);
+
     GradientDigester(RootListener listener) {
         this.listener = listener;
     }
 
     @Override
     public void onLeafGradient(DeviceVectors gradient, int section) {
-        gradient.read(section, this::staging, stream::put);
+        gradient.read(section, bytes -> staging(bytes, gradient.placement()), stream::put);
     }
 
-    private ByteBuffer staging(int bytes) {
+    private ByteBuffer staging(int bytes, Placement placement) {
         if (staging.capacity() < bytes) {
-            BufferUtil.free(staging);
+            close();
             staging = ByteBuffer.allocateDirect(bytes);
+            pinned = PinnedMemory.of(placement);
+            pinned.pin(staging);
         }
         return staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -55,6 +61,7 @@ final class GradientDigester implements RootListener, AutoCloseable {
 
     @Override
     public void close() {
+        pinned.close();
         BufferUtil.free(staging);
     }
 }

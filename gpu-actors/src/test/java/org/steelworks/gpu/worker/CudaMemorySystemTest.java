@@ -57,9 +57,9 @@ class CudaMemorySystemTest {
                 runIntoNextGeneration(run);
                 runSteps(run, end - run.decisions.size());
                 firstHeap = round == 0 ? usedHeapBytes(run) : firstHeap;
-                StandIn.Stats counters = StandIn.stats();
+                double pinnedBytes = pinnedBytesBetweenAudits(run);
                 readings.add(new MemorySample(
-                        run.decisions.size(), counters.get("locked bytes"), counters.get("device bytes")));
+                        run.decisions.size(), pinnedBytes, StandIn.stats().get("device bytes")));
             }
             StandIn.resetCounters();
             lastHeap = usedHeapBytes(run);
@@ -111,6 +111,16 @@ class CudaMemorySystemTest {
         return run.events.stream()
                 .filter(event -> event.startsWith("GENERATION"))
                 .count();
+    }
+
+    /** Every third step is audited, and an audit pins one more vector while it lasts. */
+    private static double pinnedBytesBetweenAudits(LocalRun run) throws InterruptedException {
+        double bytes = Double.MAX_VALUE;
+        for (int i = 0; i < 6; i++) {
+            runSteps(run, 1);
+            bytes = Math.min(bytes, StandIn.stats().get("locked bytes"));
+        }
+        return bytes;
     }
 
     /** Returns the minimum of three heap measurements, because objects with cleaners survive one garbage collection. */
