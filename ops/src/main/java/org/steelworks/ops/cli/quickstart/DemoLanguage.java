@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 
 /** The language in which the quickstart shows its model. The bundled corpus has both, so training does not depend on it. */
 enum DemoLanguage {
-    ENGLISH("The apple and the"),
+    ENGLISH("Today"),
     CHINESE("苹果是");
 
     private final String prompt;
@@ -24,7 +24,7 @@ enum DemoLanguage {
         return locale.startsWith("zh") ? CHINESE : ENGLISH;
     }
 
-    /** The start of a sentence that the corpus continues in many ways. */
+    /** The start of a text that the trained model continues sensibly. */
     String prompt() {
         return prompt;
     }
