@@ -46,6 +46,7 @@ cublasStatus_t multiply(double multiplications, long batches, std::initializer_l
     }
     static Kernel product{"cublas"};
     device->launched(device->kernels.emplace(&product, product).first->second, 1);
+    device->queue_product();
     device->counters[matrices.begin()->type == CUDA_R_32F ? "fp32 flops" : "bf16 flops"] += 2 * multiplications * batches;
     return device->fault == cudaSuccess ? OK : CUBLAS_STATUS_EXECUTION_FAILED;
 }

@@ -72,6 +72,20 @@ void Device::launched(Kernel& kernel, unsigned grid_x) {
     }
 }
 
+void Device::queue_product() {
+    if (settings.product_time.count() == 0) {
+        return;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (now > busy_until) {
+        using Seconds = std::chrono::duration<double>;
+        std::ofstream(file_in_folder("idle-" + std::to_string(getpid())), std::ios::app)
+            << std::fixed << Seconds(std::chrono::system_clock::now().time_since_epoch()).count() << ' '
+            << Seconds(now - busy_until).count() << '\n';
+    }
+    busy_until = std::max(now, busy_until) + settings.product_time;
+}
+
 cudaError_t Device::poll_fault() {
     const std::vector<std::string> names = visible_devices();
     const std::string path = names.empty() ? "" : file_in_folder("fault-" + names[0]);

@@ -49,9 +49,13 @@ struct Device {
     std::map<std::string, double> counters;
     long launches = 0;
     cudaError_t fault = cudaSuccess;
+    // When the queued matrix products end.
+    std::chrono::steady_clock::time_point busy_until;
 
     size_t free_bytes() const;
     void launched(Kernel& kernel, unsigned grid_x);
+    // Queues the time of a matrix product, and logs the idle time before it.
+    void queue_product();
     // Reads the fault file, and returns the error that calls have to report from now on.
     cudaError_t poll_fault();
 };

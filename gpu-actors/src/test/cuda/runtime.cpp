@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <thread>
 
 #include "device.h"
 
@@ -68,6 +69,11 @@ bool has_machine_code() {
 size_t whole_pages(size_t bytes) {
     constexpr size_t PAGE = 4096;
     return (bytes + PAGE - 1) / PAGE * PAGE;
+}
+
+void wait_for_products() {
+    const auto end = DeviceLock()->busy_until;
+    std::this_thread::sleep_until(end);
 }
 
 void replace_operators() {
@@ -255,6 +261,9 @@ EXPORT cudaError_t cudaHostAlloc(void** start, size_t bytes, unsigned) {
 
 EXPORT cudaError_t cudaMemcpyAsync(void* to, const void* from, size_t bytes, cudaMemcpyKind kind, cudaStream_t) {
     has_context = true;
+    if (kind == cudaMemcpyDeviceToHost) {
+        wait_for_products();
+    }
     DeviceLock device;
     device->poll_fault();
     bool to_device = kind != cudaMemcpyDeviceToHost;
@@ -294,9 +303,10 @@ EXPORT cudaError_t cudaPointerGetAttributes(cudaPointerAttributes* attributes, c
     return cudaSuccess;
 }
 
-// ---- Streams and events. All work is complete as soon as it is queued.
+// ---- Streams and events. All work is complete as soon as it is queued, unless matrix products have a time.
 
 EXPORT cudaError_t cudaStreamSynchronize(cudaStream_t) {
+    wait_for_products();
     DeviceLock device;
     device->counters["waits"]++;
     return report(device->poll_fault());

@@ -60,10 +60,19 @@ bool read_computes() {
     return mode == "compute";
 }
 
+std::chrono::microseconds read_product_time() {
+    const std::string time = variable("STAND_IN_PRODUCT_US", "0");
+    if (!is_number(time, 7)) {
+        stop_process("STAND_IN_PRODUCT_US=" + time + " is invalid: give a number of microseconds, such as 2000");
+    }
+    return std::chrono::microseconds(std::stol(time));
+}
+
 }  // namespace
 
 Settings read_settings() {
-    return {read_card(), read_bytes("STAND_IN_USED_MIB", 0), read_driver_version(), read_computes()};
+    return {read_card(), read_bytes("STAND_IN_USED_MIB", 0), read_driver_version(), read_computes(),
+            read_product_time()};
 }
 
 std::vector<std::string> visible_devices() {

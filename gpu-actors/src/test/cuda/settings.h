@@ -1,6 +1,7 @@
 // The stand-in's settings, which come from the environment. README.md lists the variables.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 #include <vector>
@@ -21,6 +22,8 @@ struct Settings {
     // The newest CUDA version that the driver supports: 12060 for 12.6.
     int driver_version;
     bool computes;
+    // The time for which each matrix product occupies the device.
+    std::chrono::microseconds product_time;
 };
 
 // Ends the process if a variable has an invalid value.
