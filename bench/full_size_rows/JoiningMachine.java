@@ -233,7 +233,11 @@ final class JoiningMachine {
                 case "requestItems" -> request((List<Integer>) arguments[0], (List<Item>) arguments[1]);
                 default -> {}
             }
-            return effect.getName().equals("progress") ? Progress.NONE : null;
+            return switch (effect.getName()) {
+                case "progress" -> Progress.NONE;
+                case "overlapsUpdates" -> false;
+                default -> null;
+            };
         }
 
         private void load(List<Integer> ordinals, boolean withState) {

@@ -400,7 +400,7 @@ public final class StepMachine {
         boolean canCompute = phase == Phase.STEPPING
                 && !current.computing
                 && !validation.hasPendingBatches()
-                && !buckets.isUpdating()
+                && (!buckets.isUpdating() || port.overlapsUpdates())
                 && !unrecorded.isFull()
                 && current.step <= context.plan().lastStep();
         if (canCompute && blocks.hasCurrentStep()) {
@@ -408,7 +408,7 @@ public final class StepMachine {
 
             current.dataWaitNs = current.waitingForDataSinceNs < 0 ? 0 : nowNs - current.waitingForDataSinceNs;
             port.compute(generation(), current.step, context.leafRange(), awaitedWeights(), audit.task());
-        } else if (canCompute && current.waitingForDataSinceNs < 0) {
+        } else if (canCompute && !buckets.isUpdating() && current.waitingForDataSinceNs < 0) {
             current.waitingForDataSinceNs = nowNs;
         }
     }
@@ -537,6 +537,9 @@ public final class StepMachine {
         // step first.
         scheduleValidation(true);
         advance(nowNs);
+        if (port.overlapsUpdates()) {
+            tryCompute(nowNs);
+        }
     }
 
     private void advance(long nowNs) {
@@ -550,12 +553,13 @@ public final class StepMachine {
     }
 
     /**
-     * Called when one bucket has been updated successfully. Its weights are sent while the other buckets are still
-     * updating.
+     * Called when one bucket has been updated successfully. Its weights are sent and used while the other buckets are
+     * still updating.
      */
     public void onUpdated(long step, int bucket) {
         if (phase == Phase.STEPPING && step == progress.decidedStep()) {
             sender.onUpdated(step, bucket);
+            port.weightsArrived(bucket);
         }
     }
 
@@ -576,6 +580,8 @@ public final class StepMachine {
             catchUp.fetchMissing(nowNs, false);
             checkCaughtUp(nowNs);
         } else if (phase == Phase.STEPPING && step == progress.decidedStep() && lost.isEmpty()) {
+            // A computation that started during the update also awaits the buckets that were already updated.
+            Arrays.stream(updated).forEach(port::weightsArrived);
             afterUpdate(step, nowNs);
         }
     }

@@ -18,7 +18,7 @@ public interface StepPort {
      * Computes the leaves' gradients with the weights of {@code step - 1}. Calls back {@link StepMachine#onRootReady}
      * and {@link StepMachine#onLeavesDone}.
      *
-     * @param awaited the buckets whose weights are still in transit and must not be read before {@link #weightsArrived}
+     * @param awaited the buckets whose weights are in transit or being updated. They must not be read before {@link #weightsArrived}
      * @param audit if it is for this step, {@link StepMachine#onAuditComputed} is called before the leaves are done
      */
     void compute(long generation, long step, LeafRange leaves, BitSet awaited, AuditTask audit);
@@ -46,6 +46,12 @@ public interface StepPort {
      * {@link StepMachine#onApplied}, even if the generation ends.
      */
     void apply(Decision decision, int[] buckets);
+
+    /**
+     * Whether {@link #compute} may be called during an update, with the update's buckets as awaited ones. The port must
+     * then call {@link StepMachine#onApplied} before that computation's first root.
+     */
+    boolean overlapsUpdates();
 
     /** Digests the buckets' weights at {@code step}. Calls back {@link StepMachine#onDigested}. */
     void digestWeights(long generation, long step, int[] buckets);

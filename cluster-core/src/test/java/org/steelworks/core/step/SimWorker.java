@@ -384,6 +384,7 @@ final class SimWorker implements StepPort {
     public void compute(long generation, long step, LeafRange leaves, BitSet awaiting, AuditTask audit) {
         long computeId = ++currentComputeId;
         awaitedBuckets = (BitSet) awaiting.clone();
+        world.overlappedUpdates += awaiting.intersects(machine.heldBuckets()) ? 1 : 0;
         blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId);
         startComputeIfReady();
     }
@@ -638,6 +639,11 @@ final class SimWorker implements StepPort {
                                 .worker()
                                 .node()
                                 .equals(id.node()));
+    }
+
+    @Override
+    public boolean overlapsUpdates() {
+        return world.overlapsUpdates();
     }
 
     @Override

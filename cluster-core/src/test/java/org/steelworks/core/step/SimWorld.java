@@ -104,6 +104,8 @@ final class SimWorld {
     final boolean slowCopies;
     /** The number of gradient reductions that finished during the backward pass. */
     long overlappedReductions;
+    /** The number of computations that were requested during an update. */
+    long overlappedUpdates;
     /** The last step of each finished chapter. A validation missed at such a step is never rerun. */
     private final Set<Long> chapterEnds = new HashSet<>();
     /** The number of bucket states received during training. */
@@ -563,6 +565,11 @@ final class SimWorld {
      */
     long tickNs(long usualNs) {
         return nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : Math.max(usualNs, minTickNs);
+    }
+
+    /** Whether workers start a step during the previous update, as GPU workers do. */
+    boolean overlapsUpdates() {
+        return Math.floorMod(seed, 5) == 1 || Math.floorMod(seed, 5) == 4;
     }
 
     boolean faultsEnded() {

@@ -192,6 +192,7 @@ class StepProtocolSimulationTest {
         long intraMachineReductions = 0;
         long bf16Reductions = 0;
         long overlappedReductions = 0;
+        long overlappedUpdates = 0;
         long backgroundCopies = 0;
         long movedBuckets = 0;
         long partialLoads = 0;
@@ -212,6 +213,7 @@ class StepProtocolSimulationTest {
             intraMachineReductions += world.intraMachineReductions;
             bf16Reductions += world.reference.bf16 && !world.faultCounts.isEmpty() ? world.intraMachineReductions : 0;
             overlappedReductions += world.overlappedReductions;
+            overlappedUpdates += world.faultCounts.isEmpty() ? 0 : world.overlappedUpdates;
             backgroundCopies += world.backgroundCopies;
             movedBuckets += world.copies.migratedCopyCount;
             partialLoads += world.partialLoads;
@@ -234,6 +236,9 @@ class StepProtocolSimulationTest {
             assertThat(overlappedReductions)
                     .as("reductions overlapped with the backward pass")
                     .isPositive();
+            assertThat(overlappedUpdates)
+                    .as("steps begun during an update, under faults")
+                    .isGreaterThan(SCHEDULES);
             assertThat(intraMachineReductions).as("intra-machine reductions").isPositive();
             assertThat(backgroundCopies)
                     .as("bucket states copied during training")

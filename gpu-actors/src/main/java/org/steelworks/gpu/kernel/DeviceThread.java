@@ -11,8 +11,9 @@ import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
 
 /**
- * The only thread that calls libtorch. Tasks run in submission order. An exception fails the task's future and does not
- * stop the thread. {@link #close()} runs the queued tasks and then stops the thread.
+ * A thread that calls libtorch. No other thread may use its kernels and tensors. Tasks run in submission order. An
+ * exception fails the task's future and does not stop the thread. {@link #close()} runs the queued tasks and then stops
+ * the thread.
  *
  * <p>Grad mode, graph executor optimization and the intra-op thread count are thread-local in libtorch, so they are set
  * here once. Optimization is disabled, because it would rewrite kernels after their first calls and change their
@@ -21,6 +22,7 @@ import org.steelworks.gpu.tensor.Placement;
 public final class DeviceThread implements AutoCloseable {
     private record Task(String name, Runnable body, CompletableFuture<?> future) {}
 
+    private static final String NAME = "steel-device";
     private static final Task SHUTDOWN = new Task("end", () -> {}, new CompletableFuture<Void>());
 
     private final BlockingQueue<Task> queue;
@@ -28,9 +30,9 @@ public final class DeviceThread implements AutoCloseable {
     private final DeviceProgress progress = new DeviceProgress();
     private boolean closed;
 
-    private DeviceThread(int queueCapacity) {
+    private DeviceThread(String name, int queueCapacity) {
         this.queue = new ArrayBlockingQueue<>(queueCapacity);
-        this.thread = new Thread(this::loop, "steel-device");
+        this.thread = new Thread(this::loop, name);
         this.thread.setDaemon(true);
     }
 
@@ -42,7 +44,13 @@ public final class DeviceThread implements AutoCloseable {
 
     /** Starts the thread and waits until libtorch is loaded on it. Throws if loading fails. */
     public static DeviceThread start(DeviceSettings settings) {
-        DeviceThread device = startWithoutLibtorch(settings.queueCapacity());
+        return start(NAME, settings);
+    }
+
+    /** Like {@link #start(DeviceSettings)}, for a further thread with another name. */
+    public static DeviceThread start(String name, DeviceSettings settings) {
+        DeviceThread device = new DeviceThread(name, settings.queueCapacity());
+        device.thread.start();
         try {
             device.call("load libtorch", () -> {
                 loadLibtorch(settings.threads());
@@ -57,7 +65,7 @@ public final class DeviceThread implements AutoCloseable {
 
     /** Starts the thread without loading libtorch. The CPU decoder uses this to save memory and start-up time. */
     public static DeviceThread startWithoutLibtorch(int queueCapacity) {
-        DeviceThread device = new DeviceThread(queueCapacity);
+        DeviceThread device = new DeviceThread(NAME, queueCapacity);
         device.thread.start();
         return device;
     }

@@ -20,7 +20,7 @@ import org.steelworks.core.tensor.BufferSource;
  * <p>Only the next reduction overwrites that buffer. It needs roots from all members, which they compute only after
  * applying the previous step. A reader that is no longer a member finds the buffer invalidated and discards its result.
  *
- * <p>The device thread applies and drops buckets. They are reduced by that thread or during its backward pass, and
+ * <p>The device thread takes and drops buckets. They are reduced by that thread or during its backward pass, and
  * received on the agent thread.
  */
 public final class ReducedMemory implements AutoCloseable {
@@ -133,13 +133,15 @@ public final class ReducedMemory implements AutoCloseable {
         return memory.duplicate().order(memory.order());
     }
 
-    /**
-     * Whether everything read from the bucket so far was valid. If not, its primary has entered a generation without
-     * this member.
-     */
-    public synchronized boolean isValid(int bucket) {
-        RemoteItem.View remote = remoteViews.get(bucket);
-        return remote == null || remote.intact();
+    /** Hands these buckets over to an update, which must close the result. {@link #releaseAll} does not affect it. */
+    public synchronized ReducedGradient take(int... takenBuckets) {
+        Map<Integer, ByteBuffer> bytes = new HashMap<>();
+        for (int bucket : takenBuckets) {
+            bytes.put(bucket, bytes(bucket));
+        }
+        ReducedGradient gradient = new ReducedGradient(bytes, Map.copyOf(remoteViews));
+        remoteViews.clear();
+        return gradient;
     }
 
     /** Releases all reduced buckets after they were applied or abandoned. Device thread only. */

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -46,13 +45,11 @@ import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
-import org.steelworks.gpu.optim.GradientUpcast;
-import org.steelworks.gpu.optim.Optimizer;
-import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.reduce.BucketReducer;
+import org.steelworks.gpu.reduce.ReducedGradient;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
 import org.steelworks.gpu.selftest.SelfTest;
@@ -78,7 +75,6 @@ public final class RunDevice implements AutoCloseable {
 
     private final RunMemory memory;
     private final WeightDowncast bf16Downcaster;
-    private final GradientUpcast fp32Upcaster;
     private final RootMemory roots;
     private final ReducedMemory reduced;
     private final SnapshotPins pins;
@@ -87,8 +83,7 @@ public final class RunDevice implements AutoCloseable {
     private final LeafComputation leaves;
     private final long initialFreeBytes;
     private final BucketReducer reducer;
-    private final Optimizer optimizer;
-    private final UpdatePlan updatePlan;
+    private final BucketUpdater updater;
     private final StateSource source;
     private final Fingerprint fingerprint;
     private final int validationSequences;
@@ -183,7 +178,6 @@ public final class RunDevice implements AutoCloseable {
         this.pinnedMemory = PinnedMemory.of(compute.memory().placement());
         memory.computeWeights().buffers().forEach(pinnedMemory::pin);
         DType reduceDtype = train.reduceDtype().dtype();
-        this.fp32Upcaster = new GradientUpcast(host, reduceDtype);
         this.roots = new RootMemory(buckets, reduceDtype, pinnedMemory.pinning(gradients));
         this.reduced = new ReducedMemory(buckets, roots, gradients);
         this.pins = new SnapshotPins(memory, SNAPSHOT_POOL_FRACTION);
@@ -195,8 +189,7 @@ public final class RunDevice implements AutoCloseable {
         this.initialFreeBytes = compute.memory().freeBytes();
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
-        this.optimizer = Optimizer.of(host, compute, train);
-        this.updatePlan = UpdatePlan.of(table, buckets, train.optimizer());
+        this.updater = new BucketUpdater(host, compute, train, memory, pins);
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
@@ -354,7 +347,7 @@ public final class RunDevice implements AutoCloseable {
             DeviceProgress.advance();
             usedWeights.put(memory.computeWeight(bucket));
         }
-        onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, optimizer.probe(updatePlan, audit.probes())));
+        onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, updater.probe(audit.probes())));
         return sums;
     }
 
@@ -441,50 +434,20 @@ public final class RunDevice implements AutoCloseable {
         return reducer.sum(bucket, sum, selfRank);
     }
 
-    /**
-     * Runs the optimizer on the given buckets, which must be whole units, unless {@code decision} skips the step.
-     *
-     * @param onBucketUpdated is called for each valid bucket as soon as its compute weights are ready
-     * @return the buckets of the units whose reduced gradients were invalidated before they were fully read. Their
-     *     state is undefined.
-     */
+    /** Updates buckets on this thread. See {@link BucketUpdater#apply}. */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer onBucketUpdated) throws InterruptedException {
+        try (ReducedGradient gradient = beginUpdate(buckets)) {
+            return updater.apply(decision, buckets, gradient, onBucketUpdated);
+        }
+    }
+
+    /** Marks the device's weights as stale, and returns the gradient for an update. The caller closes it. */
+    public ReducedGradient beginUpdate(int[] buckets) {
         weights.markStale();
-        BitSet invalidBuckets = new BitSet();
-        if (!decision.apply()) {
-            Arrays.stream(buckets).forEach(onBucketUpdated);
-            return invalidBuckets;
-        }
-        Optimizer.Step step = new Optimizer.Step(
-                decision.learningRate(), (float) decision.gradientScale(), decision.appliedSteps() - 1);
-        for (int[] unit : memory.buckets().units().split(buckets)) {
-            for (int bucket : unit) {
-                pins.beforeUpdate(bucket);
-            }
-            optimizer.update(unit, this::bucketState, step, updatePlan);
-            Arrays.stream(unit).forEach(this::refreshBf16Weights);
-            boolean valid = Arrays.stream(unit).allMatch(reduced::isValid);
-            Arrays.stream(unit).forEach(valid ? onBucketUpdated : invalidBuckets::set);
-        }
-        return invalidBuckets;
+        return reduced.take(buckets);
     }
 
-    private Optimizer.BucketState bucketState(int bucket) {
-        return new Optimizer.BucketState(
-                memory.weight(bucket),
-                fp32Upcaster.toFp32(reduced.bytes(bucket)),
-                memory.firstMoment(bucket),
-                memory.secondMoment(bucket));
-    }
-
-    /** Refreshes a bucket's bf16 compute weights from its master weights, if it has a separate copy. */
-    private void refreshBf16Weights(int bucket) {
-        if (memory.hasBf16Copy(bucket)) {
-            bf16Downcaster.toBf16(memory.computeWeight(bucket), memory.weight(bucket));
-        }
-    }
-
-    /** Digests of the weights of some buckets. */
+    /** Digests of the weights of some buckets. Any thread may call it while no update runs. */
     public Digest128[] digestWeights(int[] buckets) {
         Digest128[] digests = new Digest128[buckets.length];
         for (int i = 0; i < buckets.length; i++) {
@@ -508,7 +471,7 @@ public final class RunDevice implements AutoCloseable {
         Bucket range = memory.buckets().bucket(bucket);
         if (fullState) {
             source.read(base, range, memory.weight(bucket), memory.firstMoment(bucket), memory.secondMoment(bucket));
-            refreshBf16Weights(bucket);
+            updater.refreshBf16Weights(bucket);
         } else if (memory.hasBf16Copy(bucket)) {
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, range.length());
             source.read(base, range, weights.duplicate().order(weights.order()), null, null);

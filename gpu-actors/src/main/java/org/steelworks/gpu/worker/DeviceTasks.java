@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -14,9 +15,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.steelworks.core.bucket.Bucket;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
@@ -43,10 +46,16 @@ import org.steelworks.gpu.train.RunDevice;
 /**
  * Runs a step's computations on the device thread and posts their results to the {@link StepMachine} on the agent thread. Called from
  * the agent thread only.
+ *
+ * <p>With an {@link UpdateThread}, the next step's forward pass follows the update section by section. The backward pass
+ * and all other device tasks wait until the update has ended, so they see the same order as without that thread.
  */
 final class DeviceTasks {
     private final RunSetup setup;
     private final DeviceThread device;
+    /** Null if updates run on the device thread. */
+    private final UpdateThread updates;
+
     private final RunDevice runDevice;
     private final BlockMemory blocks;
     private final StepMachine machine;
@@ -72,12 +81,16 @@ final class DeviceTasks {
     private ValidationRun validation;
     private WeightGate weightGate;
 
+    /** Completes once the newest overlapped update has posted its result. Device thread only. */
+    private CompletableFuture<?> updateEnded = CompletableFuture.completedFuture(null);
+
     /** Written by the device thread. */
     private volatile Activity activity = Activity.IDLE;
 
     DeviceTasks(
             RunSetup setup,
             DeviceThread device,
+            UpdateThread updates,
             RunDevice runDevice,
             BlockMemory blocks,
             StepMachine machine,
@@ -86,6 +99,7 @@ final class DeviceTasks {
             Consumer<Throwable> onFatalError) {
         this.setup = setup;
         this.device = device;
+        this.updates = updates;
         this.runDevice = runDevice;
         this.blocks = blocks;
         this.machine = machine;
@@ -98,16 +112,27 @@ final class DeviceTasks {
 
     /** @param receivedCount the number of items and item fragments received so far */
     Progress progress(long receivedCount) {
-        Activity current = activity;
-        if (runDevice.pins().isWaiting()) {
-            current = Activity.SAVING;
-        } else if (weightGate != null && weightGate.isWaiting()) {
-            current = Activity.IDLE;
-        } else if (current == Activity.IDLE && validation != null) {
-            current = Activity.WAITING_FOR_DATA;
+        long units = device.progress().completedUnits();
+        long cpuNs = device.progress().cpuNs();
+        if (updates != null) {
+            units += updates.progress().completedUnits();
+            cpuNs += updates.progress().cpuNs();
         }
-        return new Progress(
-                current, device.progress().completedUnits(), device.progress().cpuNs(), receivedCount);
+        return new Progress(currentActivity(), units, cpuNs, receivedCount);
+    }
+
+    private Activity currentActivity() {
+        if (runDevice.pins().isWaiting()) {
+            return Activity.SAVING;
+        }
+        if (updates != null && updates.isBusy()) {
+            return Activity.UPDATING;
+        }
+        if (weightGate != null && weightGate.isWaiting()) {
+            return Activity.IDLE;
+        }
+        Activity current = activity;
+        return current == Activity.IDLE && validation != null ? Activity.WAITING_FOR_DATA : current;
     }
 
     private <T> T tracked(Activity taskActivity, Callable<T> body) throws Exception {
@@ -121,7 +146,18 @@ final class DeviceTasks {
     }
 
     private <T> void onDevice(Activity taskActivity, String name, Callable<T> body, Consumer<T> callback) {
-        var unused = device.submit(name, () -> tracked(taskActivity, body)).whenComplete((result, error) -> {
+        Callable<T> task = () -> {
+            if (taskActivity != Activity.COMPUTING) {
+                updateEnded.join();
+            }
+            return tracked(taskActivity, body);
+        };
+        var unused = deliver(device.submit(name, task), callback);
+    }
+
+    /** Posts a task's outcome to the agent thread. The returned future completes after that. */
+    private <T> CompletableFuture<?> deliver(CompletableFuture<T> task, Consumer<T> callback) {
+        return task.handle((result, error) -> {
             if (error == null) {
                 agentExecutor.accept(() -> callback.accept(result));
             } else if (error instanceof RewardFailed) {
@@ -130,6 +166,7 @@ final class DeviceTasks {
             } else if (!(error instanceof ComputeCancelled)) {
                 onFatalError.accept(error);
             }
+            return null;
         });
     }
 
@@ -158,6 +195,10 @@ final class DeviceTasks {
             @Override
             public void beforeForward(int section) {
                 gate.await(section);
+                if (section == bucketsBySection.size() - 1) {
+                    // The backward pass starts in this section, and overwrites the gradient that the update reads.
+                    updateEnded.join();
+                }
             }
         };
         onDevice(
@@ -305,23 +346,34 @@ final class DeviceTasks {
         });
     }
 
+    boolean overlapsUpdates() {
+        return updates != null;
+    }
+
     void apply(Decision decision, int[] buckets) {
-        onDevice(
-                Activity.UPDATING,
-                "apply step " + decision.step(),
-                () -> runDevice.apply(
-                        decision,
-                        buckets,
-                        bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket))),
-                (BitSet lost) -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime()));
+        String name = "apply step " + decision.step();
+        IntConsumer onUpdated = bucket -> agentExecutor.accept(() -> machine.onUpdated(decision.step(), bucket));
+        Consumer<BitSet> onApplied = lost -> machine.onApplied(decision.step(), buckets, lost, System.nanoTime());
+        if (updates == null) {
+            onDevice(Activity.UPDATING, name, () -> runDevice.apply(decision, buckets, onUpdated), onApplied);
+            return;
+        }
+        Runnable start = () -> {
+            updateEnded =
+                    deliver(updates.apply(decision, buckets, runDevice.beginUpdate(buckets), onUpdated), onApplied);
+        };
+        onDevice(Activity.UPDATING, name, Executors.callable(start), started -> {});
     }
 
     void digestWeights(long generation, long step, int[] buckets) {
-        onDevice(
-                Activity.UPDATING,
-                "digest weights of step " + step,
-                () -> runDevice.digestWeights(buckets),
-                digests -> machine.onDigested(generation, step, digests, System.nanoTime()));
+        String name = "digest weights of step " + step;
+        Callable<Digest128[]> digest = () -> runDevice.digestWeights(buckets);
+        Consumer<Digest128[]> onDigested = digests -> machine.onDigested(generation, step, digests, System.nanoTime());
+        if (updates == null) {
+            onDevice(Activity.UPDATING, name, digest, onDigested);
+        } else {
+            var unused = deliver(updates.submit(name, digest), onDigested);
+        }
     }
 
     /**

@@ -64,6 +64,7 @@ final class StepEngine implements StepPort {
     /** The number of fully received items. Partly received large items are counted in {@link #fragmentsReceived}. */
     private long itemsReceived;
     /**
+     * @param updates null if updates run on the device thread
      * @param agentExecutor runs a task on the agent thread, and may be called from any thread
      * @param onFatalError receives errors that must end this process
      * @param peakFlops the device's peak FLOP/s
@@ -73,6 +74,7 @@ final class StepEngine implements StepPort {
             Member self,
             DataPlane dataPlane,
             DeviceThread device,
+            UpdateThread updates,
             RunDevice runDevice,
             SnapshotWriter snapshots,
             Consumer<Runnable> agentExecutor,
@@ -93,8 +95,8 @@ final class StepEngine implements StepPort {
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine =
                 new StepMachine(self, StepSpecs.of(setup, runDevice.memory().buckets()), this);
-        this.tasks =
-                new DeviceTasks(setup, device, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
+        this.tasks = new DeviceTasks(
+                setup, device, updates, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
@@ -238,6 +240,11 @@ final class StepEngine implements StepPort {
     @Override
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         tasks.sum(generation, step, bucket, sum);
+    }
+
+    @Override
+    public boolean overlapsUpdates() {
+        return tasks.overlapsUpdates();
     }
 
     @Override

@@ -15,4 +15,9 @@ public interface WorkerDependencies {
 
     /** Returns the writer for a run's snapshots. {@code member} names this worker's file. */
     SnapshotSink sink(RunSetup setup, String member);
+
+    /** Whether a run's updates overlap the next forward pass. The results are the same either way. */
+    default boolean overlapsUpdates(RunSetup setup) {
+        return UpdateThread.isUsefulFor(setup.train());
+    }
 }

@@ -28,6 +28,7 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.SteelDecoder;
@@ -65,7 +66,9 @@ public final class WorkerEngine implements AutoCloseable {
 
     private StepEngine engine;
     private SnapshotWriter snapshots;
-    private RunDevice runDevice;
+    /** The current run's resources, or null. */
+    private Opened current;
+
     private RunId run;
     /** The run whose memory the device is allocating, or null. */
     private RunId openingRun;
@@ -171,8 +174,21 @@ public final class WorkerEngine implements AutoCloseable {
                 .whenComplete((opened, error) -> loop.execute(() -> opened(setup, member, opened, error)));
     }
 
-    /** A run's device, its peak FLOP/s and its need for host memory. */
-    private record Opened(RunDevice runDevice, double peakFlops, WorkerMemory memory) {}
+    /**
+     * A run's device, its peak FLOP/s and its need for host memory.
+     *
+     * @param updates null if updates run on the device thread
+     */
+    private record Opened(RunDevice runDevice, double peakFlops, WorkerMemory memory, UpdateThread updates) {
+        /** Device thread only. */
+        void close() {
+            try (runDevice) {
+                if (updates != null) {
+                    updates.close();
+                }
+            }
+        }
+    }
 
     /** This worker cannot take part in a run. */
     private static final class Refusal extends IllegalStateException {
@@ -235,7 +251,11 @@ public final class WorkerEngine implements AutoCloseable {
                             SteelDecoder.headChunkRows(
                                     setup.model().vocabSize(), setup.train().device()),
                             SystemMemory.limit(),
-                            runDevice.initialFreeBytes()));
+                            runDevice.initialFreeBytes()),
+                    dependencies.overlapsUpdates(setup)
+                            ? new UpdateThread(
+                                    new DeviceSettings(host.threads(), DEVICE_QUEUE), setup.train(), runDevice)
+                            : null);
         } catch (RuntimeException e) {
             runDevice.close();
             throw e;
@@ -253,7 +273,7 @@ public final class WorkerEngine implements AutoCloseable {
         if (stillNeeded) {
             openingRun = null;
         } else if (error == null) {
-            closeOnDevice(setup.run(), opened.runDevice);
+            closeOnDevice(setup.run(), opened);
         }
         if (!stillNeeded) {
             return;
@@ -269,15 +289,18 @@ public final class WorkerEngine implements AutoCloseable {
             return;
         }
         run = setup.run();
-        runDevice = opened.runDevice;
+        current = opened;
         snapshots = new SnapshotWriter(
-                runDevice.pins(), dependencies.sink(setup, member.worker().toString()), loop::execute);
+                opened.runDevice.pins(),
+                dependencies.sink(setup, member.worker().toString()),
+                loop::execute);
         engine = new StepEngine(
                 setup,
                 member,
                 dataPlane,
                 device,
-                runDevice,
+                opened.updates,
+                opened.runDevice,
                 snapshots,
                 loop::execute,
                 coordinator,
@@ -295,13 +318,13 @@ public final class WorkerEngine implements AutoCloseable {
         LOG.info("leaving run {}", run);
         engine.close();
         snapshots.close();
-        closeOnDevice(run, runDevice);
+        closeOnDevice(run, current);
         engine = null;
-        runDevice = null;
+        current = null;
         run = null;
     }
 
-    private void closeOnDevice(RunId runId, RunDevice closing) {
+    private void closeOnDevice(RunId runId, Opened closing) {
         var unused = device.submit("close run " + runId, () -> {
             closing.close();
             return null;

@@ -41,7 +41,7 @@ class ReducedMemoryTest {
 
         assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(2);
         assertThat(roots.local(BUCKET, ROOT).getFloat(0)).isEqualTo(2);
-        assertThat(reduced.isValid(BUCKET)).isTrue();
+        assertThat(reduced.take(BUCKET).isValid(BUCKET)).isTrue();
     }
 
     @Test
@@ -134,14 +134,34 @@ class ReducedMemoryTest {
 
         assertThat(reduced.attachRemote(BUCKET, sent)).isTrue();
         assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(5);
-        assertThat(reduced.isValid(BUCKET)).isTrue();
         assertThat(sent.open).isOne();
-        source.invalidate(remote);
-        assertThat(reduced.isValid(BUCKET)).isFalse();
 
         reduced.releaseAll();
         assertThat(sent.open).isZero();
         assertThat(reduced.bytes(BUCKET).getFloat(0)).isEqualTo(1);
+    }
+
+    @Test
+    void shouldKeepTakenBucketsReadableAfterTheNextStepHasBegun() {
+        ByteBuffer remote = source.allocate(buckets.bucket(0).length() * (long) Float.BYTES);
+        remote.putFloat(0, 5);
+        FakeSharedMemory.SentBuffer sent = source.send(remote);
+        reduced.attachRemote(0, sent);
+        reduced.reductionBuffer(BUCKET).putFloat(0, 2);
+
+        try (ReducedGradient gradient = reduced.take(0, BUCKET)) {
+            reduced.releaseAll();
+            roots.dropLocal();
+            roots.putLocal(ROOT, roots.newGradient(table));
+
+            assertThat(sent.open).isOne();
+            assertThat(gradient.bytes(0).getFloat(0)).isEqualTo(5);
+            assertThat(gradient.bytes(BUCKET).getFloat(0)).isEqualTo(2);
+            assertThat(gradient.isValid(0)).isTrue();
+            source.invalidate(remote);
+            assertThat(gradient.isValid(0)).isFalse();
+        }
+        assertThat(sent.open).isZero();
     }
 
     @Test

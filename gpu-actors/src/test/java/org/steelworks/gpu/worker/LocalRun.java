@@ -66,6 +66,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     private final int corruptSlot;
     private final boolean network;
+    private final boolean overlapsUpdates;
     private final int workersPerMachine;
     private final RunSetup setup;
     private final AeronSettings aeron;
@@ -104,14 +105,19 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     /** @param corruptSlot the slot of a worker whose loaded weights get one flipped bit, or -1 for none */
     LocalRun(RunSetup setup, int workers, int replicas, boolean sharedMemory, int corruptSlot) throws IOException {
-        this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharedMemory), false, 2);
+        this(setup, workers, replicas, corruptSlot, Map.of("steel.aeron.share-memory", sharedMemory), false, 2, false);
     }
 
     /** Creates a run whose simulated machines communicate over loopback sockets. */
     static LocalRun overNetwork(
             RunSetup setup, int workers, int replicas, int workersPerMachine, Map<String, ?> settings)
             throws IOException {
-        return new LocalRun(setup, workers, replicas, -1, settings, true, workersPerMachine);
+        return new LocalRun(setup, workers, replicas, -1, settings, true, workersPerMachine, false);
+    }
+
+    /** Creates a run with two workers per machine, whose updates overlap the next forward pass on any device. */
+    static LocalRun withOverlappedUpdates(RunSetup setup, int workers, int replicas) throws IOException {
+        return new LocalRun(setup, workers, replicas, -1, Map.of(), true, 2, true);
     }
 
     private LocalRun(
@@ -121,8 +127,10 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             int corruptSlot,
             Map<String, ?> settings,
             boolean network,
-            int workersPerMachine)
+            int workersPerMachine,
+            boolean overlapsUpdates)
             throws IOException {
+        this.overlapsUpdates = overlapsUpdates;
         this.corruptSlot = corruptSlot;
         this.network = network;
         this.workersPerMachine = workersPerMachine;
@@ -443,6 +451,11 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
         private InMemoryDependencies(boolean flipBit) {
             this.flipBit = flipBit;
+        }
+
+        @Override
+        public boolean overlapsUpdates(RunSetup runSetup) {
+            return overlapsUpdates || WorkerDependencies.super.overlapsUpdates(runSetup);
         }
 
         @Override

@@ -132,6 +132,41 @@ class WorkerEngineTest {
         }
     }
 
+    @ParameterizedTest
+    @MethodSource("overlappedRuns")
+    void shouldBeBitIdenticalWhenWorkersFailWhileUpdatesOverlapTheNextStep(RunSetup setup) throws Exception {
+        Result baseline = baseline(setup);
+        try (LocalRun run = LocalRun.withOverlappedUpdates(setup, 3, 2)) {
+            run.runUntil(5);
+            assertThat(updateThreads()).isEqualTo(3);
+            run.kill(1, 1);
+            run.runUntil(9);
+            run.start(1, 2);
+            run.runUntil(14);
+            run.kill(0, 1);
+            run.runToEnd();
+
+            assertThat(new Result(run.decisions, run.stateDigest())).isEqualTo(baseline);
+        }
+        assertThat(updateThreads()).isZero();
+    }
+
+    static Stream<RunSetup> overlappedRuns() {
+        TrainSpec.Loss.Normalize normalize = TrainSpec.Loss.Normalize.MICRO_BATCH;
+        return Stream.of(
+                        setup(FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.BF16_MIXED, normalize),
+                        setup(FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.FP32, normalize),
+                        withLora(RunKind.DPO, TrainSpec.Precision.FP32),
+                        withLora(RunKind.GRPO, TrainSpec.Precision.FP32))
+                .limit(ALL ? 4 : 1);
+    }
+
+    private static long updateThreads() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("steel-update"))
+                .count();
+    }
+
     @Test
     void shouldBeBitIdenticalWhenEachMachineLoadsOnlyItsBuckets() throws Exception {
         RunSetup setup = setup(

@@ -1,0 +1,91 @@
+package org.steelworks.gpu.worker;
+
+import java.util.BitSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.DeviceProgress;
+import org.steelworks.gpu.kernel.DeviceSettings;
+import org.steelworks.gpu.kernel.DeviceThread;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.reduce.ReducedGradient;
+import org.steelworks.gpu.train.BucketUpdater;
+import org.steelworks.gpu.train.RunDevice;
+
+/**
+ * Runs updates and digests of the weights on the host while a GPU computes the next forward pass. The thread has its own
+ * kernel library with the device thread's number of intra-op threads, so the results are the same. Thread-safe.
+ */
+final class UpdateThread implements AutoCloseable {
+    private final DeviceThread thread;
+    private final KernelLibrary library;
+    private final BucketUpdater updater;
+    private final AtomicInteger pendingTasks = new AtomicInteger();
+
+    /** Starts the thread, and waits until it has loaded its kernels. */
+    UpdateThread(DeviceSettings settings, TrainSpec train, RunDevice runDevice) {
+        this.thread = DeviceThread.start("steel-update", settings);
+        try {
+            this.library = thread.call("load kernels", KernelLibrary::open);
+            this.updater = thread.call(
+                    "create the optimizer",
+                    () -> new BucketUpdater(library, library, train, runDevice.memory(), runDevice.pins()));
+        } catch (RuntimeException e) {
+            thread.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Whether a run gains from this thread. On a CPU, the forward pass already uses the worker's cores. Muon's iteration
+     * needs the GPU, and therefore the device thread.
+     */
+    static boolean isUsefulFor(TrainSpec train) {
+        return train.device() != TrainSpec.Device.CPU && train.optimizer().name() == OptimizerName.ADAMW;
+    }
+
+    /** Queues {@link BucketUpdater#apply}, and closes the gradient afterwards. */
+    CompletableFuture<BitSet> apply(
+            Decision decision, int[] buckets, ReducedGradient gradient, IntConsumer onBucketUpdated) {
+        return submit("apply step " + decision.step(), () -> {
+            try (gradient) {
+                return updater.apply(decision, buckets, gradient, onBucketUpdated);
+            }
+        });
+    }
+
+    <T> CompletableFuture<T> submit(String name, Callable<T> body) {
+        pendingTasks.incrementAndGet();
+        return thread.submit(name, () -> {
+            try {
+                DeviceProgress.advance();
+                return body.call();
+            } finally {
+                pendingTasks.decrementAndGet();
+            }
+        });
+    }
+
+    boolean isBusy() {
+        return pendingTasks.get() > 0;
+    }
+
+    DeviceProgress progress() {
+        return thread.progress();
+    }
+
+    /** Finishes the queued tasks, and then stops the thread. */
+    @Override
+    public void close() {
+        try (thread) {
+            thread.call("close kernels", () -> {
+                library.close();
+                return null;
+            });
+        }
+    }
+}
