@@ -229,6 +229,8 @@
             <reportFormat>plain</reportFormat>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <systemPropertyVariables>
+              <!-- The folder of a failed test keeps the logs of its nodes. -->
+              <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <steel.goldens>${steel.goldens}</steel.goldens>
               <steel.home>${maven.multiModuleProjectDirectory}</steel.home>
             </systemPropertyVariables>

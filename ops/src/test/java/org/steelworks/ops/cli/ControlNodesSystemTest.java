@@ -18,7 +18,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.job.PostgresServer;
@@ -34,7 +33,7 @@ class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final String WORKER = "worker";
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir
     Path dir;
 
     private final Map<String, Process> nodes = new LinkedHashMap<>();

@@ -17,7 +17,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.lab.LabCluster;
@@ -41,7 +40,7 @@ class MachineBurstsSystemTest {
             .map(Integer::valueOf)
             .toList();
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir
     Path dir;
 
     private final List<Integer> controlMachines = new ArrayList<>();

@@ -11,7 +11,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.lab.LabCluster;
 
@@ -40,8 +39,7 @@ class SixteenMachinesSystemTest {
     };
 
     @Test
-    void shouldKeepItsBitsWhenFourOfSixteenMachinesAreReplaced(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path dir)
-            throws Exception {
+    void shouldKeepItsBitsWhenFourOfSixteenMachinesAreReplaced(@TempDir Path dir) throws Exception {
         FaultyDevices devices = FaultyDevices.build(dir.resolve("devices"));
         for (int machine = 1; machine <= MACHINES + LOST; machine++) {
             devices.set("machine-" + machine + "/w0", 0, MILLIS_PER_PRODUCT);
