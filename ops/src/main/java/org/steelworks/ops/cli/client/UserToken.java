@@ -10,6 +10,7 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.Secrets;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
+import org.steelworks.ops.node.http.TokenText;
 import org.steelworks.ops.platform.machine.UserConfig;
 
 /** The token in the user's config folder, {@code ~/.config/steel/token} (mode 0600). */
@@ -40,7 +41,7 @@ public final class UserToken {
                     "there is no token: set " + VARIABLE + ", or give --token-file FILE (steel up prints the file's"
                             + " name and copies it to " + file + ")");
         }
-        return new ResolvedToken(validate(Files.readString(file), file.toString()), file.toString());
+        return new ResolvedToken(validate(TokenText.read(file), file.toString()), file.toString());
     }
 
     private static String validate(String text, String origin) {

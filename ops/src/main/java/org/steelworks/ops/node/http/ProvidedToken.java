@@ -1,8 +1,6 @@
 package org.steelworks.ops.node.http;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -37,11 +35,7 @@ public final class ProvidedToken {
         if (Files.isDirectory(file)) {
             throw new IllegalArgumentException("it is a folder: name the file that has the token");
         }
-        String text;
-        try (InputStream in = Files.newInputStream(file)) {
-            text = new String(in.readNBytes(2 * MAX_LENGTH), StandardCharsets.ISO_8859_1);
-        }
-        String token = text.strip();
+        String token = TokenText.read(file);
         String problem = problem(token);
         if (!problem.isEmpty()) {
             throw new IllegalArgumentException("the token " + problem + ADVICE);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.job.JobSettings;
 
 class ProvidedTokenTest {
@@ -55,6 +58,14 @@ class ProvidedTokenTest {
         assertThat(second.byToken(SECOND)).isPresent();
         assertThat(second.byToken(VIEWER)).isPresent();
         assertThat(start().tokenFile()).hasContent(SECOND);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void shouldReadATokenThatWindowsSaved(String charset) throws IOException {
+        Path file = Files.writeString(dir.resolve("secret"), "\uFEFF" + FIRST + "\r\n", Charset.forName(charset));
+
+        assertThat(open(ProvidedToken.read(Role.ADMIN, file)).byToken(FIRST)).isPresent();
     }
 
     @Test
