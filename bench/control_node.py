@@ -59,12 +59,13 @@ def recipe(inputs: Path, rows: int, steps: int, sentences: int = 1) -> Path:
 
 
 @contextlib.contextmanager
-def node(steel: str, inputs: Path, work: Path, workers: int) -> Iterator[int]:
+def node(steel: str, inputs: Path, work: Path, workers: int, threads: int = 1) -> Iterator[int]:
     """Starts a node, points this process's commands at it, and yields its process ID."""
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
     flags = f"-Xmx256m -XX:+ExitOnOutOfMemoryError -Dsteel.access.read-roots.0={inputs}"
     command = [steel, "up", "--no-save", "--dir", str(work), "--port", str(port), "--workers", str(workers)]
+    command += ["--threads", str(threads)]
     os.environ["STEEL_CLUSTER"] = f"http://127.0.0.1:{port}"
     with subprocess.Popen(command, stdout=sys.stderr, env=os.environ | {"STEEL_JVM_FLAGS": flags}) as process:
         try:
