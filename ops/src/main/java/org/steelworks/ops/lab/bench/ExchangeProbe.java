@@ -173,10 +173,11 @@ public final class ExchangeProbe implements AutoCloseable {
         return processNs - device.progress().cpuNs();
     }
 
-    /** A start-up barrier: waits for every peer's hello. */
+    /** A start-up barrier: waits for every peer's hello, and for this member's own streams, which may open later. */
     private void awaitPeers() {
         long deadlineNs = System.nanoTime() + ROUND_TIMEOUT_NS;
-        while (roundState(0).finishedPeers.size() < members - 1) {
+        while (roundState(0).finishedPeers.size() < members - 1
+                || !peerIndices().stream().allMatch(m -> plane.connected(peer(m)))) {
             poll(deadlineNs);
         }
     }
