@@ -17,6 +17,9 @@ final class AgentLoop implements AutoCloseable {
         /** Does the pending work and returns its amount, or 0 if there was none. */
         int doWork(long nowNs);
 
+        /** Whether a task may have sent something that a peer will soon answer. */
+        boolean hasPeers();
+
         /** Called on the loop's thread when the loop ends for any reason. Queued tasks no longer run. */
         void close();
     }
@@ -55,9 +58,10 @@ final class AgentLoop implements AutoCloseable {
     private void run(Poller poller) {
         try {
             while (running) {
-                int workCount = tasks.drain(Runnable::run);
-                workCount += poller.doWork(System.nanoTime());
-                idleStrategy.idle(workCount);
+                int taskCount = tasks.drain(Runnable::run);
+                int workCount = poller.doWork(System.nanoTime());
+                // Tasks wake this thread themselves. Without peers, fast polling would only interrupt the kernels.
+                idleStrategy.idle(poller.hasPeers() ? taskCount + workCount : workCount);
             }
         } catch (Throwable e) {
             onFatalError.accept(e);

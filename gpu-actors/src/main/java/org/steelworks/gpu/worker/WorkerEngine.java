@@ -349,6 +349,12 @@ public final class WorkerEngine implements AutoCloseable {
         }
 
         @Override
+        public boolean hasPeers() {
+            GenerationPlan plan = engine == null ? null : engine.machine().plan();
+            return plan != null && plan.generation().members().size() > 1;
+        }
+
+        @Override
         public void close() {
             // leave the run first, because its computation may be waiting for weights that will never arrive
             try {

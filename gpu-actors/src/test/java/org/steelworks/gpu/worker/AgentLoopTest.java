@@ -7,15 +7,34 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SleepingMillisIdleStrategy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class AgentLoopTest {
     private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private final AgentLoop loop =
             new AgentLoop(new SleepingMillisIdleStrategy(1), error -> events.add("fatal " + error.getMessage()));
+
+    private boolean hasPeers = true;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldPollFasterAfterATaskOnlyIfAPeerMayAnswer(boolean peers) throws Exception {
+        hasPeers = peers;
+        AgentLoop observed = new AgentLoop(new RecordingIdleStrategy(), error -> events.add("fatal"));
+        observed.execute(() -> events.add("task"));
+
+        observed.start(new RecordingPoller(() -> 0));
+
+        assertThat(nextEvents(2)).containsExactly("task", peers ? "reset" : "sleep");
+        observed.close();
+    }
 
     @Test
     void shouldRunTasksInOrderOnTheThreadThatPolls() throws Exception {
@@ -59,6 +78,11 @@ class AgentLoopTest {
             }
 
             @Override
+            public boolean hasPeers() {
+                return hasPeers;
+            }
+
+            @Override
             public void close() {
                 Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> events.add(error.getMessage()));
                 throw new IllegalStateException("cannot be closed");
@@ -82,6 +106,28 @@ class AgentLoopTest {
         int run();
     }
 
+    private final class RecordingIdleStrategy implements IdleStrategy {
+        @Override
+        public void idle(int workCount) {
+            if (workCount > 0) {
+                reset();
+            } else {
+                idle();
+            }
+        }
+
+        @Override
+        public void idle() {
+            events.add("sleep");
+            LockSupport.parkNanos(1_000_000);
+        }
+
+        @Override
+        public void reset() {
+            events.add("reset");
+        }
+    }
+
     private final class RecordingPoller implements AgentLoop.Poller {
         private final Work work;
 
@@ -92,6 +138,11 @@ class AgentLoopTest {
         @Override
         public int doWork(long nowNs) {
             return work.run();
+        }
+
+        @Override
+        public boolean hasPeers() {
+            return hasPeers;
         }
 
         @Override
