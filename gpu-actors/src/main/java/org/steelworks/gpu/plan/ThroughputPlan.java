@@ -166,7 +166,12 @@ public record ThroughputPlan(
         double updateSeconds = (secondsPerParameter * updateFraction + copySecondsPerParameter)
                         * parameters(model, model.layers(), model.vocabSize())
                 + secondsPerParameter * iterationWork(model, train) * replicas / workers;
-        double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds) / coreFraction;
+        double savedSeconds = OverlapRule.savedSeconds(
+                ParameterTable.of(model),
+                train,
+                secondsPerParameter * replicas / (2.0 * workers) * parameters(model, model.layers(), model.vocabSize()),
+                forwardBackwardSeconds * FORWARD_FRACTION);
+        double step = (leaves * train.accumulate() * microBatchSeconds + updateSeconds - savedSeconds) / coreFraction;
 
         long batches = (validationSize.batches() + (long) workers - 1) / workers;
         double validation = validations(train)

@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.steelworks.core.generation.Decision;
-import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceSettings;
@@ -38,14 +37,6 @@ final class UpdateThread implements AutoCloseable {
             thread.close();
             throw e;
         }
-    }
-
-    /**
-     * Whether a run gains from this thread. On a CPU, the forward pass already uses the worker's cores. Muon's iteration
-     * needs the GPU, and therefore the device thread.
-     */
-    static boolean isUsefulFor(TrainSpec train) {
-        return train.device() != TrainSpec.Device.CPU && train.optimizer().name() == OptimizerName.ADAMW;
     }
 
     /** Queues {@link BucketUpdater#apply}, and closes the gradient afterwards. */

@@ -2,6 +2,7 @@ package org.steelworks.gpu.worker;
 
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.gpu.plan.OverlapRule;
 import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 
@@ -18,6 +19,6 @@ public interface WorkerDependencies {
 
     /** Whether a run's updates overlap the next forward pass. The results are the same either way. */
     default boolean overlapsUpdates(RunSetup setup) {
-        return UpdateThread.isUsefulFor(setup.train());
+        return OverlapRule.overlapsUpdates(setup.train());
     }
 }

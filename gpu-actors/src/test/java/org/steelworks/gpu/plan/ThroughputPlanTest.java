@@ -27,6 +27,10 @@ class ThroughputPlanTest {
     private final ModelSpec model = TinyModels.table("raw_raw").spec().withSize(7, 300);
 
     private static TrainSpec train(int globalBatch, int validateEvery) {
+        return train(globalBatch, validateEvery, TrainSpec.Device.CPU);
+    }
+
+    private static TrainSpec train(int globalBatch, int validateEvery, TrainSpec.Device device) {
         return new TrainSpec(
                 10,
                 globalBatch,
@@ -42,7 +46,7 @@ class ThroughputPlanTest {
                 validateEvery,
                 5,
                 0,
-                TrainSpec.Device.CPU,
+                device,
                 List.of());
     }
 
@@ -108,6 +112,19 @@ class ThroughputPlanTest {
         // the busier worker has two of three leaves and half of the buckets, and each thread gets half a core
         assertThat(plan.stepSeconds())
                 .isCloseTo(2 * (4 * microBatchSeconds + updateSeconds(7, 300) / 2), withinPercentage(1e-6));
+    }
+
+    @Test
+    void aGpuHidesTheOptimizerTimeAfterTheEmbeddingInOneForwardPass() {
+        TrainSpec onGpu = train(24, 0, TrainSpec.Device.CUDA);
+        // The optimizer takes half of a lone worker's update, and the sums take the other half.
+        double hiddenSeconds = (updateSeconds(7, 300) - UPDATE_SECONDS_PER_PARAMETER * 300 * model.hiddenSize()) / 2;
+
+        assertThat(plan(train(24, 0), 1, 1, 1, false).stepSeconds()
+                        - plan(onGpu, 1, 1, 1, false).stepSeconds())
+                .isCloseTo(hiddenSeconds, withinPercentage(1e-3));
+        assertThat(OverlapRule.savedSeconds(ParameterTable.of(model), onGpu, 100, 0.25))
+                .isEqualTo(0.25);
     }
 
     @Test
