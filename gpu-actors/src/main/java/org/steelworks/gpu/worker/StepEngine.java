@@ -63,6 +63,9 @@ final class StepEngine implements StepPort {
     private long fragmentsReceived;
     /** The number of fully received items. Partly received large items are counted in {@link #fragmentsReceived}. */
     private long itemsReceived;
+
+    private boolean closed;
+
     /**
      * @param updates null if updates run on the device thread
      * @param agentExecutor runs a task on the agent thread, and may be called from any thread
@@ -95,8 +98,10 @@ final class StepEngine implements StepPort {
         this.blocks = new BlockMemory(setup.train().leafSequences() * setup.sampleLength());
         this.machine =
                 new StepMachine(self, StepSpecs.of(setup, runDevice.memory().buckets()), this);
+        // A late result would start more work on a device that is closing.
+        Consumer<Runnable> whileOpen = task -> agentExecutor.accept(() -> runIfOpen(task));
         this.tasks = new DeviceTasks(
-                setup, device, updates, runDevice, blocks, machine, agentExecutor, this::report, onFatalError);
+                setup, device, updates, runDevice, blocks, machine, whileOpen, this::report, onFatalError);
         this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
@@ -198,7 +203,14 @@ final class StepEngine implements StepPort {
         }
     }
 
+    private void runIfOpen(Runnable task) {
+        if (!closed) {
+            task.run();
+        }
+    }
+
     void close() {
+        closed = true;
         cancelCompute();
         peers.close();
         runDevice.pins().abandon();

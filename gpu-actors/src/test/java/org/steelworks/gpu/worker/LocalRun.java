@@ -19,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.steelworks.core.aeron.AeronSettings;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.aeron.MediaDriverOwner;
@@ -91,8 +92,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** The number of buckets that workers have loaded from the starting state. */
     final AtomicInteger bucketLoadCount = new AtomicInteger();
 
+    /** If set, this worker gets Leave when it next decides a step, and so before that step's update ends. */
+    private final AtomicReference<WorkerEngine> leavesAtDecision = new AtomicReference<>();
+
     private boolean ended;
     private String failure;
+    private final AtomicReference<String> fatalError = new AtomicReference<>();
 
     LocalRun(RunSetup setup, int workers, int replicas) throws IOException {
         this(setup, workers, replicas, true);
@@ -208,10 +213,14 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 driverFolder(slot),
                 new InMemoryDependencies(slot == corruptSlot),
                 message -> {
+                    leaveIfDeciding(message);
                     recordIfIdle(member, message);
                     coordinatorTasks.add(() -> onMessage(member, message));
                 },
-                error -> coordinatorTasks.add(() -> failure = String.valueOf(error)));
+                error -> {
+                    fatalError.set(String.valueOf(error));
+                    coordinatorTasks.add(() -> failure = String.valueOf(error));
+                });
         engines.put(member, engine);
         engine.onMessage(new WorkerProtocol.EnterRun(setup, member));
     }
@@ -239,6 +248,26 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
         Member member = new Member(id(slot), incarnation);
         send(member, new WorkerProtocol.EnterRun(setup, member));
         awaitIdle(slot, incarnation);
+    }
+
+    /** Makes the only worker leave during an update and open the run again. Returns its fatal error, or null. */
+    String leaveDuringAnUpdate() {
+        leavesAtDecision.set(engine(new Member(id(0), 1)));
+        feed.allowThrough(Long.MAX_VALUE);
+        await().atMost(Duration.ofMinutes(1)).until(() -> leavesAtDecision.get() == null);
+        queueOffer(0, 1);
+        return fatalError.get();
+    }
+
+    private void leaveIfDeciding(WorkerProtocol.FromWorker message) {
+        WorkerEngine leaving = leavesAtDecision.get();
+        if (leaving != null
+                && message instanceof WorkerProtocol.Notified notified
+                && notified.notice() instanceof StepNotice.Stable stable
+                && stable.decided() > decisions.size() + STEPS_AHEAD + 1) {
+            leaving.onMessage(new WorkerProtocol.Leave(setup.run(), "the test ends the job"));
+            leavesAtDecision.set(null);
+        }
     }
 
     private void recordIfIdle(Member member, WorkerProtocol.FromWorker message) {

@@ -307,6 +307,17 @@ class WorkerEngineTest {
         }
     }
 
+    @Test
+    void shouldNotStartTheNextStepAfterLeavingDuringAnUpdate() throws Exception {
+        RunSetup setup =
+                setup(FeedForwardKind.RAW, MlpKind.RAW, TrainSpec.Precision.FP32, TrainSpec.Loss.Normalize.MICRO_BATCH);
+        try (LocalRun run = new LocalRun(setup, 1, 1)) {
+            run.runUntil(2);
+
+            assertThat(run.leaveDuringAnUpdate()).isNull();
+        }
+    }
+
     static Stream<Arguments> transports() {
         return Stream.of(
                         Arguments.of("RAW", "RAW", "FP32", "memory"),
