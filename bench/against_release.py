@@ -3,7 +3,7 @@
 
     python3 bench/against_release.py --work FOLDER --other OTHER/steel [--pairs 3] [hashes] [start] [idle]
 
-hashes  trains every kind of run in both precisions, with both optimizers and one to three threads. Fails if a hash differs.
+hashes  compares every kind of run, in both precisions, with both optimizers and one to three threads.
 start   measures the CPU time of `steel train` for three tiny steps with two workers.
 idle    measures the time per step in which a GPU has no work, on the counting stand-in. Needs what .ci/cuda needs.
 
@@ -113,7 +113,9 @@ def hashes(steels: dict[str, str], work: Path, _pairs: int) -> dict[str, object]
     return {"equal_runs": len(ours), "distinct_hashes": len(set(ours.values()))}
 
 
-def alternate(steels: dict[str, str], work: Path, pairs: int, measure: Callable[[str, Path], float]) -> dict[str, object]:
+def alternate(
+    steels: dict[str, str], work: Path, pairs: int, measure: Callable[[str, Path], float]
+) -> dict[str, object]:
     seconds: dict[str, list[float]] = {side: [] for side in steels}
     for _, (side, steel) in itertools.product(range(pairs), steels.items()):
         seconds[side].append(round(measure(steel, work / "run"), 3))
