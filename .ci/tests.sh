@@ -188,6 +188,12 @@ They need only a JDK and Maven, and take a few minutes.
         [ "$mode" = long ] || fail "--slice requires --long" 2
         [ -n "$(long_rows)" ] || fail "--slice $slice: give a number from 1 to $(slice_count "$home/.ci/long-tests")" 2
     fi
+    case "$mode $*" in
+        long*" -Dtest="*)
+            fail "-Dtest cannot be combined with --long, which takes its classes from .ci/long-tests.
+Give --slice K, or give -Dtest without --long: it includes the class's long tests." 2
+            ;;
+    esac
     if [ "$mode" = default ]; then
         [ -z "$goldens" ] || mode=all
         case " $*" in *" -Dtest="*) mode=all ;; esac

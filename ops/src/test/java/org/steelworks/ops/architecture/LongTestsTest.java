@@ -107,4 +107,15 @@ class LongTestsTest {
                 .map(Row::test)
                 .isSubsetOf(tagged);
     }
+
+    /** Maven would run that class once for each row of the table, and nothing else. */
+    @Test
+    void shouldRefuseToNameATestBesideTheTable() throws Exception {
+        String commands = "fail() { echo \"$1\"; exit; }; need_maven() { fail accepted; }; run_tests --long -Dtest=A";
+
+        assertThat(CiScript.run("tests.sh", REPO_ROOT, commands))
+                .first()
+                .asString()
+                .startsWith("-Dtest cannot be combined with --long");
+    }
 }
