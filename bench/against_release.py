@@ -22,6 +22,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -91,7 +92,7 @@ def all_hashes(steel: str, recipes: list[Path], work: Path) -> dict[str, str]:
                 run(steel, "submit", recipe, "--dir", folder, "--follow", "-q", *overrides)
                 if not all(step["grad_norm"] > CLIP for step in metrics(folder)):
                     sys.exit(f"{folder} has a step without clipping")
-                found[folder.name] = run(steel, "checkpoint", "hash", folder).split()[0]
+                found[folder.name] = run(steel, "checkpoint", "hash", folder)
     return found
 
 
@@ -107,7 +108,9 @@ def hashes(steels: dict[str, str], work: Path, _pairs: int) -> dict[str, object]
         tuning(inputs, "dpo", lambda n: {"prompt": f"What follows {n}?", "chosen": f"{n + 1}", "rejected": "Nothing"}),
         tuning(inputs, "grpo", lambda n: {"prompt": f"What follows {n}?", "answer": f"{n + 1}"}, grpo=rollouts),
     ]
-    ours, others = (all_hashes(steel, recipes, work / side) for side, steel in steels.items())
+    # Each side needs its own process, because the environment points commands at a node.
+    with ProcessPoolExecutor(len(steels)) as pool:
+        ours, others = pool.map(all_hashes, steels.values(), itertools.repeat(recipes), map(work.joinpath, steels))
     if different := [name for name in ours if ours[name] != others[name]]:
         sys.exit(f"these runs have different hashes: {', '.join(different)}")
     return {"equal_runs": len(ours), "distinct_hashes": len(set(ours.values()))}
