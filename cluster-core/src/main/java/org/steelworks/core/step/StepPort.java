@@ -18,7 +18,8 @@ public interface StepPort {
      * Computes the leaves' gradients with the weights of {@code step - 1}. Calls back {@link StepMachine#onRootReady}
      * and {@link StepMachine#onLeavesDone}.
      *
-     * @param awaited the buckets whose weights are in transit or being updated. They must not be read before {@link #weightsArrived}
+     * @param awaited the buckets whose weights are in transit or being updated. They must not be read before
+     *     {@link #weightsArrived}
      * @param audit if it is for this step, {@link StepMachine#onAuditComputed} is called before the leaves are done
      */
     void compute(long generation, long step, LeafRange leaves, BitSet awaited, AuditTask audit);
