@@ -1,7 +1,5 @@
 package org.steelworks.ops.node.wiring;
 
-import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.PatternLayout;
 import com.typesafe.config.Config;
 import java.io.File;
 import java.io.IOException;
@@ -18,7 +16,6 @@ import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.slf4j.LoggerFactory;
 import org.steelworks.core.kryo.KryoRegistry;
 import org.steelworks.core.protocol.WorkerProtocol;
 
@@ -32,14 +29,7 @@ public final class ClassArchiveWarmup {
      * which takes seconds.
      */
     private static final Pattern WORKER_CLASSES = Pattern.compile(
-            "((org/steelworks/(gpu|checkpoint|core/(aeron|bucket|digest|frame|generation|leaf|protocol|step|tcp|tensor))"
-                    + "|ai/djl/(engine|ndarray|pytorch)|com/dynatrace/hash4j/hashing)/.*)\\.class");
-
-    /** The classes with which a node starts and follows a run. */
-    private static final Pattern RUN_CLASSES =
-            Pattern.compile("(org/steelworks/(core/(job|ledger|run)|data/(feed|order|plan)"
-                    + "|ops/(cli/(client|cluster|console|recipe|train)|node/(process|wiring)|run/(curves|data|files|replay)))/.*)"
-                    + "\\.class");
+            "(org/steelworks/(gpu|checkpoint|core/(aeron|digest|frame|generation|protocol|step|tcp))/.*)\\.class");
 
     /** The classes with which child tasks read recipes, examples and models. */
     private static final Pattern TASK_CLASSES = Pattern.compile(
@@ -56,11 +46,10 @@ public final class ClassArchiveWarmup {
         int exitCode = 1;
         try {
             KryoRegistry.standard();
-            useTextLog();
             LocalNode.start(new LocalNode.Options(Path.of(arguments[0]), 0, 1, 0, Map.of()))
                     .close();
             useControlLink();
-            loadClasses();
+            loadWorkerClasses();
             exitCode = 0;
         } catch (NodeFailure | IOException | ClassNotFoundException | CompletionException e) {
             System.err.println(e.getMessage());
@@ -68,14 +57,6 @@ public final class ClassArchiveWarmup {
             // Exit even if non-daemon threads remain.
             System.exit(exitCode);
         }
-    }
-
-    /** Workers and local runs log text, whereas this process logs JSON. */
-    private static void useTextLog() {
-        PatternLayout layout = new PatternLayout();
-        layout.setContext((LoggerContext) LoggerFactory.getILoggerFactory());
-        layout.setPattern("%d %-5level %logger{0} %mdc %msg%n%ex");
-        layout.start();
     }
 
     /** Sends a worker's first message from one actor system to another. */
@@ -96,15 +77,13 @@ public final class ClassArchiveWarmup {
         received.orTimeout(LINK_SECONDS, TimeUnit.SECONDS).join();
     }
 
-    private static void loadClasses() throws IOException, ClassNotFoundException {
+    private static void loadWorkerClasses() throws IOException, ClassNotFoundException {
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (entry.endsWith(".jar")) {
                 try (JarFile jar = new JarFile(entry)) {
                     for (JarEntry file : Collections.list(jar.entries())) {
                         Matcher name = WORKER_CLASSES.matcher(file.getName());
-                        if (name.matches()
-                                || name.usePattern(RUN_CLASSES).matches()
-                                || name.usePattern(TASK_CLASSES).matches()) {
+                        if (name.matches() || name.usePattern(TASK_CLASSES).matches()) {
                             Class.forName(name.group(1).replace('/', '.'), false, ClassLoader.getSystemClassLoader());
                         }
                     }
