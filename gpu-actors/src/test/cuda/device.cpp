@@ -73,7 +73,7 @@ void Device::launched(Kernel& kernel, unsigned grid_x) {
 }
 
 void Device::queue_product() {
-    if (settings.product_time.count() == 0) {
+    if (settings.product_microseconds == 0) {
         return;
     }
     const auto now = std::chrono::steady_clock::now();
@@ -83,7 +83,7 @@ void Device::queue_product() {
             << std::fixed << Seconds(std::chrono::system_clock::now().time_since_epoch()).count() << ' '
             << Seconds(now - busy_until).count() << '\n';
     }
-    busy_until = std::max(now, busy_until) + settings.product_time;
+    busy_until = std::max(now, busy_until) + std::chrono::microseconds(settings.product_microseconds);
 }
 
 cudaError_t Device::poll_fault() {

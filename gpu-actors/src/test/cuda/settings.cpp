@@ -60,12 +60,12 @@ bool read_computes() {
     return mode == "compute";
 }
 
-std::chrono::microseconds read_product_time() {
+long read_product_time() {
     const std::string time = variable("STAND_IN_PRODUCT_US", "0");
     if (!is_number(time, 7)) {
         stop_process("STAND_IN_PRODUCT_US=" + time + " is invalid: give a number of microseconds, such as 2000");
     }
-    return std::chrono::microseconds(std::stol(time));
+    return std::stol(time);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 // The stand-in's settings, which come from the environment. README.md lists the variables.
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <string>
 #include <vector>
@@ -23,7 +22,7 @@ struct Settings {
     int driver_version;
     bool computes;
     // The time for which each matrix product occupies the device.
-    std::chrono::microseconds product_time;
+    long product_microseconds;
 };
 
 // Ends the process if a variable has an invalid value.
