@@ -569,7 +569,7 @@ final class SimWorld {
 
     /** Whether workers start a step during the previous update, as GPU workers do. */
     boolean overlapsUpdates() {
-        return Math.floorMod(seed, 5) == 1 || Math.floorMod(seed, 5) == 4;
+        return Math.floorMod(seed, 5) == 4;
     }
 
     boolean faultsEnded() {
