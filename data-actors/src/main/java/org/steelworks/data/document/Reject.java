@@ -18,4 +18,9 @@ public record Reject(String source, long line, String reason, String excerpt) {
             excerpt = excerpt.substring(0, end);
         }
     }
+
+    /** Describes the record and the reason for a message. */
+    public String describe() {
+        return source + (line > 0 ? ", line " + line : "") + ": " + reason;
+    }
 }

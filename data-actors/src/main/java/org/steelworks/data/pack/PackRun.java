@@ -163,7 +163,8 @@ public final class PackRun {
                         + quarantine.count() + " rows were rejected"
                         + (quarantine.count() == 0
                                 ? ""
-                                : ", the first: " + quarantine.firstRejects().get(0))
+                                : ", the first: "
+                                        + quarantine.firstRejects().get(0).describe())
                         + "; --in takes files with one JSON object a line that has a \"text\"");
             }
             return report(journal, tally.counts(), quarantine);

@@ -85,7 +85,7 @@ public final class TokenizerTraining {
                     + (texts.rejected() == 0
                             ? ""
                             : "; the first rejected input: "
-                                    + texts.firstRejects().get(0)));
+                                    + texts.firstRejects().get(0).describe()));
         }
         int maxLearnedTokens = spec.size() - TokenizerWriter.specialTokenCount();
         LearnedMerges merges = BpeMergeLearner.run(

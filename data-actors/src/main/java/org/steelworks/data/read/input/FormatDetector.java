@@ -169,6 +169,9 @@ public record FormatDetector(
                                     + " rows have no text in a column that is known for"
                                     + " texts, such as \"text\" or \"content\"; name the column with --text-field");
         }
+        if (probe.readable() == 0) {
+            throw new UnsupportedFile("it has no records");
+        }
         throw unknownFormat("none of the first " + probe.readable() + " records is a JSON object with ");
     }
 

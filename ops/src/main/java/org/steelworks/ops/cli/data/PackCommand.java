@@ -199,7 +199,7 @@ public final class PackCommand implements Callable<Integer> {
         report.notes().forEach(err::println);
         if (report.rejected() > 0) {
             err.println(report.rejected() + " rows were rejected, all are in " + destination + "/quarantine.jsonl"
-                    + "; the first: " + report.firstRejects().get(0));
+                    + "; the first: " + report.firstRejects().get(0).describe());
         }
         EndTokenRule.ofShards(report.index().padId(), report.index().eosId()).ifPresent(err::println);
         if (json) {

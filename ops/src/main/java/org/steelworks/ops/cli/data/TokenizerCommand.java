@@ -94,7 +94,7 @@ public final class TokenizerCommand implements Runnable {
         PrintWriter err = spec.commandLine().getErr();
         if (outcome.rejected() > 0) {
             err.println(outcome.rejected() + " rows or files have no text that can be read; the first: "
-                    + outcome.firstRejects().get(0));
+                    + outcome.firstRejects().get(0).describe());
         }
         if (outcome.counted() < outcome.documents()) {
             err.printf(
