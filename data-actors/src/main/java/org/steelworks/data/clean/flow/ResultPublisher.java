@@ -15,6 +15,7 @@ import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.ModelFile;
 import org.steelworks.data.clean.evidence.Evidence;
+import org.steelworks.data.read.format.BaikeReader;
 import org.steelworks.data.read.unit.Unit;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
@@ -122,7 +123,13 @@ public final class ResultPublisher {
         outputs.addAll(summary.files);
         DroppedText text = DroppedText.of(keptBytes, summary.reports, summary.evidence, duplicateBytes);
         return new PrepareReport(
-                plan.digest(), summary.reports, summary.total, outputs, plan.notes(), summary.quarantine, text);
+                plan.digest(), summary.reports, summary.total, outputs, notes(summary.total), summary.quarantine, text);
+    }
+
+    private List<String> notes(UnitTally total) {
+        List<String> notes = new ArrayList<>(plan.notes());
+        BaikeReader.noteOnSkipped(total.skipped()).ifPresent(notes::add);
+        return notes;
     }
 
     private Summary loadOrCreateSummary(Deduplication duplicates, UnitOutputMerger lines) throws IOException {
@@ -159,7 +166,7 @@ public final class ResultPublisher {
         }
         UnitTally total = total(finalTallies);
         List<PrepareReport.Cause> quarantine = QuarantineCauses.of(plan, folder);
-        String html = ReportPage.of(parts, new ReportPage.Totals(total, quarantine, plan.notes()));
+        String html = ReportPage.of(parts, new ReportPage.Totals(total, quarantine, notes(total)));
         outputs.add(files.write("report.html", out -> out.write(html.getBytes(StandardCharsets.UTF_8))));
         return new Summary(reports, total, quarantine, evidence.get(), outputs);
     }

@@ -51,7 +51,9 @@ public enum RawFormat {
     /** A Word, OpenDocument, RTF, EPUB or PDF document. */
     OFFICE("office"),
     /** A web crawl: WARC, or Common Crawl's WET. */
-    WARC("warc");
+    WARC("warc"),
+    /** Like {@link #BAIKE}, but keeps entries without a title or a summary. Never detected. */
+    BAIKE_FULL("baike-full");
 
     private final String key;
 
@@ -88,7 +90,7 @@ public enum RawFormat {
      */
     public RawParser parser(ReadingRules rules, TextField field) {
         return switch (this) {
-            case BAIKE -> json(new BaikeReader(), rules);
+            case BAIKE, BAIKE_FULL -> json(new BaikeReader(this == BAIKE), rules);
             case BAIDU_QA -> json(new BaiduQaReader(), rules);
             case BELLE_INSTRUCTION -> json(new BelleInstructionReader(), rules);
             case BELLE_CONVERSATION -> json(new BelleConversationReader(rules), rules);
@@ -114,7 +116,7 @@ public enum RawFormat {
     /** The table columns that this format reads. If a table lacks a column, its records lack that key. */
     public List<String> columns(TextField field) {
         return switch (this) {
-            case BAIKE -> List.of("title", "summary", "sections");
+            case BAIKE, BAIKE_FULL -> List.of("title", "summary", "sections");
             case BAIDU_QA -> List.of("title", "answer");
             case BELLE_INSTRUCTION -> List.of("instruction", "output");
             case BELLE_CONVERSATION -> List.of("conversations");

@@ -44,8 +44,16 @@ public record NameRule(List<String> suffixes, boolean matchAnywhere) {
             case OFFICE -> new NameRule(OFFICE, false);
             case WARC -> new NameRule(withCompression(WARC_SUFFIXES), false);
             case ZHIHU, STARCODER -> new NameRule(List.of(".parquet"), true);
-            case BAIKE, BAIDU_QA, BELLE_INSTRUCTION, BELLE_CONVERSATION, MOSS, FIREFLY, WIKI, WANJUAN, SKYPILE ->
-                new NameRule(List.of(".json"), true);
+            case BAIKE,
+                    BAIKE_FULL,
+                    BAIDU_QA,
+                    BELLE_INSTRUCTION,
+                    BELLE_CONVERSATION,
+                    MOSS,
+                    FIREFLY,
+                    WIKI,
+                    WANJUAN,
+                    SKYPILE -> new NameRule(List.of(".json"), true);
         };
     }
 

@@ -40,6 +40,16 @@ class RawReaderTest {
         assertThat(entry).isEqualTo(new RawRecord.Text("茶：一种饮料,常温热饮皆可,历史悠久。分类：绿茶"));
     }
 
+    @Test
+    void shouldKeepTheSectionsOfIncompleteBaikeEntriesOnRequest() {
+        String sections = ",\"sections\":[{\"title\":\"Kinds\",\"content\":\"green, black and white\"}]}";
+
+        assertThat(read(RawFormat.BAIKE_FULL, "{\"title\":\"Tea\",\"summary\":null" + sections))
+                .isEqualTo(new RawRecord.Text("Tea：Kinds：green, black and white"));
+        assertThat(read(RawFormat.BAIKE_FULL, "{\"title\":\"\",\"summary\":\"A drink. \"" + sections))
+                .isEqualTo(new RawRecord.Text("A drink. Kinds：green, black and white"));
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -136,7 +136,7 @@ public final class ConvertCommand implements Callable<Integer> {
     /** Returns Steel-LLM's output file name for a format, or "documents" for formats that it does not convert. */
     private static String outputName(RawFormat format) {
         return switch (format) {
-            case BAIKE -> "processed_baidu_baike";
+            case BAIKE, BAIKE_FULL -> "processed_baidu_baike";
             case BAIDU_QA -> "processed_baidu_QA";
             case BELLE_INSTRUCTION -> "processed_BELLE";
             case BELLE_CONVERSATION -> "processed_BELLE_conversations";
