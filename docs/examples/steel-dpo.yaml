@@ -7,6 +7,7 @@ data:
   too_long: llama-factory
 dpo: {beta: 0.1}
 train:
+  device: cuda
   epochs: 3
   global_batch: 128
   micro_batch: 8

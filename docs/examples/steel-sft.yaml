@@ -13,6 +13,7 @@ data:
   sequence_length: 768
   too_long: llama-factory
 train:
+  device: cuda
   epochs: 5
   global_batch: 256
   micro_batch: 16

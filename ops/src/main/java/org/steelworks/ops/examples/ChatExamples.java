@@ -69,7 +69,7 @@ public final class ChatExamples {
     }
 
     private void fillDpoRow(ObjectNode row, ExamItem item) {
-        int wrong = (item.answer() + 1 + random.nextInt(3)) % 4;
+        int wrong = item.wrongOption(random);
         row.put("prompt", item.chatPrompt());
         row.put("chosen", item.chatAnswer(item.answer())).put("rejected", item.chatAnswer(wrong));
     }

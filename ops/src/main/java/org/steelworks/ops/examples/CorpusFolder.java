@@ -13,6 +13,9 @@ import java.util.zip.GZIPOutputStream;
 
 /** Writes the corpus files and records their paths. The file extension selects the compression. */
 final class CorpusFolder {
+    static final String CMMLU_HEADER = ",Question,A,B,C,D,Answer";
+    static final String CEVAL_HEADER = "id,question,A,B,C,D,answer";
+
     private final Path root;
     private final List<Path> files = new ArrayList<>();
     private long records;
@@ -40,9 +43,9 @@ final class CorpusFolder {
         records += lines.size();
     }
 
-    /** Writes a CSV file with CMMLU's columns: an unnamed index, Question, A, B, C, D, Answer. */
-    void writeBenchmark(String name, List<ExamItem> items) throws IOException {
-        StringBuilder csv = new StringBuilder(",Question,A,B,C,D,Answer\n");
+    /** Writes a CSV file whose columns are the index, the question, the four options and the answer. */
+    void writeBenchmark(String name, String header, List<ExamItem> items) throws IOException {
+        StringBuilder csv = new StringBuilder(header).append('\n');
         for (int i = 0; i < items.size(); i++) {
             ExamItem item = items.get(i);
             csv.append(i).append(',').append(quoted(item.question()));
@@ -53,8 +56,12 @@ final class CorpusFolder {
     }
 
     void text(String name, String text) throws IOException {
+        write(name, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    void write(String name, byte[] bytes) throws IOException {
         try (OutputStream out = open(name)) {
-            out.write(text.getBytes(StandardCharsets.UTF_8));
+            out.write(bytes);
         }
     }
 

@@ -19,6 +19,11 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
         return String.valueOf((char) ('A' + index));
     }
 
+    /** Draws the index of a wrong option. */
+    int wrongOption(CounterRandom random) {
+        return (answer + 1 + random.nextInt(options.size() - 1)) % options.size();
+    }
+
     /** The zero-shot prompt of the logit-based CMMLU evaluation. The next token is the answer's letter. */
     String prompt() {
         StringBuilder out = new StringBuilder("以下是关于")

@@ -54,7 +54,7 @@ public final class ExampleFolder {
         return files;
     }
 
-    private static void requireNew(List<Path> files) throws FileAlreadyExistsException {
+    static void requireNew(List<Path> files) throws FileAlreadyExistsException {
         for (Path file : files) {
             if (Files.exists(file)) {
                 throw new FileAlreadyExistsException(file + ": already exists; remove it, or name another folder");

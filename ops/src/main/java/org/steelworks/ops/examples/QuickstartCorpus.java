@@ -113,9 +113,11 @@ public final class QuickstartCorpus {
             CounterRandom random = new CounterRandom(seed, "exam-" + subject.key());
             out.writeBenchmark(
                     "exam/dev/" + subject.key() + ".csv",
+                    CorpusFolder.CMMLU_HEADER,
                     questionGenerator.benchmarkItems(subject, QuestionGenerator.DEV_PER_SUBJECT, random));
             out.writeBenchmark(
                     "exam/test/" + subject.key() + ".csv",
+                    CorpusFolder.CMMLU_HEADER,
                     questionGenerator.benchmarkItems(subject, QuestionGenerator.TEST_PER_SUBJECT, random));
         }
     }

@@ -233,6 +233,48 @@ class DataCommandsTest {
     }
 
     @Test
+    void shouldReportSkippedBaikeArticlesAndKeepThemWithTheNamedFormat() throws IOException {
+        String article =
+                "{\"title\":\"Tea\",\"summary\":%s,\"sections\":[{\"title\":\"Kinds\",\"content\":\"green and black\"}]}\n";
+        Path in = write("baike.json", article.formatted("\"A drink.\"") + article.formatted("null"));
+        Path skipping = folder.resolve("skipping");
+        Path keeping = folder.resolve("keeping");
+
+        CliRun skipped = CliRun.of("convert", "--format", "auto", "--in", in, "--out", skipping);
+        CliRun kept = CliRun.of("convert", "--format", "baike-full", "--in", in, "--out", keeping);
+
+        assertThat(List.of(skipped.err(), Files.readString(skipping.resolve("report.html"))))
+                .allSatisfy(text -> assertThat(text).contains("lack a title or a summary: 1.", "--format baike-full"));
+        assertThat(kept.err()).doesNotContain("Baike");
+        assertThat(Files.readAllLines(keeping.resolve("processed_baidu_baike.jsonl")))
+                .hasSize(2);
+    }
+
+    @Test
+    void shouldSayInPlainWordsThatAPackedFileIsEmpty() throws IOException {
+        Path tokenizer = TinyModel.home().resolve("data-actors/src/main/resources/quickstart/tokenizer");
+        Path in = Files.createDirectory(folder.resolve("in"));
+        write("in/empty.jsonl", "");
+        write("in/text.jsonl", DOCUMENTS);
+
+        CliRun run = CliRun.of(
+                "pack", "--in", in, "--tokenizer", tokenizer, "--block", 8, "--out", folder.resolve("shards"));
+
+        assertThat(run.err()).contains("the first: empty.jsonl: the file was not read: it has no records");
+    }
+
+    @Test
+    void shouldNotWriteTheMiniatureOverDownloadedData() throws IOException {
+        Files.createDirectory(folder.resolve("raw"));
+
+        CliRun run = CliRun.of("data", "example", "--task", "steel-llm", folder);
+
+        assertThat(run.exitCode()).isNotZero();
+        assertThat(run.err()).contains("raw: already exists");
+        assertThat(folder.resolve("steel-pretrain.yaml")).doesNotExist();
+    }
+
+    @Test
     void prepareThatKeepsNothingFailsAndNamesTheFilter() throws IOException {
         Path recipe = write("long.yaml", "process:\n  - text_length_filter: {min_len: 100000}\n");
 

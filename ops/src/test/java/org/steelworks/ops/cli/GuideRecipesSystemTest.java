@@ -98,8 +98,9 @@ class GuideRecipesSystemTest {
                         + TWO_SMALL_STEPS);
         guide.steel("export ./pretrain --out ./steel-llm");
         for (String stage : List.of("sft", "dpo")) {
-            guide.steel("train ./steel-" + stage + ".yaml --workers 1 --set train.epochs=0 --dir ./" + stage
-                    + TWO_SMALL_STEPS);
+            guide.steel(
+                    "train ./steel-" + stage + ".yaml --workers 1 --set train.device=cpu --set train.epochs=0 --dir ./"
+                            + stage + TWO_SMALL_STEPS);
             guide.steel("export ./" + stage + " --out ./steel-llm-" + stage);
             assertTrained(stage, 2);
         }

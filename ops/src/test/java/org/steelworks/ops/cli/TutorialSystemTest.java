@@ -2,10 +2,8 @@ package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -33,7 +31,7 @@ class TutorialSystemTest {
 
     @Test
     void shouldPrintWhatTheTutorialShows() throws Exception {
-        installLauncher();
+        GuideShell shell = new GuideShell(folder);
         for (String name : List.of("LICENSE", "docs")) {
             Files.createSymbolicLink(folder.resolve(name), HOME.resolve(name));
         }
@@ -43,7 +41,7 @@ class TutorialSystemTest {
         List<String> printed = List.of();
         for (MatchResult block : BLOCK.matcher(tutorial).results().toList()) {
             if (block.group(1).equals("sh")) {
-                printed = run(block.group(2));
+                printed = shell.run(block.group(2));
                 all.addAll(printed);
             } else {
                 for (String expected : block.group(2).lines().toList()) {
@@ -60,31 +58,5 @@ class TutorialSystemTest {
     private static Pattern pattern(String expected) {
         return Pattern.compile(
                 Stream.of(expected.split("…", -1)).map(Pattern::quote).collect(Collectors.joining(".*")));
-    }
-
-    /** A {@code ./steel} that runs the classes under test without building them again. */
-    private void installLauncher() throws IOException {
-        String command = SteelProcess.builder(List.of("-XX:TieredStopAtLevel=1"), List.of()).command().stream()
-                .map(word -> "'" + word.replace("'", "'\\''") + "'")
-                .collect(Collectors.joining(" "));
-        Path launcher = Files.writeString(folder.resolve("steel"), "#!/bin/sh\nexec " + command + " \"$@\"\n");
-        Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
-    }
-
-    private List<String> run(String commands) throws IOException, InterruptedException {
-        Path log = folder.resolve("output.log");
-        Process shell = new ProcessBuilder("sh", "-ec", commands)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        try {
-            int exitCode = shell.waitFor();
-            assertThat(exitCode).as("%s%s", commands, Files.readString(log)).isZero();
-        } finally {
-            shell.descendants().forEach(ProcessHandle::destroyForcibly);
-            shell.destroyForcibly();
-        }
-        return Files.readAllLines(log);
     }
 }

@@ -40,6 +40,7 @@ import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.examples.ExampleFolder;
+import org.steelworks.ops.examples.SteelLlmMiniature;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.ops.run.history.Sample;
@@ -232,9 +233,9 @@ public final class DataCommand implements Runnable {
     @Command(
             name = "example",
             description = {
-                "Write a sample fine-tuning dataset.",
+                "Write a sample dataset.",
                 "The task orders turns free-text orders into JSON, and is meant for a pretrained model. The task chat"
-                        + " asks about the quickstart's corpus, and has recipes for the quickstart's model.",
+                        + " asks about the quickstart's corpus, and has recipes for the quickstart's model. The task steel-llm is a miniature of Steel-LLM's raw data and recipes, for docs/guides/reproduce-steel-llm.md.",
                 "",
                 "steel data example --task orders cafe",
                 "steel finetune HuggingFaceTB/SmolLM2-135M-Instruct --data cafe/orders.csv --out cafe/sft",
@@ -249,7 +250,7 @@ public final class DataCommand implements Runnable {
                             names = "--task",
                             paramLabel = "T",
                             defaultValue = "chat",
-                            description = "The dataset: orders or chat (default: ${DEFAULT-VALUE}).")
+                            description = "The dataset: orders, chat or steel-llm (default: ${DEFAULT-VALUE}).")
                     String task,
             @Option(
                             names = "--model",
@@ -269,8 +270,17 @@ public final class DataCommand implements Runnable {
             ExampleFolder.writeOrders(dir).forEach(spec.commandLine().getOut()::println);
             return 0;
         }
+        if (task.equals("steel-llm")) {
+            if (!model.equals(Path.of(QUICKSTART_RUN))) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE, "--task steel-llm pretrains its own model: leave out --model");
+            }
+            SteelLlmMiniature.write(dir).forEach(spec.commandLine().getOut()::println);
+            return 0;
+        }
         if (!task.equals("chat")) {
-            throw new CommandFailure(CommandFailure.USAGE, "--task " + task + " is unknown: give orders or chat");
+            throw new CommandFailure(
+                    CommandFailure.USAGE, "--task " + task + " is unknown: give orders, chat or steel-llm");
         }
         Optional<HubName> name =
                 model.equals(Path.of(QUICKSTART_RUN)) ? Optional.empty() : HubArguments.asHubName(model);
