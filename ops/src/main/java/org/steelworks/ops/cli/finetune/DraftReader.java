@@ -6,15 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.ops.cli.recipe.RecipeOptions;
-import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Parses recipe drafts during planning.
  *
  * @param overrides the user's settings, including those derived from {@code --workers} and {@code --threads}
  */
-record DraftReader(CommandSpec command, Request request, OutputFolder folder, List<String> overrides) {
+record DraftReader(FinetuneConsole console, Request request, OutputFolder folder, List<String> overrides) {
     /** Returns only the user's settings. */
     RecipeDraft userDraft() {
         return new RecipeDraft().withAll(overrides);
@@ -33,7 +31,7 @@ record DraftReader(CommandSpec command, Request request, OutputFolder folder, Li
         try {
             try {
                 Files.writeString(file, complete(candidate).yaml());
-                return RecipeOptions.read(command, file, List.of(), null);
+                return console.readRecipe(file, List.of(), null);
             } finally {
                 Files.deleteIfExists(file);
             }

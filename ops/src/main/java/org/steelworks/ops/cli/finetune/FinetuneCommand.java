@@ -12,46 +12,30 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
-import java.util.function.DoubleSupplier;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.hub.StepName;
-import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.DataLayout;
-import org.steelworks.data.finetune.example.ExampleSplit;
-import org.steelworks.data.read.input.DisplayName;
-import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
-import org.steelworks.ops.cli.console.ShellArgument;
-import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.model.ColumnOptions;
-import org.steelworks.ops.cli.model.ExportCommand;
 import org.steelworks.ops.cli.model.ThinkingOption;
-import org.steelworks.ops.cli.recipe.HubRecipes;
-import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.LocalDevices;
 import org.steelworks.ops.cli.train.LocalTraining;
 import org.steelworks.ops.cli.train.NotifyOption;
-import org.steelworks.ops.cli.train.RecipeSteps;
-import org.steelworks.ops.cli.train.RunRecord;
-import org.steelworks.ops.cli.train.TimedTraining;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,7 +56,6 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 public final class FinetuneCommand implements Callable<Integer> {
-    static final String THINKING_OVERRIDE_PREFIX = "data.thinking=";
     private static final List<String> CLUSTER_OPTIONS = List.of("--cluster", "--token-file", "--ca");
 
     @Spec
@@ -181,57 +164,48 @@ public final class FinetuneCommand implements Callable<Integer> {
     private int preview() throws Exception {
         Request request = request();
         requireInputs(request);
-        OutputFolder scratch = new OutputFolder(Files.createTempDirectory("steel-dry-run"));
-        try {
-            Files.createDirectory(scratch.split());
-            new Planner(
-                            spec,
-                            request,
-                            scratch,
-                            Hardware.ofThisMachine(List.of()),
-                            false,
-                            training.overrides(),
-                            clockFrom(0))
-                    .preview();
-        } finally {
-            Disk.delete(scratch.dir());
-        }
+        Finetune.preview(request, training.overrides(), new CommandConsole(spec));
         return 0;
     }
 
     private int finetune(boolean local) throws Exception {
-        DoubleSupplier clock = clockFrom(0);
         Optional<TrainSpec.Device> requestedDevice = device.requested(overrides);
         // a cluster that cannot be reached is reported before any work
         JsonNode status = local ? null : cluster.client().status();
         Request request = request();
-        OutputFolder folder = new OutputFolder(out.toAbsolutePath().normalize());
-        Consumer<String> log = spec.commandLine().getErr()::println;
-        if (folder.isPlanned()) {
-            requireResumable(folder, request);
-            folder.changedInputs(request)
-                    .forEach(path -> log.accept("warning: " + DisplayName.of(path)
-                            + " has changed since this run began, and the run keeps its earlier rows. To train on"
-                            + " the new rows, name another folder with --out"));
-            TrainSpec.Device originalDevice = device.requireSame(folder.recipe(), "--out");
+        FinetuneConsole console = new CommandConsole(spec);
+        Finetune finetune = new Finetune(request, out, training.overrides(), console);
+        if (finetune.isPlanned()) {
+            finetune.requireResumable(resume);
+            TrainSpec.Device originalDevice = device.requireSame(finetune.recipeFile(), "--out");
             if (local) {
-                DeviceChoice.gpus(Optional.of(originalDevice), log);
+                LocalDevices.gpus(Optional.of(originalDevice), console::println);
             }
         } else {
             requireInputs(request);
-
-            Hardware hardware = local
-                    ? Hardware.ofThisMachine(DeviceChoice.gpus(requestedDevice, log).stream()
-                            .map(gpu -> gpu.forWorkers(1))
-                            .toList())
-                    : ClusterHardware.of(status, requestedDevice, log);
-            plan(
-                    folder,
-                    request,
-                    new Planner(
-                            spec, request, folder, hardware, requestedDevice.isPresent(), training.overrides(), clock));
+            if (local) {
+                finetune.planForThisMachine(requestedDevice);
+            } else {
+                finetune.planForCluster(status, requestedDevice);
+            }
         }
-        return local ? train(folder, request) : submit(folder);
+        return local ? train(finetune) : submit(finetune.recipeFile());
+    }
+
+    private int train(Finetune finetune) throws Exception {
+        Recipe recipe = finetune.beforeTraining();
+        if (!finetune.isExported()) {
+            int exitCode = training.run(
+                    spec, recipe, finetune.recipeFile().toString(), finetune.runFolder(), finetune.timing(recipe));
+            if (!training.succeeded()) {
+                return exitCode;
+            }
+        }
+        FinetuneReport report = finetune.afterTraining(recipe);
+        report.lines(out, columns.asArguments()).forEach(spec.commandLine().getOut()::println);
+        spec.commandLine().getOut().flush();
+        report.warning().ifPresent(spec.commandLine().getErr()::println);
+        return 0;
     }
 
     private Request request() throws IOException {
@@ -250,11 +224,11 @@ public final class FinetuneCommand implements Callable<Integer> {
         FinetuneRule.Method method = lora ? FinetuneRule.Method.LORA : FinetuneRule.Method.AUTO;
         List<String> settings = new ArrayList<>(overrides);
         if (thinking.mode() != Thinking.AUTO) {
-            if (overrides.stream().anyMatch(set -> set.startsWith(THINKING_OVERRIDE_PREFIX))) {
+            if (overrides.stream().anyMatch(set -> set.startsWith(Request.THINKING_OVERRIDE_PREFIX))) {
                 throw new IllegalArgumentException(
                         "--thinking and --set data.thinking are the same setting: give one of them");
             }
-            settings.add(THINKING_OVERRIDE_PREFIX + thinking.mode().key());
+            settings.add(Request.THINKING_OVERRIDE_PREFIX + thinking.mode().key());
         }
         return new Request(
                 (onHub ? model : absolute(model)).toString(),
@@ -299,18 +273,6 @@ public final class FinetuneCommand implements Callable<Integer> {
         return HubData.fromPath(path).isPresent() ? path : path.toAbsolutePath().normalize();
     }
 
-    private void requireResumable(OutputFolder folder, Request request) throws IOException {
-        if (!resume) {
-            throw new IllegalArgumentException(
-                    out + " holds an earlier run: add --resume to continue it, or name another folder with --out");
-        }
-        if (!folder.matchesRequest(request)) {
-            throw new IllegalArgumentException(
-                    out + " was started with another model, other data or other options: repeat"
-                            + " that command with --resume, or name another folder with --out");
-        }
-    }
-
     private static void requireExisting(List<Path> paths, String option) throws IOException {
         for (Path path : paths) {
             if (!Files.exists(path) && HubData.fromPath(path).isEmpty()) {
@@ -329,174 +291,22 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private static void plan(OutputFolder folder, Request request, Planner planner) throws Exception {
-        folder.begin(request);
-        try {
-            folder.recordInputs(request);
-            planner.plan();
-        } finally {
-            if (!folder.isPlanned()) {
-                folder.discard();
-            }
-        }
-    }
-
-    private int train(OutputFolder folder, Request request) throws Exception {
-        RecipeSteps steps = new RecipeSteps(folder.recipe(), folder.run());
-        steps.completeChange();
-        Recipe recipe = readRecipe(folder);
-        HubRecipes.download(spec, recipe);
-        RunSpec.Training run = recipe.training();
-        HeldOutAnswers before = baselineAnswers(spec, folder, run, DeviceChoice.forInference(run), request.seconds());
-        if (!Files.exists(folder.model())) {
-            int exitCode = training.run(
-                    spec,
-                    recipe,
-                    folder.recipe().toString(),
-                    folder.run(),
-                    timing(folder, steps, run.train(), request));
-            if (!training.succeeded()) {
-                return exitCode;
-            }
-        }
-        BestStep best = BestStep.of(folder.run(), run);
-        if (!Files.exists(folder.model())) {
-            export(folder, run, best);
-            if (!request.sets("checkpoint")) {
-                best.deleteOtherCheckpoints(folder.run(), run);
-            }
-        }
-        List<ExampleSplit.Question> questions = questions(folder, run);
-        HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
-        report(folder, BeforeAndAfter.of(best, run.kind() == RunKind.GRPO, questions, before, after), run, best);
-        return 0;
-    }
-
-    private Recipe readRecipe(OutputFolder folder) throws IOException {
-        return RecipeOptions.forResume(
-                RecipeOptions.read(spec, folder.recipe(), training.overrides(), folder.run()), folder.run());
-    }
-
-    /** Returns the correction of the step count, or empty if the count is fixed. */
-    private Optional<TimedTraining> timing(OutputFolder folder, RecipeSteps steps, TrainSpec train, Request request)
-            throws IOException {
-        if (!Files.exists(folder.timePlan()) || !steps.canChange(train)) {
-            return Optional.empty();
-        }
-        TimePlan plan = JSON.readValue(folder.timePlan().toFile(), TimePlan.class);
-        // a resumed run counts the time of its earlier steps
-        double usedSeconds =
-                plan.planningSeconds() + RunRecord.read(folder.run()).seconds();
-        return Optional.of(new TimedTraining(
-                steps, () -> readRecipe(folder), plan.rule(request.seconds()), clockFrom(usedSeconds)));
-    }
-
-    private static DoubleSupplier clockFrom(double seconds) {
-        long startNs = System.nanoTime();
-        return () -> seconds + (System.nanoTime() - startNs) / 1e9;
-    }
-
-    private void export(OutputFolder folder, RunSpec.Training run, BestStep best) throws Exception {
-        Path checkpoint = best.step() == best.lastStep()
-                ? folder.run()
-                : StepArguments.resolveToLocal(spec, best.name(folder.run()));
-        run(
-                spec,
-                "export",
-                new ExportCommand(),
-                List.of(
-                        checkpoint.toString(),
-                        "--out=" + folder.model(),
-                        "--name=" + folder.dir().getFileName(),
-                        "--dtype=" + (new OutputSize(run).exportsBf16() ? "bfloat16" : "float32")));
-    }
-
-    /** Returns the starting model's answers. They are generated once and cached in the output folder. */
-    static HeldOutAnswers baselineAnswers(
-            CommandSpec command, OutputFolder folder, RunSpec.Training run, ModelDevice device, double budgetSeconds)
-            throws IOException, InterruptedException {
-        if (Files.exists(folder.initialAnswersFile())) {
-            return JSON.readValue(folder.initialAnswersFile().toFile(), HeldOutAnswers.class);
-        }
-        HeldOutAnswers before = HeldOutAnswers.generateBeforeTraining(
-                StepArguments.resolveToLocal(command, Path.of(run.model().init())),
-                run,
-                device,
-                questions(folder, run),
-                FinetuneRule.EVAL_TIME_FRACTION * budgetSeconds);
-        OutputFolder.publish(folder.initialAnswersFile(), JSON.writeValueAsString(before));
-        return before;
-    }
-
-    private static List<ExampleSplit.Question> questions(OutputFolder folder, RunSpec.Training run) throws IOException {
-        return run.kind() == RunKind.PRETRAIN
-                ? DocumentSplit.completionPrompts(folder.split())
-                : ExampleSplit.questions(run.examples(), run.kind());
-    }
-
-    private void report(OutputFolder folder, BeforeAndAfter result, RunSpec.Training run, BestStep best)
-            throws IOException {
-        TaskReport task = TaskReport.of(run, result.questions(), result.before(), result.after());
-        JsonNode summary = task.json()
-                .put("step", best.step())
-                .put("steps", best.lastStep())
-                .setAll(result.json());
-        OutputFolder.publish(folder.summary(), summary.toPrettyString() + "\n");
-        PrintWriter stdout = spec.commandLine().getOut();
-        stdout.println();
-        result.lines().forEach(stdout::println);
-        task.lines().forEach(stdout::println);
-        stdout.println();
-        stdout.println("The model is in " + out.resolve("model") + ", and all measured answers are in "
-                + out.resolve("summary.json") + ".");
-        stdout.println("It is step " + best.step() + " of " + best.lastStep()
-                + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
-                + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
-        if (!result.after().classes().isEmpty()) {
-            printClassHints(stdout);
-        }
-        if (run.train().device() == TrainSpec.Device.CUDA) {
-            stdout.println("To use it on the GPU, add --device cuda --precision "
-                    + run.train().precision().key() + " to steel chat, generate, serve or eval.");
-        }
-        stdout.flush();
-        if (result.isWorse()) {
-            spec.commandLine()
-                    .getErr()
-                    .println(String.format(
-                            Locale.ROOT,
-                            "warning: the model got worse on the held-out data. Check that the answers are consistent,"
-                                    + " add examples, or train again with --set train.optimizer.lr=%.0e",
-                            run.train().optimizer().lr() / 3));
-        }
-    }
-
-    private void printClassHints(PrintWriter stdout) {
-        String arguments = ShellArgument.of(out.resolve("model").toString()) + " --classes";
-        Path trainingData = out.resolve(OutputFolder.SPLIT).resolve(ExampleSplit.TRAIN);
-        stdout.println("With --classes, it answers only with the classes of your data:");
-        stdout.println("  steel chat " + arguments);
-        stdout.println("  steel serve " + arguments);
-        stdout.println("  steel eval --model " + arguments + " --tasks examples --data TEST_FILE"
-                + columns.asArguments() + " --baseline " + ShellArgument.of(trainingData.toString()) + " --out "
-                + ShellArgument.of(out.resolve("scores").toString()));
-    }
-
-    private int submit(OutputFolder folder) throws Exception {
+    private int submit(Path recipe) throws Exception {
+        Path dir = recipe.getParent();
         List<String> arguments = new ArrayList<>(List.of(
-                folder.recipe().toString(),
-                "--name=" + folder.dir().getFileName(),
+                recipe.toString(),
+                "--name=" + dir.getFileName(),
                 // An idempotency key, so that --resume finds the existing job instead of submitting another.
                 "--key=finetune-"
-                        + UUID.nameUUIDFromBytes((folder.dir() + " " + Files.getLastModifiedTime(folder.recipe()))
-                                .getBytes(StandardCharsets.UTF_8))));
+                        + UUID.nameUUIDFromBytes(
+                                (dir + " " + Files.getLastModifiedTime(recipe)).getBytes(StandardCharsets.UTF_8))));
         for (String option : CLUSTER_OPTIONS) {
             Object value = spec.commandLine().getParseResult().matchedOptionValue(option, null);
             if (value != null) {
                 arguments.add(option + "=" + value);
             }
         }
-        String id = run(spec, "submit", new SubmitCommand(), arguments);
+        String id = runSubmit(arguments);
         spec.commandLine().getOut().println(id);
         String outcome = resume ? resumeJob(id) : "Submitted.";
         spec.commandLine()
@@ -517,12 +327,12 @@ public final class FinetuneCommand implements Callable<Integer> {
         return "Submitted; the job's state is " + state + ".";
     }
 
-    /** Runs another command of {@code steel}, and returns its standard output. */
-    static String run(CommandSpec spec, String name, Callable<Integer> command, List<String> arguments)
-            throws Exception {
+    /** Runs {@code steel submit}, and returns the job's id. */
+    private String runSubmit(List<String> arguments) throws Exception {
         StringWriter output = new StringWriter();
+        SubmitCommand command = new SubmitCommand();
         CommandLine commandLine = new CommandLine(command);
-        spec.addSubcommand(name, commandLine);
+        spec.addSubcommand("submit", commandLine);
         commandLine
                 .setOut(new PrintWriter(output, true))
                 .setErr(spec.commandLine().getErr());

@@ -17,7 +17,7 @@ import org.steelworks.core.spec.RunSpec;
  * @param method the method that the user requested
  * @param choosesLayers false if the user has set the adapter's layers or the run's length
  */
-record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers) {
+public record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers) {
     /** The fraction of the time budget for answering held-out prompts, once before and once after training. */
     static final double EVAL_TIME_FRACTION = 0.03;
 
@@ -60,7 +60,7 @@ record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers
     /** If the greedy completion has at least this probability, most GRPO groups have identical rewards. */
     private static final double HIGH_CONFIDENCE = 0.9;
 
-    enum Method {
+    public enum Method {
         AUTO,
         LORA,
         FULL

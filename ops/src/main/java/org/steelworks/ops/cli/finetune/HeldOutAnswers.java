@@ -28,7 +28,7 @@ import org.steelworks.gpu.generate.Completion;
 import org.steelworks.gpu.generate.GenerationListener;
 import org.steelworks.gpu.generate.Generator;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.LocalDevices;
 import org.steelworks.ops.run.finetune.TuningExamples;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
@@ -131,7 +131,7 @@ record HeldOutAnswers(
     /** Generates the fine-tuned model's answers to the same questions. */
     HeldOutAnswers generateAfterTraining(Path path, RunSpec.Training run, List<ExampleSplit.Question> questions)
             throws IOException, InterruptedException {
-        try (LanguageModel model = load(path, run, DeviceChoice.forInference(run))) {
+        try (LanguageModel model = load(path, run, LocalDevices.forInference(run))) {
             List<Integer> questionIndexes =
                     answers.stream().map(Answer::question).toList();
             double seconds = Double.POSITIVE_INFINITY;

@@ -28,21 +28,17 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.plan.OverheadPlan;
-import org.steelworks.ops.cli.console.DataArguments;
-import org.steelworks.ops.cli.console.HubArguments;
-import org.steelworks.ops.cli.console.Invocation;
-import org.steelworks.ops.cli.model.ExportCommand;
-import org.steelworks.ops.cli.recipe.HubRecipes;
-import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.LocalDevices;
 import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.run.files.StartingModel;
 import org.steelworks.ops.run.finetune.UntrainedEos;
-import picocli.CommandLine.Model.CommandSpec;
 
 /**
  * Plans a fine-tuning run. Splits the dataset, measures example lengths and step time, and writes a recipe with the
@@ -63,7 +59,7 @@ final class Planner {
 
     private static final int COMPLETIONS = 8;
 
-    private final CommandSpec command;
+    private final FinetuneConsole console;
     private final Request request;
     private final OutputFolder folder;
     private final boolean local;
@@ -89,7 +85,7 @@ final class Planner {
      * @param clock supplies the seconds since the command started
      */
     Planner(
-            CommandSpec command,
+            FinetuneConsole console,
             Request request,
             OutputFolder folder,
             Hardware hardware,
@@ -97,19 +93,19 @@ final class Planner {
             List<String> workerSettings,
             DoubleSupplier clock) {
         this.clock = clock;
-        this.command = command;
+        this.console = console;
         this.request = request;
         this.folder = folder;
         this.hardware = hardware;
         this.local = hardware.local();
         this.deviceRequested = deviceRequested;
         this.reader = new DraftReader(
-                command,
+                console,
                 request,
                 folder,
                 Stream.concat(request.settings().stream(), workerSettings.stream())
                         .toList());
-        this.log = command.commandLine().getErr()::println;
+        this.log = console::println;
     }
 
     /** Shows how the data would be read. It needs the model's tokenizer, but not its weights. */
@@ -128,7 +124,7 @@ final class Planner {
     }
 
     private DataLayout detectLayout() throws IOException {
-        List<Path> data = DataArguments.local(command, request.data(), DataPart.Kind.TRAIN, folder.split());
+        List<Path> data = console.localData(request.data(), DataPart.Kind.TRAIN, folder.split());
         DataLayout layout =
                 DataLayout.of(data, request.columns(), !request.reward().isEmpty());
         layout.roles().lines().forEach(log);
@@ -138,7 +134,7 @@ final class Planner {
     }
 
     private List<Path> validation() throws IOException {
-        return DataArguments.local(command, request.validation(), DataPart.Kind.VALIDATION, folder.split());
+        return console.localData(request.validation(), DataPart.Kind.VALIDATION, folder.split());
     }
 
     /** Writes the data and the recipe. */
@@ -151,11 +147,11 @@ final class Planner {
         FinetuneRule.Choice choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds());
         Recipe initialRecipe = reader.read(costs.draftForShape(choice.shape()));
         requireDisk(initialRecipe.training());
-        HubRecipes.download(command, initialRecipe);
+        console.download(initialRecipe);
         if (local) {
             // All input is validated by now.
-            Invocation.of(command).note("Answering held-out questions with the starting model");
-            initialAnswers(initialRecipe.training(), DeviceChoice.forInference(initialRecipe.training()));
+            console.note("Answering held-out questions with the starting model");
+            initialAnswers(initialRecipe.training(), LocalDevices.forInference(initialRecipe.training()));
             choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + answerSeconds);
         }
         requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
@@ -183,7 +179,7 @@ final class Planner {
     private HeldOutAnswers initialAnswers(RunSpec.Training run, ModelDevice device)
             throws IOException, InterruptedException {
         double start = elapsedSeconds();
-        HeldOutAnswers answers = FinetuneCommand.baselineAnswers(command, folder, run, device, request.seconds());
+        HeldOutAnswers answers = new HeldOutQuestions(folder, run).initialAnswers(console, device, request.seconds());
         answerSeconds += elapsedSeconds() - start;
         return answers;
     }
@@ -200,7 +196,7 @@ final class Planner {
         if (hardware.hasGpus()) {
             RunSpec.Training run = reader.read(costs.draftForShape(shape)).training();
             int used = costs.workers(run);
-            log.accept(DeviceChoice.describe(
+            log.accept(LocalDevices.describe(
                             used, hardware.gpus().get(0), run.train().precision())
                     + (used < costs.gpus() ? "; the batch or the memory is too small for all " + costs.gpus() : ""));
         }
@@ -226,24 +222,20 @@ final class Planner {
     }
 
     private FinetuneRule prepareDocuments(DataLayout layout, List<Path> validation) throws Exception {
-        if (reader.overrides().stream()
-                .anyMatch(setting -> setting.startsWith(FinetuneCommand.THINKING_OVERRIDE_PREFIX))) {
+        if (reader.overrides().stream().anyMatch(setting -> setting.startsWith(Request.THINKING_OVERRIDE_PREFIX))) {
             throw new IllegalArgumentException(
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
         DocumentSplit split = DocumentSplit.write(layout, validation, folder.split());
-        Path modelDir = HubArguments.resolveToLocal(command, Path.of(request.model()), HubPart.TOKENIZER);
+        Path modelDir = console.localModel(Path.of(request.model()), HubPart.TOKENIZER);
         String init = request.model();
         String config =
                 Path.of(init).isAbsolute() ? modelDir.resolve("config.json").toString() : init;
         if (!Files.exists(modelDir.resolve("config.json"))) {
             // A pretraining recipe needs that file, which a run or an adapter lacks.
             modelDir = folder.initialModel();
-            FinetuneCommand.run(
-                    command,
-                    "export-start",
-                    new ExportCommand(),
-                    List.of(init, "--out=" + modelDir, "--dtype=float32"));
+            new ModelExporter(Path.of(init), null, null, log)
+                    .toFolder(modelDir.getFileName().toString(), DType.F32, false, List.of(), modelDir);
             init = folder.dir().relativize(modelDir).toString();
             config = init + "/config.json";
         }
@@ -302,7 +294,7 @@ final class Planner {
         probeOverrides =
                 List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
         Recipe recipe = measuringRecipe(SAMPLE);
-        HubRecipes.downloadTokenizer(command, recipe);
+        console.downloadTokenizer(recipe);
         draft = draft.with("data.template", recipe.training().examples().template());
         return recipe;
     }
@@ -314,7 +306,7 @@ final class Planner {
         ModelSpec model = recipe.training().model().spec();
         chooseDevice(model);
         requireMemory(model);
-        HubRecipes.download(command, recipe);
+        console.download(recipe);
         Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
         if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
             log.accept("Format: plain, because the model was not trained on the end token "
@@ -458,7 +450,7 @@ final class Planner {
             return;
         }
         ModelDevice device = local
-                ? DeviceChoice.forInference(run)
+                ? LocalDevices.forInference(run)
                 : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
         HeldOutAnswers initialAnswers = initialAnswers(run, device);
         double temperature = FinetuneRule.temperature(initialAnswers.confidence());

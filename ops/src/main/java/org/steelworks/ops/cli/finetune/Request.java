@@ -18,7 +18,7 @@ import org.steelworks.core.spec.FieldRole;
  * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
  * @param settings recipe overrides, each {@code key=value}
  */
-record Request(
+public record Request(
         String model,
         List<Path> data,
         List<Path> validation,
@@ -27,6 +27,7 @@ record Request(
         FinetuneRule.Method method,
         double minutes,
         List<String> settings) {
+    public static final String THINKING_OVERRIDE_PREFIX = "data.thinking=";
 
     double seconds() {
         return 60 * minutes;

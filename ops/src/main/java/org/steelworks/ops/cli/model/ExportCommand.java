@@ -2,8 +2,6 @@ package org.steelworks.ops.cli.model;
 
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,23 +9,16 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.gguf.GgufType;
-import org.steelworks.checkpoint.huggingface.AdaptedModel;
-import org.steelworks.checkpoint.huggingface.InferenceDefaults;
-import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
-import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.tensor.DType;
-import org.steelworks.eval.inference.ModelFolder;
-import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.remote.s3.S3Output;
 import org.steelworks.ops.run.export.ExportDetails;
 import org.steelworks.ops.run.export.GgufFiles;
-import org.steelworks.ops.run.files.RunFolder;
-import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.export.ModelExporter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -140,28 +131,8 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private ModelExport.Report exportFolder(Path target) throws IOException {
-        try (ModelFolder model = ModelFolder.open(checkpoint.path(), base.folder())) {
-            model.notes().forEach(spec.commandLine().getErr()::println);
-            Path tokenizerDir = tokenizer(model);
-            String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
-            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint.path(), scoreFolders());
-            ModelExport.Settings settings =
-                    new ModelExport.Settings(dtype(dtype), ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
-            ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
-            ModelExport.Report report = adapter
-                    ? export.exportAdapter(adapterOf(model), target)
-                    : export.export(model.spec(), model.source(), target);
-            spec.commandLine()
-                    .getErr()
-                    .println("wrote " + report.parameters() + " parameters in "
-                            + report.files().size() + " files"
-                            + (tokenizerDir == null
-                                    ? "; it has no tokenizer, as no folder with "
-                                            + String.join(" and ", ExportDetails.TOKENIZER_FILES)
-                                            + " was found: give one with --tokenizer"
-                                    : ""));
-            return report;
-        }
+        String title = name == null ? out.toAbsolutePath().getFileName().toString() : name;
+        return exporter().toFolder(title, dtype(dtype), adapter, scores, target);
     }
 
     private GgufType ggufType() {
@@ -186,86 +157,13 @@ public final class ExportCommand implements Callable<Integer> {
         if (!scores.isEmpty()) {
             throw new CommandFailure(CommandFailure.USAGE, "a GGUF file has no model card: leave out --scores");
         }
-        PrintWriter err = spec.commandLine().getErr();
-        try (ModelFolder model = ModelFolder.open(checkpoint.path(), base.folder())) {
-            model.notes().forEach(err::println);
-            Path tokenizerDir = tokenizer(model);
-            String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
-            return GgufFiles.export(
-                    title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
-        }
+        String title = name == null ? String.valueOf(out.getFileName()).replaceFirst("\\.gguf$", "") : name;
+        return exporter().toGguf(title, type, target);
     }
 
-    /**
-     * Returns the chat and generation settings to export. A fine-tuned model keeps its chat template, and a Hugging
-     * Face model keeps its generation config.
-     */
-    private static InferenceDefaults usage(ModelFolder model, Path tokenizerDir) throws IOException {
-        Optional<TrainedChatFormat> trained =
-                tokenizerDir == null ? Optional.empty() : TrainedChatFormat.of(model, tokenizerDir);
-        if (trained.isPresent()) {
-            return trained.get().usage(tokenizerDir);
-        }
-        Optional<Path> folder = model.huggingFaceDir().filter(InferenceDefaults::hasGenerationConfig);
-        return folder.isEmpty()
-                ? InferenceDefaults.PRETRAINED
-                : new InferenceDefaults(null, InferenceDefaults.readGenerationConfig(folder.get()));
-    }
-
-    private AdaptedModel adapterOf(ModelFolder model) {
-        if (model.source() instanceof AdaptedModel adapted && adapted.lora().isPresent()) {
-            return adapted;
-        }
-        throw new CommandFailure(
-                CommandFailure.USAGE,
-                checkpoint.path() + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
-    }
-
-    private ModelLicence licence(ModelFolder model) throws IOException {
-        return ExportDetails.licence(
-                model, checkpoint.path(), spec.commandLine().getErr()::println);
-    }
-
-    private List<Path> scoreFolders() {
-        Path runParent = RunFolder.of(checkpoint.path()).getParent();
-        return !scores.isEmpty() || runParent == null ? scores : List.of(runParent, Path.of(""));
-    }
-
-    private Path tokenizer(ModelFolder model) throws IOException {
-        if (tokenizer == null) {
-            return findRunTokenizer(model);
-        }
-        if (!Files.isDirectory(tokenizer)) {
-            throw new NoSuchFileException(tokenizer + ": there is no such folder; give one with tokenizer.json");
-        }
-        model.checkTokenizer(tokenizer);
-        return tokenizer;
-    }
-
-    /**
-     * Returns the first tokenizer folder of the run that matches the model, or null if the run has none. Fails if none
-     * matches.
-     */
-    private Path findRunTokenizer(ModelFolder model) throws IOException {
-        List<Path> candidates = new ArrayList<>();
-        if (!Files.exists(checkpoint.path().resolve("config.json"))) {
-            candidates.addAll(RunTokenizer.candidateFolders(RunFolder.of(checkpoint.path())));
-        }
-        model.tokenizer().ifPresent(candidates::add);
-        IOException mismatch = null;
-        candidates.removeIf(candidate -> !ExportDetails.hasTokenizer(candidate));
-        for (Path candidate : candidates) {
-            try {
-                model.checkTokenizer(candidate);
-                return candidate;
-            } catch (IOException e) {
-                mismatch = mismatch == null ? e : mismatch;
-            }
-        }
-        if (mismatch != null) {
-            throw mismatch;
-        }
-        return null;
+    private ModelExporter exporter() {
+        return new ModelExporter(
+                checkpoint.path(), base.folder(), tokenizer, spec.commandLine().getErr()::println);
     }
 
     public static DType dtype(String text) {

@@ -43,7 +43,7 @@ record NextSteps(Path home, Path workingDir, Path dir, int workers) {
                         + " --max-new-tokens 60",
                 "Reproduce the same weights without kills, and verify every checksum:",
                 "  " + launcherCommand + " quickstart --workers 1 --kills 0" + deviceOption
-                        + (seed == QuickstartPipeline.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
+                        + (seed == QuickstartSpec.DEFAULT_SEED ? "" : " --seed " + seed) + " --dir "
                         + shellPath(dir.resolveSibling(dir.getFileName() + "-calm")),
                 "  " + launcherCommand + " checkpoint verify " + shellPath(dir.resolve("run")),
                 "Train a model on your own text, from any folder (this example uses the bundled stories):",

@@ -76,13 +76,13 @@ public final class OwnTextRun {
     }
 
     /** Leaves these operators out of the cleaning recipe. */
-    OwnTextRun withSkippedOperators(List<String> operators) {
+    public OwnTextRun withSkippedOperators(List<String> operators) {
         skippedOperators = List.copyOf(operators);
         return this;
     }
 
     /** Sets the device of a new recipe. */
-    OwnTextRun withDevice(QuickstartDevice chosen) {
+    public OwnTextRun withDevice(QuickstartDevice chosen) {
         device = chosen;
         return this;
     }
@@ -326,8 +326,8 @@ public final class OwnTextRun {
         int sequence = index.blockLength() - 1;
         ModelSpec model = OwnTextRecipe.model(size, index.vocabularySize(), sequence);
         ModelChoice choice = new ModelChoice(size, sequence, microBatch, 1, index.tokens());
-        return QuickstartPipeline.readRecipe(OwnTextRecipe.write(
-                        folder, model, choice, spec.workers(), QuickstartPipeline.DEFAULT_SEED, device))
+        return QuickstartPipeline.readRecipe(
+                        OwnTextRecipe.write(folder, model, choice, spec.workers(), QuickstartSpec.DEFAULT_SEED, device))
                 .training();
     }
 

@@ -37,7 +37,7 @@ public record OwnTextSpec(
     }
 
     /** The time budget for a value of {@code --minutes}. */
-    static Duration minutes(int minutes) {
+    public static Duration minutes(int minutes) {
         if (minutes < 1 || minutes > MAX_MINUTES) {
             throw new IllegalArgumentException(
                     "--minutes is " + minutes + ", must be 1 to " + MAX_MINUTES + " (a week)");

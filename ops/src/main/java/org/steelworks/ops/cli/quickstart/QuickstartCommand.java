@@ -21,6 +21,7 @@ import org.steelworks.ops.cli.console.NodeLog;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.cli.data.TextOptions;
 import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.LocalDevices;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import picocli.CommandLine.Command;
@@ -92,7 +93,7 @@ public final class QuickstartCommand implements Callable<Integer> {
             names = "--seed",
             paramLabel = "S",
             description = "Random seed for weight initialization and sample order (default: "
-                    + QuickstartPipeline.DEFAULT_SEED + ").")
+                    + QuickstartSpec.DEFAULT_SEED + ").")
     private Long seed;
 
     @Option(names = "--resume", description = "Resume an interrupted quickstart.")
@@ -169,7 +170,7 @@ public final class QuickstartCommand implements Callable<Integer> {
     /** Returns the GPUs to use. If the folder already has a recipe, that recipe's device is kept. */
     private List<GpuBudget> gpus(Path folder) throws IOException {
         Path recipe = folder.resolve("recipe.yaml");
-        return DeviceChoice.gpus(
+        return LocalDevices.gpus(
                 Files.exists(recipe) ? Optional.of(device.requireSame(recipe, "--dir")) : device.requested(),
                 spec.commandLine().getErr()::println);
     }
@@ -177,7 +178,7 @@ public final class QuickstartCommand implements Callable<Integer> {
     private static QuickstartDevice assignGpus(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
         QuickstartDevice chosen = QuickstartDevice.of(gpus, workers);
         if (!gpus.isEmpty()) {
-            console.println(DeviceChoice.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
+            console.println(LocalDevices.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
         }
         return chosen;
     }

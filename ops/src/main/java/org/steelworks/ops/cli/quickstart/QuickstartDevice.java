@@ -12,7 +12,7 @@ import org.steelworks.ops.run.plan.WorkerNeeds;
  *
  * @param gpu a worker's memory budget on the GPU with the least free memory; null on the CPU
  */
-record QuickstartDevice(GpuBudget gpu) {
+public record QuickstartDevice(GpuBudget gpu) {
     static final QuickstartDevice CPU = new QuickstartDevice(null);
 
     /** Enough for the bundled model, and for the smallest model that is trained on a user's text. */
@@ -22,7 +22,7 @@ record QuickstartDevice(GpuBudget gpu) {
      * @param gpus the GPUs, assigned to the workers round-robin
      * @throws DeviceMissingException if a GPU has too little free memory
      */
-    static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
+    public static QuickstartDevice of(List<GpuBudget> gpus, int workers) {
         GpuBudget smallest = null;
         for (int i = 0; i < Math.min(workers, gpus.size()); i++) {
             GpuBudget workerBudget = gpus.get(i).forWorkers((workers - i + gpus.size() - 1) / gpus.size());
@@ -38,7 +38,7 @@ record QuickstartDevice(GpuBudget gpu) {
         return new QuickstartDevice(smallest);
     }
 
-    TrainSpec.Precision precision() {
+    public TrainSpec.Precision precision() {
         return gpu != null && gpu.hasBf16() ? TrainSpec.Precision.BF16_MIXED : TrainSpec.Precision.FP32;
     }
 

@@ -27,7 +27,7 @@ import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.generate.Sampling;
-import org.steelworks.ops.cli.train.DeviceChoice;
+import org.steelworks.ops.cli.train.LocalDevices;
 import org.steelworks.ops.cli.train.RunRecord;
 import org.steelworks.ops.cli.train.TimedTraining;
 import org.steelworks.ops.node.wiring.JobFollower;
@@ -42,7 +42,6 @@ import org.steelworks.ops.run.files.RunRecipes;
  * summary.
  */
 final class QuickstartPipeline {
-    static final long DEFAULT_SEED = 3407;
 
     private static final Pattern SEED = Pattern.compile("(?m)^  seed: (-?\\d+)");
 
@@ -104,7 +103,7 @@ final class QuickstartPipeline {
      */
     long seed(Long requestedSeed) throws IOException {
         if (requestedSeed == null) {
-            return DEFAULT_SEED;
+            return QuickstartSpec.DEFAULT_SEED;
         }
         Path recipe = dir.resolve("recipe.yaml");
         Matcher seedMatch = SEED.matcher(Files.exists(recipe) ? Files.readString(recipe) : "");
@@ -139,7 +138,7 @@ final class QuickstartPipeline {
                 stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
                 sha256,
                 untrainedSample,
-                DeviceChoice.forInference(recipe.training()));
+                LocalDevices.forInference(recipe.training()));
     }
 
     CheckpointCatalog checkpoints() throws IOException {
@@ -151,7 +150,7 @@ final class QuickstartPipeline {
                 recipe.training().model().spec(),
                 recipe.training().train().seed(),
                 dir.resolve("tokenizer"),
-                DeviceChoice.forInference(recipe.training()));
+                LocalDevices.forInference(recipe.training()));
     }
 
     /**

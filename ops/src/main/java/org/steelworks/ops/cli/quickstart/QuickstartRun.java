@@ -65,7 +65,7 @@ public final class QuickstartRun {
     }
 
     /** Sets the device of a new recipe. */
-    QuickstartRun withDevice(QuickstartDevice chosen) {
+    public QuickstartRun withDevice(QuickstartDevice chosen) {
         device = chosen;
         return this;
     }

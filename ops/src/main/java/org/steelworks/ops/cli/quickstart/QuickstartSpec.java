@@ -14,6 +14,8 @@ import java.nio.file.Path;
  * @param steps the number of training steps
  */
 public record QuickstartSpec(Path dir, int workers, int kills, boolean resume, int port, Long seed, long steps) {
+    public static final long DEFAULT_SEED = 3407;
+
     /** Uses the default number of steps. */
     public QuickstartSpec(Path dir, int workers, int kills, boolean resume, int port, Long seed) {
         this(dir, workers, kills, resume, port, seed, QuickstartRecipe.STEPS);

@@ -17,7 +17,7 @@ import org.steelworks.ops.run.plan.BatchLayoutRule;
  */
 @SnakeCase
 @JsonInclude(JsonInclude.Include.NON_NULL)
-record PlanReport(
+public record PlanReport(
         long parameters,
         Long trainedParameters,
         int buckets,

@@ -9,7 +9,7 @@ import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.run.files.Eta;
 
 /** Prints a {@link PlanReport} as a table. */
-final class PlanText {
+public final class PlanText {
     private static final double SECONDS_PER_DAY = 86_400;
 
     /** More machines are only recommended if they cut the step time to this fraction. */
@@ -17,7 +17,7 @@ final class PlanText {
 
     private PlanText() {}
 
-    static void print(PrintWriter out, PlanReport plan, List<String> epochLines) {
+    public static void print(PrintWriter out, PlanReport plan, List<String> epochLines) {
         String parameters = plan.trainedParameters() == null
                 ? String.format(Locale.ROOT, "%,d", plan.parameters())
                 : String.format(

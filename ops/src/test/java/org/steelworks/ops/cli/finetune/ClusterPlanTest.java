@@ -136,7 +136,15 @@ class ClusterPlanTest {
         OutputFolder out = new OutputFolder(dir.resolve("out"));
         out.begin(request);
         CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(output, true));
-        new Planner(command.getCommandSpec(), request, out, hardware(null), false, List.of(), () -> 0).plan();
+        new Planner(
+                        new CommandConsole(command.getCommandSpec()),
+                        request,
+                        out,
+                        hardware(null),
+                        false,
+                        List.of(),
+                        () -> 0)
+                .plan();
         return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
                 .training();
     }

@@ -196,7 +196,8 @@ class PlannedRecipeTest {
                 false, Collections.nCopies(gpus, GpuBudget.ofSize(24L << 30).forWorkers(1)), gpus, 1, 64L << 30, false);
         out = new OutputFolder(Files.createTempDirectory(folder, "out"));
         out.begin(request);
-        new Planner(command.getCommandSpec(), request, out, hardware, false, List.of(), () -> 0).plan();
+        new Planner(new CommandConsole(command.getCommandSpec()), request, out, hardware, false, List.of(), () -> 0)
+                .plan();
         return read(List.of());
     }
 

@@ -1,0 +1,139 @@
+package org.steelworks.ops.run.export;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.steelworks.checkpoint.gguf.GgufType;
+import org.steelworks.checkpoint.huggingface.AdaptedModel;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.checkpoint.huggingface.ModelCard;
+import org.steelworks.checkpoint.huggingface.ModelExport;
+import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.eval.inference.TrainedChatFormat;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunTokenizer;
+
+/**
+ * Exports a model with its tokenizer, chat settings, licence and model card.
+ *
+ * @param checkpoint a model folder, a checkpoint or a run
+ * @param base the base model of an adapter, or null for the one that it names
+ * @param tokenizer a tokenizer folder, or null for the run's own
+ */
+public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer<String> log) {
+    /**
+     * Writes a Hugging Face folder.
+     *
+     * @param adapter whether to write only the adapter of a LoRA run
+     * @param scores the results for the model card; empty to search next to the run and in the current folder
+     */
+    public ModelExport.Report toFolder(String title, DType dtype, boolean adapter, List<Path> scores, Path target)
+            throws IOException {
+        try (ModelFolder model = ModelFolder.open(checkpoint, base)) {
+            model.notes().forEach(log);
+            Path tokenizerDir = tokenizer(model);
+            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint, scoreFolders(scores));
+            ModelExport.Settings settings =
+                    new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
+            ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
+            ModelExport.Report report = adapter
+                    ? export.exportAdapter(adapterOf(model), target)
+                    : export.export(model.spec(), model.source(), target);
+            log.accept("wrote " + report.parameters() + " parameters in "
+                    + report.files().size() + " files"
+                    + (tokenizerDir == null
+                            ? "; it has no tokenizer, as no folder with "
+                                    + String.join(" and ", ExportDetails.TOKENIZER_FILES)
+                                    + " was found: give one with --tokenizer"
+                            : ""));
+            return report;
+        }
+    }
+
+    /** Writes a GGUF file and its Modelfile. */
+    public GgufFiles toGguf(String title, GgufType type, Path target) throws IOException {
+        try (ModelFolder model = ModelFolder.open(checkpoint, base)) {
+            model.notes().forEach(log);
+            Path tokenizerDir = tokenizer(model);
+            return GgufFiles.export(
+                    title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
+        }
+    }
+
+    /**
+     * Returns the chat and generation settings to export. A fine-tuned model keeps its chat template, and a Hugging
+     * Face model keeps its generation config.
+     */
+    private static InferenceDefaults usage(ModelFolder model, Path tokenizerDir) throws IOException {
+        Optional<TrainedChatFormat> trained =
+                tokenizerDir == null ? Optional.empty() : TrainedChatFormat.of(model, tokenizerDir);
+        if (trained.isPresent()) {
+            return trained.get().usage(tokenizerDir);
+        }
+        Optional<Path> folder = model.huggingFaceDir().filter(InferenceDefaults::hasGenerationConfig);
+        return folder.isEmpty()
+                ? InferenceDefaults.PRETRAINED
+                : new InferenceDefaults(null, InferenceDefaults.readGenerationConfig(folder.get()));
+    }
+
+    private AdaptedModel adapterOf(ModelFolder model) {
+        if (model.source() instanceof AdaptedModel adapted && adapted.lora().isPresent()) {
+            return adapted;
+        }
+        throw new IllegalArgumentException(
+                checkpoint + " is not a LoRA run, so it has no adapter to export: leave out --adapter");
+    }
+
+    private ModelLicence licence(ModelFolder model) throws IOException {
+        return ExportDetails.licence(model, checkpoint, log);
+    }
+
+    private List<Path> scoreFolders(List<Path> scores) {
+        Path runParent = RunFolder.of(checkpoint).getParent();
+        return !scores.isEmpty() || runParent == null ? scores : List.of(runParent, Path.of(""));
+    }
+
+    private Path tokenizer(ModelFolder model) throws IOException {
+        if (tokenizer == null) {
+            return findRunTokenizer(model);
+        }
+        if (!Files.isDirectory(tokenizer)) {
+            throw new NoSuchFileException(tokenizer + ": there is no such folder; give one with tokenizer.json");
+        }
+        model.checkTokenizer(tokenizer);
+        return tokenizer;
+    }
+
+    /**
+     * Returns the first tokenizer folder of the run that matches the model, or null if the run has none. Fails if none
+     * matches.
+     */
+    private Path findRunTokenizer(ModelFolder model) throws IOException {
+        List<Path> candidates = new ArrayList<>();
+        if (!Files.exists(checkpoint.resolve("config.json"))) {
+            candidates.addAll(RunTokenizer.candidateFolders(RunFolder.of(checkpoint)));
+        }
+        model.tokenizer().ifPresent(candidates::add);
+        IOException mismatch = null;
+        candidates.removeIf(candidate -> !ExportDetails.hasTokenizer(candidate));
+        for (Path candidate : candidates) {
+            try {
+                model.checkTokenizer(candidate);
+                return candidate;
+            } catch (IOException e) {
+                mismatch = mismatch == null ? e : mismatch;
+            }
+        }
+        if (mismatch != null) {
+            throw mismatch;
+        }
+        return null;
+    }
+}
