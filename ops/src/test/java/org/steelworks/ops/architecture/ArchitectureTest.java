@@ -306,6 +306,7 @@ class ArchitectureTest {
                         "node",
                         "serve",
                         "lab",
+                        "workflow",
                         "cli")
                 .map(group -> "org.steelworks.ops." + group + "..")
                 .toList();
@@ -322,6 +323,16 @@ class ArchitectureTest {
                     .dependOnClassesThat()
                     .resideInAnyPackage(groups.subList(i, groups.size()).toArray(String[]::new)));
         }
+    }
+
+    @Test
+    void shouldUsePicocliOnlyInCommands() {
+        check(noClasses()
+                .that()
+                .resideOutsideOfPackage("org.steelworks.ops.cli..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("picocli.."));
     }
 
     /** The sandbox for generated Python code is the exception: it manages the lifetime of its own processes. */

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
+import org.steelworks.ops.workflow.text.FittedLine;
 
 /**
  * Changes the data of a cluster job and waits for the result. There is no timeout, because reading shards can be slow.

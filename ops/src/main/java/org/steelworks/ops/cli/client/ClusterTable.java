@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.steelworks.data.finetune.row.InputReport;
-import org.steelworks.ops.cli.console.DisplayWidth;
+import org.steelworks.ops.workflow.text.DisplayWidth;
 
 /** A text table whose columns are aligned by terminal display width. The last column is not padded. */
 public final class ClusterTable {

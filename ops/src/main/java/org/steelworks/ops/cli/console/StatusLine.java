@@ -3,6 +3,8 @@ package org.steelworks.ops.cli.console;
 import java.io.PrintWriter;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.workflow.text.FittedLine;
 
 /**
  * Shows progress on standard error. On a terminal, it redraws one line that fits the width. Otherwise it prints a new

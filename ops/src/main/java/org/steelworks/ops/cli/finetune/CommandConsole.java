@@ -12,6 +12,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.workflow.finetune.FinetuneConsole;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows a fine-tuning's messages and progress on a command's standard error. */

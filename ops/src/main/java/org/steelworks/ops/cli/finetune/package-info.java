@@ -1,2 +1,2 @@
-/** {@code steel finetune}: from a file of examples to a measured and exported model, without a recipe. */
+/** {@code steel finetune}. */
 package org.steelworks.ops.cli.finetune;

@@ -4,7 +4,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import org.steelworks.core.spec.FieldRole;
-import org.steelworks.ops.cli.console.ShellArgument;
+import org.steelworks.ops.workflow.text.ShellArgument;
 import picocli.CommandLine.Option;
 
 /** The options that name the columns of a table of examples. */

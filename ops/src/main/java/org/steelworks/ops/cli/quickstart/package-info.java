@@ -1,2 +1,2 @@
-/** The quickstart, which takes a small model from raw text to chat in one command. */
+/** {@code steel quickstart}. */
 package org.steelworks.ops.cli.quickstart;

@@ -22,7 +22,6 @@ import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.remote.s3.S3Settings;
@@ -35,6 +34,7 @@ import org.steelworks.ops.transfer.mirror.MirrorProbe;
 import org.steelworks.ops.transfer.mirror.MirrorRestore;
 import org.steelworks.ops.transfer.mirror.MirrorResume;
 import org.steelworks.ops.transfer.mirror.MirrorWriter;
+import org.steelworks.ops.workflow.text.FittedLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Restores and updates the S3 mirror of a run that is not training, with console output. */

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.ReasonCode;
-import org.steelworks.ops.cli.console.FittedLine;
 import org.steelworks.ops.cli.console.StatusLine;
 import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.workflow.text.FittedLine;
 
 /**
  * Shows a training run's steps on a {@link StatusLine}, and prints events such as lost workers, joins and recoveries.

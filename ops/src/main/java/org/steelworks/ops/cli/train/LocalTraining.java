@@ -37,6 +37,7 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.RunThreads;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.workflow.train.TimedTraining;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;

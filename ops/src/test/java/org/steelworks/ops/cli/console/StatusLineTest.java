@@ -7,6 +7,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.workflow.text.DisplayWidth;
+import org.steelworks.ops.workflow.text.FittedLine;
 
 class StatusLineTest {
     private static final long SECOND = 1_000_000_000L;

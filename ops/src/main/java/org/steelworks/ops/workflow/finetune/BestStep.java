@@ -1,0 +1,73 @@
+package org.steelworks.ops.workflow.finetune;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.catalog.CheckpointPublisher;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.workflow.train.RunRecord;
+
+/**
+ * The step of a finished run that is exported.
+ *
+ * @param scoreBefore the starting model's held-out loss, or its reward for GRPO; NaN if the run has no validation
+ * @param score the same figure after the step
+ */
+record BestStep(long step, long lastStep, double scoreBefore, double score) {
+    static BestStep of(Path dir, RunSpec.Training run) throws IOException {
+        RunRecord history = RunRecord.read(dir);
+        boolean usesReward = run.kind() == RunKind.GRPO;
+        List<Long> saved = new CheckpointCatalog(checkpoints(dir, run))
+                .list().stream()
+                        .filter(CheckpointCatalog.Listing::complete)
+                        .map(CheckpointCatalog.Listing::step)
+                        .toList();
+        return choose(
+                usesReward ? history.validationRewards() : history.validationLosses(),
+                usesReward,
+                saved,
+                history.steps());
+    }
+
+    /** Chooses the saved step with the best score, and the latest of equals. Without scores, it is the last step. */
+    static BestStep choose(
+            NavigableMap<Long, Double> scores, boolean higherIsBetter, Collection<Long> saved, long lastStep) {
+        long step = scores.tailMap(0L, false).entrySet().stream()
+                .filter(entry -> saved.contains(entry.getKey()) && Double.isFinite(entry.getValue()))
+                .max(Comparator.<Map.Entry<Long, Double>>comparingDouble(
+                                entry -> higherIsBetter ? entry.getValue() : -entry.getValue())
+                        .thenComparing(Map.Entry::getKey))
+                .map(Map.Entry::getKey)
+                .orElse(lastStep);
+        return new BestStep(step, lastStep, scores.getOrDefault(0L, Double.NaN), scores.getOrDefault(step, Double.NaN));
+    }
+
+    /** Returns {@code RUN@STEP}. */
+    Path name(Path dir) {
+        return Path.of(dir + "@" + step);
+    }
+
+    /** Deletes all checkpoints except this one, the last one, and those from which a chapter is replayed. */
+    void deleteOtherCheckpoints(Path dir, RunSpec.Training run) throws IOException {
+        Set<Long> kept = new HashSet<>(List.of(step, lastStep));
+        try (StepLedgerReader ledger = StepLedgerReader.open(new DirectoryStore(dir), "")) {
+            ledger.chapters().forEach(chapter -> kept.add(chapter.step()));
+        }
+        new CheckpointPublisher(checkpoints(dir, run), 1).deleteAllExcept(kept);
+    }
+
+    private static DirectoryStore checkpoints(Path dir, RunSpec.Training run) {
+        return new DirectoryStore(RunFolder.checkpoints(dir, run.checkpoint()));
+    }
+}

@@ -1,0 +1,192 @@
+package org.steelworks.ops.workflow.finetune;
+
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.DoubleSupplier;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.workflow.train.LocalDevices;
+import org.steelworks.ops.workflow.train.RecipeSteps;
+import org.steelworks.ops.workflow.train.RunRecord;
+import org.steelworks.ops.workflow.train.TimedTraining;
+
+/**
+ * One fine-tuning in its output folder. The caller plans it, and then submits the recipe or trains it between
+ * {@link #beforeTraining} and {@link #afterTraining}. A repeated call skips the parts that are done.
+ */
+public final class Finetune {
+    private final Request request;
+    private final Path out;
+    private final OutputFolder folder;
+    private final List<String> workerSettings;
+    private final FinetuneConsole console;
+    private final DoubleSupplier clock = clockFrom(0);
+
+    /** The starting model's answers, or null until {@link #beforeTraining}. */
+    private HeldOutAnswers before;
+
+    /** @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads} */
+    public Finetune(Request request, Path out, List<String> workerSettings, FinetuneConsole console) {
+        this.request = request;
+        this.out = out;
+        this.folder = new OutputFolder(out.toAbsolutePath().normalize());
+        this.workerSettings = workerSettings;
+        this.console = console;
+    }
+
+    /** Shows how the data would be read, and leaves no files. */
+    public static void preview(Request request, List<String> workerSettings, FinetuneConsole console)
+            throws IOException {
+        OutputFolder scratch = new OutputFolder(Files.createTempDirectory("steel-dry-run"));
+        try {
+            Files.createDirectory(scratch.split());
+            new Planner(
+                            console,
+                            request,
+                            scratch,
+                            Hardware.ofThisMachine(List.of()),
+                            false,
+                            workerSettings,
+                            clockFrom(0))
+                    .preview();
+        } finally {
+            Disk.delete(scratch.dir());
+        }
+    }
+
+    public Path recipeFile() {
+        return folder.recipe();
+    }
+
+    public Path runFolder() {
+        return folder.run();
+    }
+
+    public boolean isPlanned() {
+        return folder.isPlanned();
+    }
+
+    public boolean isExported() {
+        return Files.exists(folder.model());
+    }
+
+    /** Refuses a folder that was planned for another request, and warns about inputs that have changed since. */
+    public void requireResumable(boolean resume) throws IOException {
+        if (!resume) {
+            throw new IllegalArgumentException(
+                    out + " holds an earlier run: add --resume to continue it, or name another folder with --out");
+        }
+        if (!folder.matchesRequest(request)) {
+            throw new IllegalArgumentException(
+                    out + " was started with another model, other data or other options: repeat"
+                            + " that command with --resume, or name another folder with --out");
+        }
+        for (Path path : folder.changedInputs(request)) {
+            console.println("warning: " + DisplayName.of(path)
+                    + " has changed since this run began, and the run keeps its earlier rows. To train on"
+                    + " the new rows, name another folder with --out");
+        }
+    }
+
+    public void planForThisMachine(Optional<TrainSpec.Device> requestedDevice) throws Exception {
+        List<GpuBudget> gpus = LocalDevices.gpus(requestedDevice, console::println).stream()
+                .map(gpu -> gpu.forWorkers(1))
+                .toList();
+        plan(Hardware.ofThisMachine(gpus), requestedDevice.isPresent());
+    }
+
+    /** @param status the cluster's answer to {@code GET /api/v1/status} */
+    public void planForCluster(JsonNode status, Optional<TrainSpec.Device> requestedDevice) throws Exception {
+        plan(ClusterHardware.of(status, requestedDevice, console::println), requestedDevice.isPresent());
+    }
+
+    private void plan(Hardware hardware, boolean deviceRequested) throws Exception {
+        folder.begin(request);
+        try {
+            folder.recordInputs(request);
+            new Planner(console, request, folder, hardware, deviceRequested, workerSettings, clock).plan();
+        } finally {
+            if (!folder.isPlanned()) {
+                folder.discard();
+            }
+        }
+    }
+
+    /** Downloads the model, lets it answer the held-out questions, and returns the recipe to train. */
+    public Recipe beforeTraining() throws IOException, InterruptedException {
+        steps().completeChange();
+        Recipe recipe = readRecipe();
+        console.download(recipe);
+        RunSpec.Training run = recipe.training();
+        before = new HeldOutQuestions(folder, run)
+                .initialAnswers(console, LocalDevices.forInference(run), request.seconds());
+        return recipe;
+    }
+
+    /** Returns the correction of the step count, or empty if the count is fixed. */
+    public Optional<TimedTraining> timing(Recipe recipe) throws IOException {
+        RecipeSteps steps = steps();
+        if (!Files.exists(folder.timePlan())
+                || !steps.canChange(recipe.training().train())) {
+            return Optional.empty();
+        }
+        TimePlan plan = JSON.readValue(folder.timePlan().toFile(), TimePlan.class);
+        // a resumed run counts the time of its earlier steps
+        double usedSeconds =
+                plan.planningSeconds() + RunRecord.read(folder.run()).seconds();
+        return Optional.of(
+                new TimedTraining(steps, this::readRecipe, plan.rule(request.seconds()), clockFrom(usedSeconds)));
+    }
+
+    /** Exports the best step, lets it answer the held-out questions, and writes {@code summary.json}. */
+    public FinetuneReport afterTraining(Recipe recipe) throws IOException, InterruptedException {
+        RunSpec.Training run = recipe.training();
+        BestStep best = BestStep.of(folder.run(), run);
+        if (!isExported()) {
+            export(run, best);
+            if (!request.sets("checkpoint")) {
+                best.deleteOtherCheckpoints(folder.run(), run);
+            }
+        }
+        List<ExampleSplit.Question> questions = new HeldOutQuestions(folder, run).read();
+        HeldOutAnswers after = before.generateAfterTraining(folder.model(), run, questions);
+        FinetuneReport report = new FinetuneReport(
+                run, best, BeforeAndAfter.of(best, run.kind() == RunKind.GRPO, questions, before, after));
+        OutputFolder.publish(folder.summary(), report.json().toPrettyString() + "\n");
+        return report;
+    }
+
+    private void export(RunSpec.Training run, BestStep best) throws IOException {
+        Path checkpoint = best.step() == best.lastStep() ? folder.run() : console.localStep(best.name(folder.run()));
+        DType dtype = new OutputSize(run).exportsBf16() ? DType.BF16 : DType.F32;
+        new ModelExporter(checkpoint, null, null, console::println)
+                .toFolder(String.valueOf(folder.dir().getFileName()), dtype, false, List.of(), folder.model());
+    }
+
+    private RecipeSteps steps() {
+        return new RecipeSteps(folder.recipe(), folder.run());
+    }
+
+    private Recipe readRecipe() throws IOException {
+        return console.readRecipe(folder.recipe(), workerSettings, folder.run());
+    }
+
+    private static DoubleSupplier clockFrom(double seconds) {
+        long startNs = System.nanoTime();
+        return () -> seconds + (System.nanoTime() - startNs) / 1e9;
+    }
+}

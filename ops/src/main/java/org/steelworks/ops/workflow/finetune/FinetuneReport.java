@@ -1,0 +1,84 @@
+package org.steelworks.ops.workflow.finetune;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.ops.workflow.text.ShellArgument;
+
+/** The result of a fine-tuning, for the terminal and for {@code summary.json}. */
+public final class FinetuneReport {
+    private final RunSpec.Training run;
+    private final BestStep best;
+    private final BeforeAndAfter result;
+    private final TaskReport task;
+
+    FinetuneReport(RunSpec.Training run, BestStep best, BeforeAndAfter result) throws IOException {
+        this.run = run;
+        this.best = best;
+        this.result = result;
+        this.task = TaskReport.of(run, result.questions(), result.before(), result.after());
+    }
+
+    JsonNode json() {
+        return task.json()
+                .put("step", best.step())
+                .put("steps", best.lastStep())
+                .setAll(result.json());
+    }
+
+    /**
+     * Returns the scores, followed by the commands that use the model.
+     *
+     * @param out the output folder as the user wrote it
+     * @param columnOptions the user's options that name columns, each after a space
+     */
+    public List<String> lines(Path out, String columnOptions) {
+        List<String> lines = new ArrayList<>(List.of(""));
+        lines.addAll(result.lines());
+        lines.addAll(task.lines());
+        lines.add("");
+        lines.add("The model is in " + out.resolve("model") + ", and all measured answers are in "
+                + out.resolve("summary.json") + ".");
+        lines.add("It is step " + best.step() + " of " + best.lastStep()
+                + (Double.isNaN(best.score()) ? "" : ", which did best on the held-out data")
+                + ". For other exports, such as GGUF, give steel export " + best.name(out.resolve("run")));
+        if (!result.after().classes().isEmpty()) {
+            lines.addAll(classHints(out, columnOptions));
+        }
+        if (run.train().device() == TrainSpec.Device.CUDA) {
+            lines.add("To use it on the GPU, add --device cuda --precision "
+                    + run.train().precision().key() + " to steel chat, generate, serve or eval.");
+        }
+        return lines;
+    }
+
+    /** Returns a warning if the model got worse. */
+    public Optional<String> warning() {
+        return result.isWorse()
+                ? Optional.of(String.format(
+                        Locale.ROOT,
+                        "warning: the model got worse on the held-out data. Check that the answers are consistent,"
+                                + " add examples, or train again with --set train.optimizer.lr=%.0e",
+                        run.train().optimizer().lr() / 3))
+                : Optional.empty();
+    }
+
+    private static List<String> classHints(Path out, String columnOptions) {
+        String arguments = ShellArgument.of(out.resolve("model").toString()) + " --classes";
+        Path trainingData = out.resolve(OutputFolder.SPLIT).resolve(ExampleSplit.TRAIN);
+        return List.of(
+                "With --classes, it answers only with the classes of your data:",
+                "  steel chat " + arguments,
+                "  steel serve " + arguments,
+                "  steel eval --model " + arguments + " --tasks examples --data TEST_FILE" + columnOptions
+                        + " --baseline " + ShellArgument.of(trainingData.toString()) + " --out "
+                        + ShellArgument.of(out.resolve("scores").toString()));
+    }
+}

@@ -1,0 +1,546 @@
+package org.steelworks.ops.workflow.finetune;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+
+/**
+ * Chooses the fine-tuning hyperparameters from the model size, the data size, the machine's speed and the time budget.
+ *
+ * @param method the method that the user requested
+ * @param choosesLayers false if the user has set the adapter's layers or the run's length
+ */
+public record FinetuneRule(Model model, Data data, Method method, boolean choosesLayers) {
+    /** The fraction of the time budget for answering held-out prompts, once before and once after training. */
+    static final double EVAL_TIME_FRACTION = 0.03;
+
+    private static final double USABLE_FRACTION = TimePlan.TARGET_FRACTION - ValidationPlan.TIME_FRACTION;
+
+    /** Models with fewer parameters are too weak to benefit from LoRA, and need higher learning rates. */
+    private static final long TINY_MODEL_PARAMETERS = 10_000_000;
+
+    /** Above this token count, an adapter's capacity limits learning. */
+    private static final double MAX_LORA_TOKENS = 20e6;
+
+    /** Above this token count, all layers get an adapter. */
+    private static final double MAX_UPPER_LAYER_TOKENS = 1e6;
+
+    /** The target length of a packed sequence. Longer sequences waste compute on masked attention between examples. */
+    private static final int PACKED_TOKENS = 512;
+
+    private static final int MICRO_BATCH_TOKENS = 1024;
+
+    /** With fewer tokens, a CPU worker spends much of a pass on reading the weights. */
+    private static final int MIN_WORKER_TOKENS = 128;
+
+    /** GPUs need large micro-batches to amortize the kernel launch overhead. */
+    private static final int GPU_MICRO_BATCH_TOKENS = 8192;
+
+    /** From this length on, the copies of a shared prefix would leave room for few examples in a packed sequence. */
+    private static final int LONG_PREFIX_TOKENS = 48;
+
+    /** The time of a pass with activation checkpointing, relative to one without. */
+    private static final double CHECKPOINTING_COST = 1.5;
+
+    /** Examples up to this length are never left out as outliers. */
+    private static final int ALWAYS_KEPT_TOKENS = 256;
+
+    /**
+     * Answers up to this mean length, such as class labels, give little signal per example, so SFT runs more epochs.
+     */
+    private static final int SHORT_ANSWER_TOKENS = 16;
+
+    /** If the greedy completion has at least this probability, most GRPO groups have identical rewards. */
+    private static final double HIGH_CONFIDENCE = 0.9;
+
+    public enum Method {
+        AUTO,
+        LORA,
+        FULL
+    }
+
+    /**
+     * The properties of the model to fine-tune.
+     *
+     * @param dense false for Steel-LLM's MoE layers, which support neither packing nor LoRA
+     * @param trainedOnChatTokens whether the model was trained on the special tokens of the chat template
+     */
+    record Model(long parameters, int hiddenSize, int contextLength, boolean dense, boolean trainedOnChatTokens) {
+        boolean isTiny() {
+            return parameters < TINY_MODEL_PARAMETERS;
+        }
+    }
+
+    /**
+     * @param examples the number of training examples, or of blocks for documents
+     * @param heldOut the same for the held-out data
+     * @param lengths the token counts of a sample of the examples, ascending
+     * @param answerTokens the mean answer length
+     * @param sharedPrefix the number of leading tokens that all examples have in common
+     * @param heldOutLengths the token counts of the held-out examples, ascending; empty for documents
+     */
+    record Data(
+            RunKind kind,
+            long examples,
+            long heldOut,
+            List<Integer> lengths,
+            double answerTokens,
+            int sharedPrefix,
+            List<Integer> heldOutLengths) {
+        Data(RunKind kind, long examples, long heldOut, List<Integer> lengths, double answerTokens) {
+            this(kind, examples, heldOut, lengths, answerTokens, 0, List.of());
+        }
+
+        int lengthQuantile(double quantile) {
+            return lengths.get((int) Math.ceil(quantile * lengths.size()) - 1);
+        }
+    }
+
+    /**
+     * The settings that determine a step's time and memory.
+     *
+     * @param rows sequences per step
+     * @param upperLayersOnly whether the adapter leaves out the lower half of the layers
+     */
+    record StepConfig(
+            boolean lora,
+            int length,
+            int rows,
+            int microBatch,
+            boolean packed,
+            boolean activationCheckpointing,
+            boolean upperLayersOnly) {
+        StepConfig(
+                boolean lora, int length, int rows, int microBatch, boolean packed, boolean activationCheckpointing) {
+            this(lora, length, rows, microBatch, packed, activationCheckpointing, false);
+        }
+
+        StepConfig inUpperLayers() {
+            return new StepConfig(lora, length, rows, microBatch, packed, activationCheckpointing, true);
+        }
+
+        StepConfig withBatch(int newRows, int newMicroBatch) {
+            return new StepConfig(
+                    lora, length, newRows, newMicroBatch, packed, activationCheckpointing, upperLayersOnly);
+        }
+
+        /** Returns this shape with the batch of a recipe, which includes the user's overrides. */
+        StepConfig withBatchOf(RunSpec.Training run) {
+            return new StepConfig(
+                    lora,
+                    run.data().sequenceLength(),
+                    run.train().globalBatch(),
+                    run.train().microBatch(),
+                    packed,
+                    activationCheckpointing,
+                    upperLayersOnly);
+        }
+    }
+
+    /** Speed and memory estimates for the training hardware. */
+    interface Machine {
+        double stepSeconds(StepConfig shape);
+
+        /** Empty if the shape fits into memory. */
+        Optional<MemoryShortage> shortage(StepConfig shape);
+
+        /** Returns the shape with the batch that the user's settings lead to. */
+        default StepConfig withUserBatch(StepConfig shape) {
+            return shape;
+        }
+
+        /** Returns the number of GPUs available for data parallelism, or 0 for CPU training. */
+        int gpus();
+
+        /** Returns the number of workers among which a packed LoRA batch may be split on this machine's CPU. */
+        default int cpuWorkers() {
+            return 1;
+        }
+    }
+
+    /**
+     * @param reasons explanations for the user, one line each
+     * @param timeWarnings warnings about the time budget, which do not apply if the user sets the steps
+     */
+    record Choice(StepConfig shape, long steps, double learningRate, List<String> reasons, List<String> timeWarnings) {}
+
+    private record MethodChoice(boolean lora, String reason) {}
+
+    /**
+     * Chooses the hyperparameters.
+     *
+     * @param budgetSeconds the time limit of the whole command, in seconds
+     * @param overheadSeconds the seconds already spent, plus those reserved for work other than training and validation
+     * @throws IllegalArgumentException if most examples exceed the context length, the model does not fit in memory, or
+     *     one step exceeds the time limit
+     */
+    Choice choose(Machine machine, double budgetSeconds, double overheadSeconds) {
+        double seconds = Math.max(
+                TimePlan.MIN_TRAINING_FRACTION * budgetSeconds, USABLE_FRACTION * budgetSeconds - overheadSeconds);
+        int batchSize = batchSize(maxEpochs() * (double) data.examples());
+        MethodChoice methodChoice = method(machine);
+        StepConfig shape = fitShape(
+                machine,
+                methodChoice.lora(),
+                Math.min(batchSize, batchSize(FinetuneDefaults.MIN_STEPS * FinetuneDefaults.MIN_BATCH)));
+        double totalExamples = Math.min(
+                maxEpochs() * (double) data.examples(), seconds / machine.stepSeconds(shape) * examples(shape));
+        if (method == Method.AUTO
+                && methodChoice.lora()
+                && totalExamples * (meanLength() - data.sharedPrefix()) > MAX_LORA_TOKENS
+                && fits(machine, minMemoryShape(false))) {
+            methodChoice = new MethodChoice(false, "there is more data and time than an adapter can use");
+        }
+        shape = fitShape(machine, methodChoice.lora(), batchSize(totalExamples));
+        if (shape.lora() && gainsFromCheaperSteps(totalExamples)) {
+            // Cheaper steps may allow a larger batch.
+            double moreExamples = seconds / machine.stepSeconds(shape.inUpperLayers()) * examples(shape);
+            shape = fitShape(machine, true, batchSize(Math.min(maxEpochs() * (double) data.examples(), moreExamples)))
+                    .inUpperLayers();
+        }
+        double secondsPerStep = machine.stepSeconds(shape);
+        long maxSteps = maxSteps(shape);
+        long usefulSteps = Math.min(FinetuneDefaults.MIN_STEPS, maxSteps);
+        // A larger budget also spends more on answers.
+        long usefulMinutes = (long) Math.ceil(
+                (usefulSteps * secondsPerStep + overheadSeconds) / (USABLE_FRACTION - 2 * EVAL_TIME_FRACTION) / 60);
+        if (secondsPerStep > Math.max(seconds, budgetSeconds / 2)) {
+            throw new IllegalArgumentException(format(
+                    "one step takes about %.1f s, which does not fit into the time: give --minutes %d or"
+                            + " more, or use a smaller model",
+                    secondsPerStep, usefulMinutes));
+        }
+        long steps = Math.max(1, Math.min(maxSteps, (long) (seconds / secondsPerStep)));
+        List<String> warnings = new ArrayList<>();
+        if (steps < usefulSteps) {
+            warnings.add(format(
+                    "warning: the time allows only %d of the %d steps that a model needs to learn anything. For that,"
+                            + " give --minutes %d or more, or use a smaller model",
+                    steps, usefulSteps, usefulMinutes));
+        }
+        if (overheadSeconds + steps * secondsPerStep > budgetSeconds) {
+            warnings.add(format(
+                    "warning: downloading, loading and scoring the model take about %.0f s, so the command may take"
+                            + " %.1f minutes in all",
+                    overheadSeconds, (overheadSeconds + steps * secondsPerStep) / 60));
+        }
+        return new Choice(
+                shape,
+                steps,
+                learningRate(shape),
+                reasons(methodChoice, shape, steps, steps == maxSteps, secondsPerStep),
+                warnings);
+    }
+
+    /** A short run that cannot read all its data learns more from further examples than from adapting lower layers. */
+    private boolean gainsFromCheaperSteps(double totalExamples) {
+        return choosesLayers
+                && (data.kind() == RunKind.SFT || data.kind() == RunKind.DPO)
+                && totalExamples < data.examples()
+                && totalExamples * meanLength() <= MAX_UPPER_LAYER_TOKENS;
+    }
+
+    /** Returns the step count at the epoch limit. */
+    long maxSteps(StepConfig shape) {
+        return steps(shape, maxEpochs());
+    }
+
+    long steps(StepConfig shape, double epochs) {
+        return (long) Math.ceil(epochs * data.examples() / examples(shape));
+    }
+
+    ValidationPlan validation(StepConfig shape, double stepSeconds, double checkpointSeconds, double budgetSeconds) {
+        // The time of validating on an example, relative to training on it.
+        double costRatio = data.kind() == RunKind.GRPO ? 0.1 : 0.4;
+        double batchShare = (double) shape.microBatch() / shape.rows();
+        return ValidationPlan.of(
+                budgetSeconds,
+                data.heldOut(),
+                batchShare * examples(shape),
+                costRatio * batchShare * stepSeconds,
+                checkpointSeconds);
+    }
+
+    /**
+     * Returns GRPO's sampling temperature.
+     *
+     * @param confidence the median probability of the starting model's greedy answers
+     */
+    static double temperature(double confidence) {
+        return confidence >= HIGH_CONFIDENCE ? 2 : 1;
+    }
+
+    private MethodChoice method(Machine machine) {
+        if (method != Method.AUTO) {
+            return new MethodChoice(method == Method.LORA, "you asked for it");
+        }
+        if (!model.dense()) {
+            return new MethodChoice(false, "LoRA does not support this model's mixture layers");
+        }
+        if (model.isTiny()) {
+            return new MethodChoice(false, "the model is too small to gain from LoRA");
+        }
+        if (!fits(machine, minMemoryShape(false))) {
+            return new MethodChoice(true, "full training does not fit into memory");
+        }
+        if (!model.trainedOnChatTokens() && data.kind() != RunKind.PRETRAIN) {
+            return new MethodChoice(false, "the model's embeddings must learn the turn markers of the chat format");
+        }
+        return new MethodChoice(true, "it is faster than full training and learns as much from this amount of data");
+    }
+
+    /** Returns the sequence length that covers all examples except long outliers, which would slow down every step. */
+    int maxLength() {
+        if (data.lengthQuantile(0.5) > model.contextLength()) {
+            throw new IllegalArgumentException(format(
+                    "most examples are longer than the model's context of %,d tokens (the median is %,d): shorten or"
+                            + " split them, or use a model with a longer context",
+                    model.contextLength(), data.lengthQuantile(0.5)));
+        }
+        int outlierLimit = Math.max(ALWAYS_KEPT_TOKENS, data.lengthQuantile(0.95) * 3 / 2);
+        int shortestHeldOut = data.heldOutLengths().stream().findFirst().orElse(0);
+        if (shortestHeldOut > model.contextLength()) {
+            throw new IllegalArgumentException(format(
+                    "every held-out example is longer than the model's context of %,d tokens: give shorter ones with --validation",
+                    model.contextLength()));
+        }
+        int limit = Math.min(Math.max(outlierLimit, shortestHeldOut), model.contextLength());
+        int maxLength = data.lengths().stream()
+                .filter(length -> length <= limit)
+                .max(Integer::compare)
+                .orElseThrow();
+        // examples outside the sample may be a little longer
+        int trainLength = data.kind() == RunKind.PRETRAIN || data.lengths().size() >= data.examples()
+                ? maxLength
+                : Math.min(limit, maxLength * 5 / 4);
+        return data.heldOutLengths().stream().filter(length -> length <= limit).reduce(trainLength, Math::max);
+    }
+
+    private double meanLength() {
+        int maxLength = maxLength();
+        return data.lengths().stream()
+                .filter(length -> length <= maxLength)
+                .mapToInt(Integer::intValue)
+                .average()
+                .orElseThrow();
+    }
+
+    /** Limits the epochs, so that the model does not memorize the examples. */
+    private int maxEpochs() {
+        return switch (data.kind()) {
+            case SFT ->
+                data.answerTokens() <= SHORT_ANSWER_TOKENS
+                        ? FinetuneDefaults.SHORT_ANSWER_EPOCHS
+                        : FinetuneDefaults.SFT_EPOCHS;
+            case DPO -> FinetuneDefaults.DPO_EPOCHS;
+            case GRPO -> FinetuneDefaults.GRPO_EPOCHS;
+            default -> FinetuneDefaults.DOCUMENT_EPOCHS;
+        };
+    }
+
+    /** Returns the batch size, a power of two, for a run that trains on {@code totalExamples} examples in total. */
+    private int batchSize(double totalExamples) {
+        int minBatch =
+                switch (data.kind()) {
+                    case PRETRAIN -> 1;
+                    case GRPO -> 2;
+                    default ->
+                        totalExamples < FinetuneDefaults.MIN_BATCH * FinetuneDefaults.MIN_STEPS
+                                ? FinetuneDefaults.MIN_BATCH / 2
+                                : FinetuneDefaults.MIN_BATCH;
+                };
+        return Math.max(minBatch, Integer.highestOneBit((int)
+                Math.min(FinetuneDefaults.MAX_BATCH, totalExamples / FinetuneDefaults.TARGET_STEPS)));
+    }
+
+    private StepConfig shape(boolean lora, int batchSize, int microBatchTokens, boolean activationCheckpointing) {
+        boolean packed = data.kind() == RunKind.SFT && model.dense();
+        int length = maxLength();
+        int rows = batchSize;
+        if (packed) {
+            double tokens = (batchSize + 0.5) * meanLength();
+            int targetLength = Math.max(length, (int) Math.min(PACKED_TOKENS, tokens));
+            length = Math.min(model.contextLength(), (targetLength + 7) / 8 * 8);
+            rows = Integer.highestOneBit((int) Math.max(1, Math.round(tokens / length)));
+        }
+        int microBatch = Math.min(rows, Integer.highestOneBit(Math.max(1, microBatchTokens / length)));
+        return new StepConfig(
+                lora,
+                length,
+                rows,
+                data.kind() == RunKind.GRPO ? Math.min(2, microBatch) : microBatch,
+                packed,
+                activationCheckpointing);
+    }
+
+    private StepConfig minMemoryShape(boolean lora) {
+        return shape(lora, 1, 1, true);
+    }
+
+    private StepConfig fitShape(Machine machine, boolean lora, int batchSize) {
+        StepConfig singleRow = shape(lora, batchSize, 1, false);
+        Stream<StepConfig> preferredShapes = machine.gpus() == 0
+                ? Stream.of(shape(lora, batchSize, MICRO_BATCH_TOKENS, false), singleRow)
+                : gpuShapes(singleRow, machine.gpus());
+        if (lora
+                && singleRow.packed()
+                && machine.cpuWorkers() > 1
+                && batchSize > 1
+                && batchSize * meanLength() >= machine.cpuWorkers() * MIN_WORKER_TOKENS) {
+            StepConfig share = shape(true, batchSize / machine.cpuWorkers(), MICRO_BATCH_TOKENS, false);
+            StepConfig split = new StepConfig(
+                    true, share.length(), share.rows() * machine.cpuWorkers(), share.microBatch(), true, false);
+            // If long examples set the row length, a second row would halve the number of steps.
+            if (examples(split) <= 1.5 * batchSize) {
+                preferredShapes = Stream.concat(Stream.of(split), preferredShapes);
+            }
+        }
+        if (hasLongPrefix()) {
+            preferredShapes = longPrefixShapes(lora, batchSize, machine.gpus());
+        }
+        return Stream.concat(preferredShapes, Stream.of(shape(lora, batchSize, 1, true), minMemoryShape(lora)))
+                .map(machine::withUserBatch)
+                .filter(shape -> fits(machine, shape))
+                .findFirst()
+                .orElseThrow(() -> outOfMemoryError(machine, lora, false));
+    }
+
+    private boolean hasLongPrefix() {
+        return data.kind() == RunKind.SFT
+                && model.dense()
+                && data.sharedPrefix() >= Math.max(LONG_PREFIX_TOKENS, meanLength() / 4);
+    }
+
+    /**
+     * Returns candidate shapes for examples with a long shared prefix, fastest first. A micro-batch computes the prefix
+     * once, so it takes many examples, one per row. If there is enough data, the batch grows until its examples cost
+     * about as much as the prefix.
+     */
+    private Stream<StepConfig> longPrefixShapes(boolean lora, int batchSize, int gpus) {
+        double prefix = data.sharedPrefix();
+        double ownTokens = meanLength() - prefix;
+        int largestBatch = batchSize(maxEpochs() * (double) data.examples());
+        int rows = Math.max(batchSize, Math.min(largestBatch, Integer.highestOneBit((int) (prefix / ownTokens))));
+        double tokenLimit = Math.max(4 * prefix, gpus == 0 ? MICRO_BATCH_TOKENS : GPU_MICRO_BATCH_TOKENS);
+        int maxMicroBatch = Math.min(rows / Integer.highestOneBit(Math.max(1, gpus)), (int) (tokenLimit / ownTokens));
+        return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), size -> size > 0, size -> size / 2)
+                .flatMap(size -> Stream.of(false, true)
+                        .map(checkpointing -> new StepConfig(lora, maxLength(), rows, size, false, checkpointing)))
+                .sorted(Comparator.comparingDouble(shape -> (ownTokens + prefix / shape.microBatch())
+                        * (shape.activationCheckpointing() ? CHECKPOINTING_COST : 1)));
+    }
+
+    /** Returns candidate shapes, from the largest micro-batch that keeps all GPUs busy down to one row. */
+    private static Stream<StepConfig> gpuShapes(StepConfig singleRow, int gpus) {
+        int maxMicroBatch =
+                Math.min(singleRow.rows() / Integer.highestOneBit(gpus), GPU_MICRO_BATCH_TOKENS / singleRow.length());
+        return Stream.iterate(Integer.highestOneBit(Math.max(1, maxMicroBatch)), rows -> rows > 0, rows -> rows / 2)
+                .map(rows -> new StepConfig(
+                        singleRow.lora(), singleRow.length(), singleRow.rows(), rows, singleRow.packed(), false));
+    }
+
+    /**
+     * Throws if the model does not fit in memory at any sequence length. Call this on a rule built with minimal
+     * placeholder data.
+     */
+    void requireMemory(Machine machine) {
+        boolean lora = method(machine).lora();
+        if (!fits(machine, minMemoryShape(lora))) {
+            throw outOfMemoryError(machine, lora, true);
+        }
+    }
+
+    private IllegalArgumentException outOfMemoryError(Machine machine, boolean lora, boolean anyLength) {
+        MemoryShortage shortage = machine.shortage(minMemoryShape(lora)).orElseThrow();
+        return new IllegalArgumentException(format(
+                "%s of this model needs %s: use %sa smaller model%s%s",
+                lora ? "LoRA training" : "full training",
+                (anyLength ? "at least " : "") + shortage.sizes(),
+                !lora && model.dense() && fits(machine, minMemoryShape(true)) ? "--lora or " : "",
+                anyLength ? "" : " or shorter examples",
+                shortage.otherRemedies()));
+    }
+
+    private static boolean fits(Machine machine, StepConfig shape) {
+        return machine.shortage(shape).isEmpty();
+    }
+
+    /** Returns the examples per step. On average, a packed row wastes half an example's length. */
+    private double examples(StepConfig shape) {
+        return shape.rows() * (shape.packed() ? Math.max(1, shape.length() / meanLength() - 0.5) : 1);
+    }
+
+    /**
+     * Returns the learning rate: lower for wider models, higher for adapters, and lower for DPO and GRPO than for
+     * supervised training.
+     */
+    private double learningRate(StepConfig shape) {
+        boolean lora = shape.lora();
+        double widthScale = Math.min(2, FinetuneDefaults.BASE_HIDDEN_SIZE / model.hiddenSize());
+        double supervisedRate =
+                lora ? FinetuneDefaults.LORA_RATE * Math.sqrt(widthScale) : FinetuneDefaults.FULL_RATE * widthScale;
+        if (model.isTiny()) {
+            supervisedRate = FinetuneDefaults.TINY_MODEL_RATE;
+        } else if (shape.upperLayersOnly()) {
+            supervisedRate *= FinetuneDefaults.UPPER_LAYERS_RATE_FACTOR;
+        }
+        boolean supervised = data.kind() == RunKind.SFT || data.kind() == RunKind.PRETRAIN;
+        double loraLrFactor = data.kind() == RunKind.GRPO
+                ? FinetuneDefaults.GRPO_LORA_RATE_FACTOR
+                : FinetuneDefaults.DPO_LORA_RATE_FACTOR;
+        double learningRate = supervisedRate
+                * (supervised ? 1 : lora ? loraLrFactor : FinetuneDefaults.DPO_AND_GRPO_FULL_RATE_FACTOR);
+        return new BigDecimal(learningRate).round(new MathContext(2)).doubleValue();
+    }
+
+    private List<String> reasons(
+            MethodChoice methodChoice, StepConfig shape, long steps, boolean endsEarly, double secondsPerStep) {
+        double epochs = steps * examples(shape) / data.examples();
+        List<String> lines = new ArrayList<>();
+        lines.add("Method: " + (methodChoice.lora() ? "LoRA of rank " + FinetuneDefaults.RANK : "full training")
+                + ", because " + methodChoice.reason());
+        if (shape.upperLayersOnly()) {
+            lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
+        }
+        lines.add(format(
+                "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
+                examples(shape),
+                shape.length(),
+                shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : ""));
+        lines.add(format(
+                "Rate:   %.1e, for this method and a model of width %,d", learningRate(shape), model.hiddenSize()));
+        lines.add(format(
+                "Steps:  %,d of about %s s, or %.2f epochs; %s",
+                steps,
+                format(secondsPerStep < 0.1 ? "%.2f" : "%.1f", secondsPerStep),
+                epochs,
+                endsEarly
+                        ? "the run ends early, because more would memorize the data"
+                        : "an estimate of what fits into the time"));
+        long tooLong = data.lengths().stream()
+                .filter(length -> length > shape.length())
+                .count();
+        if (tooLong > 0) {
+            lines.add(format(
+                    "warning: %.1f %% of the examples are longer than %,d tokens (%s) and are left out: shorten or split"
+                            + " them to train on them",
+                    100.0 * tooLong / data.lengths().size(),
+                    shape.length(),
+                    data.lengthQuantile(1) > model.contextLength()
+                            ? format("the model's context is %,d", model.contextLength())
+                            : "far more than the others"));
+        }
+        return lines;
+    }
+
+    private static String format(String form, Object... values) {
+        return String.format(Locale.ROOT, form, values);
+    }
+}

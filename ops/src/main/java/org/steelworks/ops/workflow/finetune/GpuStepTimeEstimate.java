@@ -1,0 +1,58 @@
+package org.steelworks.ops.workflow.finetune;
+
+import org.steelworks.core.model.FlopCount;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.run.finetune.Workload;
+
+/**
+ * Estimates the step time on a cluster's GPUs, which this machine cannot measure. All rates are assumed, for a
+ * mid-range card.
+ */
+final class GpuStepTimeEstimate {
+    private static final double BF16_FLOPS = 50e12;
+    private static final double FP32_FLOPS = 8e12;
+    private static final double MEMORY_BYTES_PER_SECOND = 600e9;
+
+    /** The kernel launch overhead per layer, which is the bottleneck for small models. */
+    private static final double TRAINING_LAYER_SECONDS = 3e-3;
+
+    private static final double DECODING_LAYER_SECONDS = 1.2e-3;
+
+    /** The time to copy and update one trained parameter on the host. */
+    private static final double UPDATE_SECONDS_PER_PARAMETER = 1.5e-9;
+
+    private static final double COORDINATION_SECONDS = 0.02;
+
+    private GpuStepTimeEstimate() {}
+
+    static double stepSeconds(RunSpec.Training run, Workload workload, int workers) {
+        ModelSpec model = run.model().spec();
+        ParameterTable table = ParameterTable.of(model);
+        TrainSpec train = run.train();
+        ObjectiveSpec objective = run.objective();
+        boolean mixedPrecision = train.precision() == TrainSpec.Precision.BF16_MIXED;
+        double rows = workload.computed().layers()
+                * train.microBatch()
+                * (objective == null ? 1 : objective.sequencesPerSample());
+        double forwardBackwardSeconds = Math.max(
+                model.layers() * TRAINING_LAYER_SECONDS,
+                rows * FlopCount.ofSequence(model, workload.length()) / (mixedPrecision ? BF16_FLOPS : FP32_FLOPS));
+        int extraForwardPasses =
+                (train.recomputeLayers() > 0 ? 1 : 0) + (objective != null && objective.needsReferenceModel() ? 1 : 0);
+        double microBatchSeconds = forwardBackwardSeconds * (1 + extraForwardPasses / 2.0);
+        if (objective != null && objective.kind() == RunKind.GRPO) {
+            double weightBytes = (double) table.base().elements() * (mixedPrecision ? Short.BYTES : Float.BYTES);
+            microBatchSeconds += objective.grpo().newTokens()
+                    * Math.max(model.layers() * DECODING_LAYER_SECONDS, weightBytes / MEMORY_BYTES_PER_SECOND);
+        }
+        double microBatches = Math.ceil((double) train.leaves() / workers) * train.accumulate();
+        return microBatches * microBatchSeconds
+                + table.elements() * UPDATE_SECONDS_PER_PARAMETER
+                + COORDINATION_SECONDS;
+    }
+}

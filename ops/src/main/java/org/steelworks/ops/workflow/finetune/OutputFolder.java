@@ -1,0 +1,153 @@
+package org.steelworks.ops.workflow.finetune;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.steelworks.checkpoint.store.AtomicPublish;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.Sha256;
+import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.FolderFiles;
+import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.SkippedFiles;
+import org.steelworks.data.read.record.ReadingRules;
+
+/**
+ * The layout of the {@code --out} folder. The recipe is the last file that planning writes, so a folder with a recipe
+ * can be resumed.
+ */
+record OutputFolder(Path dir) {
+    static final String SPLIT = "split";
+
+    Path recipe() {
+        return dir.resolve("recipe.yaml");
+    }
+
+    Path run() {
+        return dir.resolve("run");
+    }
+
+    Path model() {
+        return dir.resolve("model");
+    }
+
+    Path summary() {
+        return dir.resolve("summary.json");
+    }
+
+    /** The training data and the held-out data. */
+    Path split() {
+        return dir.resolve(SPLIT);
+    }
+
+    /** The exported starting model, if training on documents starts from a run or an adapter. */
+    Path initialModel() {
+        return split().resolve("start");
+    }
+
+    /** The file with the initial model's answers to the held-out questions. */
+    Path initialAnswersFile() {
+        return split().resolve("before.json");
+    }
+
+    /** The stored {@link TimePlan}. Without this file, the step count is not corrected. */
+    Path timePlan() {
+        return split().resolve("time.json");
+    }
+
+    /** The stored request. Its presence also shows that this command created the split folder. */
+    private Path request() {
+        return split().resolve("request.txt");
+    }
+
+    /** The digests of the request's local inputs, one on each line. Earlier releases did not store them. */
+    private Path inputDigests() {
+        return split().resolve("inputs.sha256");
+    }
+
+    /** The local inputs whose content differs from what the run was planned with. */
+    List<Path> changedInputs(Request request) throws IOException {
+        List<String> stored = Files.exists(inputDigests()) ? Files.readAllLines(inputDigests()) : List.of();
+        List<Path> inputs = request.inputs().toList();
+        List<Path> changed = new ArrayList<>();
+        for (int i = 0; i < Math.min(stored.size(), inputs.size()); i++) {
+            if (Files.exists(inputs.get(i)) && !stored.get(i).equals(digest(inputs.get(i)))) {
+                changed.add(inputs.get(i));
+            }
+        }
+        return changed;
+    }
+
+    void recordInputs(Request request) throws IOException {
+        List<String> digests = new ArrayList<>();
+        for (Path input : request.inputs().toList()) {
+            digests.add(Files.exists(input) ? digest(input) : "");
+        }
+        Files.write(inputDigests(), digests);
+    }
+
+    private static String digest(Path input) throws IOException {
+        StringBuilder digests = new StringBuilder();
+        for (Path file :
+                FolderFiles.of(input, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), new SkippedFiles())) {
+            if (Files.isReadable(file)) {
+                try (FileChannel content = FileChannel.open(file)) {
+                    digests.append(Sha256.of(content, bytes -> {}));
+                }
+            }
+        }
+        return Sha256.of(digests.toString());
+    }
+
+    boolean isPlanned() {
+        return Files.exists(recipe()) && Files.exists(request());
+    }
+
+    boolean matchesRequest(Request request) throws IOException {
+        return Files.readString(request()).equals(request.identity());
+    }
+
+    /**
+     * Creates the folder. Replaces the split folder of an interrupted earlier attempt, but fails if any other output
+     * exists.
+     */
+    void begin(Request request) throws IOException {
+        boolean reusable = Files.exists(request()) && request.inputs().noneMatch(path -> path.startsWith(split()));
+        for (Path path : List.of(recipe(), run(), model(), summary(), split())) {
+            if (Files.exists(path) && !(reusable && path.equals(split()))) {
+                throw new FileAlreadyExistsException(path + ": already exists; name another folder with --out");
+            }
+        }
+        if (request.inputs().anyMatch(dir::startsWith)) {
+            throw new IllegalArgumentException(
+                    "--out " + dir + " is inside --data or --validation, so its files would be"
+                            + " read as data: name a folder outside it");
+        }
+        Files.createDirectories(dir);
+        new DirectoryStore(dir).delete(SPLIT);
+        Files.createDirectory(split());
+        Files.writeString(request(), request.identity());
+    }
+
+    /** Removes the folders that {@link #begin} created. */
+    void discard() throws IOException {
+        new DirectoryStore(dir).delete(SPLIT);
+        try (Stream<Path> remaining = Files.list(dir)) {
+            if (remaining.findAny().isEmpty()) {
+                Files.delete(dir);
+            }
+        }
+    }
+
+    /** Writes a file atomically. */
+    static void publish(Path file, String text) throws IOException {
+        new AtomicPublish(new DirectoryStore(file.getParent()))
+                .file("", file.getFileName().toString(), text.getBytes(StandardCharsets.UTF_8));
+    }
+}

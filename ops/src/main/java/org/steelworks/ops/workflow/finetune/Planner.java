@@ -1,0 +1,536 @@
+package org.steelworks.ops.workflow.finetune;
+
+import static org.steelworks.core.json.Mappers.JSON;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.DoubleSupplier;
+import java.util.stream.Stream;
+import org.steelworks.core.hub.DataPart;
+import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.ExamplesSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
+import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.gpu.plan.OverheadPlan;
+import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.export.ModelExporter;
+import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.finetune.UntrainedEos;
+import org.steelworks.ops.workflow.train.LocalDevices;
+
+/**
+ * Plans a fine-tuning run. Splits the dataset, measures example lengths and step time, and writes a recipe with the
+ * hyperparameters that {@link FinetuneRule} chooses.
+ */
+final class Planner {
+    private static final String SAMPLE = "sample.jsonl";
+    private static final int SAMPLE_ROWS = 2_000;
+    private static final int SAMPLE_CHARACTERS = 2_000_000;
+
+    /** The minimum fraction of tokens that emptying the default system prompt must save. */
+    private static final double MIN_TOKEN_SAVING = 0.1;
+
+    private static final int MIN_EXAMPLES_FOR_EMPTY_SYSTEM = 200;
+
+    /** The length of completions if the starting model is too large to try on this machine. */
+    private static final int ASSUMED_NEW_TOKENS = 256;
+
+    private static final int COMPLETIONS = 8;
+
+    private final FinetuneConsole console;
+    private final Request request;
+    private final OutputFolder folder;
+    private final boolean local;
+    private final boolean deviceRequested;
+    private final DraftReader reader;
+    private final Consumer<String> log;
+    private final DoubleSupplier clock;
+    private RecipeDraft draft = new RecipeDraft();
+    private Hardware hardware;
+    private RunKind kind;
+    private int layers;
+    private int cpuWorkers = 1;
+
+    /** The time that the starting model took to answer. The exported model will take about as long. */
+    private double answerSeconds;
+
+    /** Recipe overrides that apply only while measuring. */
+    private List<String> probeOverrides = List.of();
+
+    /**
+     * @param deviceRequested whether the user specified the device
+     * @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads}
+     * @param clock supplies the seconds since the command started
+     */
+    Planner(
+            FinetuneConsole console,
+            Request request,
+            OutputFolder folder,
+            Hardware hardware,
+            boolean deviceRequested,
+            List<String> workerSettings,
+            DoubleSupplier clock) {
+        this.clock = clock;
+        this.console = console;
+        this.request = request;
+        this.folder = folder;
+        this.hardware = hardware;
+        this.local = hardware.local();
+        this.deviceRequested = deviceRequested;
+        this.reader = new DraftReader(
+                console,
+                request,
+                folder,
+                Stream.concat(request.settings().stream(), workerSettings.stream())
+                        .toList());
+        this.log = console::println;
+    }
+
+    /** Shows how the data would be read. It needs the model's tokenizer, but not its weights. */
+    void preview() throws IOException {
+        DataLayout layout = detectLayout();
+        if (kind == RunKind.PRETRAIN) {
+            DocumentSplit split = DocumentSplit.write(layout, validation(), folder.split());
+            log.accept("Data:   plain text, so continued pretraining");
+            FirstExample.ofDocuments(split).forEach(log);
+        } else {
+            ExampleSplit split = splitExamples(layout);
+            FirstExample.ofExamples(
+                            withEmptySystem(ExampleLengths.of(sampleRecipe().training()), split))
+                    .forEach(log);
+        }
+    }
+
+    private DataLayout detectLayout() throws IOException {
+        List<Path> data = console.localData(request.data(), DataPart.Kind.TRAIN, folder.split());
+        DataLayout layout =
+                DataLayout.of(data, request.columns(), !request.reward().isEmpty());
+        layout.roles().lines().forEach(log);
+        kind = kind(layout.content());
+        draft = draft.with("kind", kind.key()).withText("model.init", request.model());
+        return layout;
+    }
+
+    private List<Path> validation() throws IOException {
+        return console.localData(request.validation(), DataPart.Kind.VALIDATION, folder.split());
+    }
+
+    /** Writes the data and the recipe. */
+    void plan() throws Exception {
+        DataLayout layout = detectLayout();
+        FinetuneRule rule = kind == RunKind.PRETRAIN ? prepareDocuments(layout, validation()) : prepareExamples(layout);
+        StepCosts costs = costs();
+        double startupSeconds = OverheadPlan.seconds(
+                4 * rule.model().parameters(), 4 * rule.model().parameters(), 1, 1);
+        FinetuneRule.Choice choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds());
+        Recipe initialRecipe = reader.read(costs.draftForShape(choice.shape()));
+        requireDisk(initialRecipe.training());
+        console.download(initialRecipe);
+        if (local) {
+            // All input is validated by now.
+            console.note("Answering held-out questions with the starting model");
+            initialAnswers(initialRecipe.training(), LocalDevices.forInference(initialRecipe.training()));
+            choice = rule.choose(costs, request.seconds(), startupSeconds + elapsedSeconds() + answerSeconds);
+        }
+        requireDisk(reader.read(costs.draftForShape(choice.shape())).training());
+        describeGpus(costs, choice.shape());
+        choice.reasons().forEach(log);
+        if (!local) {
+            log.accept("The steps fit "
+                    + (hardware.hasGpus() ? "an assumed speed of the GPUs" : "workers with this machine's CPU")
+                    + "; the cluster may be faster or slower.");
+        }
+        if (!request.settings().isEmpty()) {
+            log.accept("Your settings replace these choices: " + String.join(", ", request.settings()));
+        }
+        if (!request.setsLength()) {
+            choice.timeWarnings().forEach(log);
+        }
+        new PlanWriter(reader, costs, local, clock, log).write(rule, choice, startupSeconds, answerSeconds);
+        Files.deleteIfExists(folder.split().resolve(SAMPLE));
+    }
+
+    private StepCosts costs() {
+        return new StepCosts(reader, hardware, draft, probeOverrides, kind, layers, cpuWorkers);
+    }
+
+    private HeldOutAnswers initialAnswers(RunSpec.Training run, ModelDevice device)
+            throws IOException, InterruptedException {
+        double start = elapsedSeconds();
+        HeldOutAnswers answers = new HeldOutQuestions(folder, run).initialAnswers(console, device, request.seconds());
+        answerSeconds += elapsedSeconds() - start;
+        return answers;
+    }
+
+    private void requireDisk(RunSpec.Training run) throws IOException {
+        FileStore disk = Files.getFileStore(folder.dir());
+        // some network file systems report no size
+        if (local && disk.getTotalSpace() > 0) {
+            new OutputSize(run).requireFreeSpace(disk.getUsableSpace());
+        }
+    }
+
+    private void describeGpus(StepCosts costs, FinetuneRule.StepConfig shape) {
+        if (hardware.hasGpus()) {
+            RunSpec.Training run = reader.read(costs.draftForShape(shape)).training();
+            int used = costs.workers(run);
+            log.accept(LocalDevices.describe(
+                            used, hardware.gpus().get(0), run.train().precision())
+                    + (used < costs.gpus() ? "; the batch or the memory is too small for all " + costs.gpus() : ""));
+        }
+    }
+
+    private double elapsedSeconds() {
+        return clock.getAsDouble();
+    }
+
+    private RunKind kind(DataLayout.Content content) {
+        if (request.reward().isEmpty()) {
+            return switch (content) {
+                case DOCUMENTS -> RunKind.PRETRAIN;
+                case PAIRS -> RunKind.DPO;
+                case QUESTIONS, CONVERSATIONS -> RunKind.SFT;
+            };
+        }
+        if (content == DataLayout.Content.DOCUMENTS) {
+            throw new IllegalArgumentException(
+                    "--reward needs prompts, but the data is plain text: give a table with a prompt column, or omit --reward");
+        }
+        return RunKind.GRPO;
+    }
+
+    private FinetuneRule prepareDocuments(DataLayout layout, List<Path> validation) throws Exception {
+        if (reader.overrides().stream().anyMatch(setting -> setting.startsWith(Request.THINKING_OVERRIDE_PREFIX))) {
+            throw new IllegalArgumentException(
+                    "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
+        }
+        DocumentSplit split = DocumentSplit.write(layout, validation, folder.split());
+        Path modelDir = console.localModel(Path.of(request.model()), HubPart.TOKENIZER);
+        String init = request.model();
+        String config =
+                Path.of(init).isAbsolute() ? modelDir.resolve("config.json").toString() : init;
+        if (!Files.exists(modelDir.resolve("config.json"))) {
+            // A pretraining recipe needs that file, which a run or an adapter lacks.
+            modelDir = folder.initialModel();
+            new ModelExporter(Path.of(init), null, null, log)
+                    .toFolder(modelDir.getFileName().toString(), DType.F32, false, List.of(), modelDir);
+            init = folder.dir().relativize(modelDir).toString();
+            config = init + "/config.json";
+        }
+        draft = draft.withText("model.init", init)
+                .withText("model.config", config)
+                .withText("model.tokenizer", init)
+                .withPath("data.train", OutputFolder.SPLIT + "/" + DocumentSplit.TRAIN_SHARDS)
+                .withPath("data.validation", OutputFolder.SPLIT + "/" + DocumentSplit.HELD_OUT_SHARDS);
+        ModelSpec model = reader.read(draft.with("data.sequence_length", 1))
+                .training()
+                .model()
+                .spec();
+        chooseDevice(model);
+        DocumentSplit.Shards shards =
+                split.pack(modelDir, model.maxPositions(), reader.userDraft().count("data.sequence_length"));
+        ShardIndex index = shards.train();
+        draft = draft.with("train.ignore_index", PaddingRule.ignoreIndex(index)).with("train.loss.normalize", "token");
+        log.accept(String.format(
+                Locale.ROOT,
+                "Data:   plain text with %,d tokens, so continued pretraining; %s held out%s",
+                index.tokens(),
+                request.validation().isEmpty() ? "some passages are" : "the text of --validation is",
+                split.droppedCount() == 0
+                        ? ""
+                        : ", and " + split.droppedCount() + " duplicate or unreadable documents are left out"));
+        FirstExample.ofDocuments(split).forEach(log);
+        int length = index.blockLength() - 1;
+        // The index also counts the blocks that only fill up the last of several shards.
+        long blocks = (index.tokens() + length) / index.blockLength();
+        return rule(
+                model,
+                true,
+                new FinetuneRule.Data(kind, blocks, shards.heldOut().blocks(), List.of(length), length));
+    }
+
+    private ExampleSplit splitExamples(DataLayout layout) throws IOException {
+        ExampleSplit split = ExampleSplit.write(layout, validation(), kind, folder.split());
+        split.report().forEach(log);
+        log.accept(String.format(
+                Locale.ROOT,
+                "Data:   %s, so %s; %,d to train on and %,d held out",
+                kind == RunKind.GRPO ? "prompts with a reward" : name(layout.content()),
+                kind,
+                split.train(),
+                split.heldOut()));
+        draft = draft.withPath("data.train", OutputFolder.SPLIT + "/" + ExampleSplit.TRAIN)
+                .withPath("data.validation", OutputFolder.SPLIT + "/" + ExampleSplit.HELD_OUT);
+        new TreeMap<>(layout.fields()).forEach((role, column) -> draft = draft.withText(role.recipeKey(), column));
+        addObjective();
+        return split;
+    }
+
+    /** Chooses the template, and returns a recipe on a sample of the training examples. */
+    private Recipe sampleRecipe() throws IOException {
+        writeSample();
+        probeOverrides =
+                List.of("data.train=[{path: " + OutputFolder.SPLIT + "/" + SAMPLE + "}]", "data.validation=[]");
+        Recipe recipe = measuringRecipe(SAMPLE);
+        console.downloadTokenizer(recipe);
+        draft = draft.with("data.template", recipe.training().examples().template());
+        return recipe;
+    }
+
+    private FinetuneRule prepareExamples(DataLayout layout) throws IOException, InterruptedException {
+        ExampleSplit split = splitExamples(layout);
+        Recipe recipe = sampleRecipe();
+        ExampleLengths lengths = ExampleLengths.of(recipe.training());
+        ModelSpec model = recipe.training().model().spec();
+        chooseDevice(model);
+        requireMemory(model);
+        console.download(recipe);
+        Optional<UntrainedEos> untrainedEos = UntrainedEos.of(recipe.training());
+        if (untrainedEos.isPresent() && untrainedEos.get().plainEosTrained() && mayUsePlain(recipe)) {
+            log.accept("Format: plain, because the model was not trained on the end token "
+                    + untrainedEos.get().token() + " of its chat format");
+            draft = draft.with("data.template", ExamplesSpec.PLAIN);
+            recipe = measuringRecipe(SAMPLE);
+            lengths = ExampleLengths.of(recipe.training());
+            untrainedEos = Optional.empty();
+        }
+        lengths = withEmptySystem(lengths, split);
+        FirstExample.ofExamples(lengths).forEach(log);
+        boolean trainedOnChatTokens = untrainedEos.isEmpty()
+                && (recipe.training().examples().template().equals(ExamplesSpec.PLAIN)
+                        || StartingModel.of(recipe.training().model())
+                                .template()
+                                .isPresent());
+        FinetuneRule rule = rule(
+                model,
+                trainedOnChatTokens,
+                new FinetuneRule.Data(
+                        kind,
+                        split.train(),
+                        split.heldOut(),
+                        lengths.sortedLengths(),
+                        lengths.meanTargetTokens(),
+                        lengths.sharedPrefix(),
+                        ExampleLengths.ofUsable(
+                                        measuringRecipe(ExampleSplit.HELD_OUT).training())
+                                .sortedLengths()));
+        if (kind == RunKind.GRPO) {
+            chooseSampling(rule.maxLength(), lengths);
+        }
+        return rule;
+    }
+
+    /** Returns a recipe whose only data is one file of the split. */
+    private Recipe measuringRecipe(String file) {
+        return reader.read(draft.withAll(probeOverrides)
+                .withPath("data.train", OutputFolder.SPLIT + "/" + file)
+                .with(kind == RunKind.GRPO ? "grpo.prompt_tokens" : "data.sequence_length", 1)
+                .withAll(kind == RunKind.GRPO ? List.of("grpo.new_tokens=1") : List.of()));
+    }
+
+    /**
+     * Whether the plain template may be chosen. It never replaces the user's choice. With {@code --full}, it does not
+     * replace the model's template either, because full training on given answers can learn the end token.
+     */
+    private boolean mayUsePlain(Recipe recipe) {
+        return TemplateDefault.applies(recipe)
+                && (request.method() != FinetuneRule.Method.FULL || kind == RunKind.GRPO);
+    }
+
+    private static String name(DataLayout.Content content) {
+        return switch (content) {
+            case PAIRS -> "preference pairs";
+            case CONVERSATIONS -> "conversations";
+            default -> "questions with answers";
+        };
+    }
+
+    private void addObjective() {
+        if (kind == RunKind.DPO) {
+            // precomputing the reference would score all pairs, including those that the run has no time for
+            draft = draft.with("dpo.beta", FinetuneDefaults.DPO_BETA)
+                    .with("dpo.sft_weight", FinetuneDefaults.DPO_SFT_WEIGHT)
+                    .with("dpo.keep_reference", false);
+        } else if (kind == RunKind.GRPO) {
+            boolean builtIn = ObjectiveSpec.Grpo.REWARDS.contains(String.join(" ", request.reward()));
+            // A short run stays close to the initial policy without a KL penalty. If all rewards of a step were equal,
+            // an entropy bonus would be the only gradient, and Adam would scale it up to a full update.
+            draft = draft.with("grpo.completions", COMPLETIONS)
+                    .with("grpo.entropy", 0.0)
+                    .with("grpo.kl", 0.0);
+            draft = builtIn
+                    ? draft.with("grpo.reward.name", request.reward().get(0))
+                    : draft.with("grpo.reward.command", JSON.valueToTree(request.reward()));
+        }
+    }
+
+    /**
+     * Copies the first training examples to a sample file. The training file is shuffled, so the sample is unbiased.
+     */
+    private void writeSample() throws IOException {
+        try (BufferedReader in = Files.newBufferedReader(folder.split().resolve(ExampleSplit.TRAIN));
+                Writer out = Files.newBufferedWriter(folder.split().resolve(SAMPLE))) {
+            long characters = 0;
+            String line = in.readLine();
+            for (int rows = 0; line != null && rows < SAMPLE_ROWS && characters < SAMPLE_CHARACTERS; rows++) {
+                out.write(line + "\n");
+                characters += line.length();
+                line = in.readLine();
+            }
+        }
+    }
+
+    /**
+     * Empties the default system prompt if that saves enough tokens. It teaches nothing, and can be half of a short
+     * example. The export keeps the empty prompt.
+     */
+    private ExampleLengths withEmptySystem(ExampleLengths original, ExampleSplit split) throws IOException {
+        if (kind != RunKind.SFT || split.train() < MIN_EXAMPLES_FOR_EMPTY_SYSTEM) {
+            return original;
+        }
+        RecipeDraft emptySystemDraft = draft.withText("data.system", "");
+        ExampleLengths shorter;
+        try {
+            shorter = ExampleLengths.of(
+                    reader.read(emptySystemDraft.withAll(probeOverrides).with("data.sequence_length", 1))
+                            .training());
+        } catch (IllegalArgumentException e) {
+            // the template has no system role
+            return original;
+        }
+        double saving = 1 - shorter.mean() / original.mean();
+        if (saving < MIN_TOKEN_SAVING
+                || shorter.sortedLengths().size() < original.sortedLengths().size()) {
+            return original;
+        }
+        log.accept(String.format(
+                Locale.ROOT,
+                "Prompt: the default system prompt is made empty, which saves %.0f %% of the tokens",
+                100 * saving));
+        draft = emptySystemDraft;
+        return shorter;
+    }
+
+    /**
+     * Chooses GRPO's temperature and completion length from the initial model's own completions. The reference answers
+     * may be bare numbers, so their length is no guide.
+     */
+    private void chooseSampling(int promptTokens, ExampleLengths prompts) throws IOException, InterruptedException {
+        RunSpec.Training run = reader.read(draft.with("grpo.prompt_tokens", 1).with("grpo.new_tokens", 1))
+                .training();
+        int availableTokens = Math.max(1, run.model().spec().maxPositions() - promptTokens);
+        long weightBytes =
+                Float.BYTES * ParameterTable.of(run.model().spec().base()).elements();
+        if (!local && weightBytes > MachineFacts.read().memoryBytes() / 2) {
+            int assumed = Math.min(availableTokens, ASSUMED_NEW_TOKENS);
+            log.accept("Sample: up to " + assumed + " tokens, because the model is too large to try on this machine");
+            draft = draft.with("grpo.temperature", 1.0).with("grpo.new_tokens", assumed);
+            return;
+        }
+        ModelDevice device = local
+                ? LocalDevices.forInference(run)
+                : ModelDevice.cpu(Runtime.getRuntime().availableProcessors());
+        HeldOutAnswers initialAnswers = initialAnswers(run, device);
+        double temperature = FinetuneRule.temperature(initialAnswers.confidence());
+        if (temperature > 1) {
+            log.accept(String.format(
+                    Locale.ROOT,
+                    "Sample: at temperature %.0f, because the model hardly varies its answers and GRPO learns from differences",
+                    temperature));
+        }
+        draft = draft.with("grpo.temperature", temperature);
+        IntSummaryStatistics tokens = initialAnswers.answers().stream()
+                .mapToInt(HeldOutAnswers.Answer::tokens)
+                .summaryStatistics();
+        draft = draft.with("grpo.new_tokens", Math.min(availableTokens, Math.max(0, tokens.getMax()) * 5 / 4 + 8));
+        probeOverrides = Stream.concat(
+                        probeOverrides.stream(),
+                        Stream.of(
+                                "grpo.prompt_tokens=" + Math.min(promptTokens, Math.round(prompts.mean())),
+                                "grpo.new_tokens=" + Math.min(availableTokens, 1 + Math.round(tokens.getAverage()))))
+                .toList();
+    }
+
+    /** Falls back to the CPU if no GPU kernel supports the model, unless the user asked for a GPU. */
+    private void chooseDevice(ModelSpec model) {
+        if (!hardware.hasGpus()) {
+            return;
+        }
+        Optional<String> refusal = hardware.gpuRefusal(model, TrainSpec.Precision.FP32);
+        if (refusal.isPresent() && !deviceRequested) {
+            log.accept("Device: the CPU, because attention on a GPU does not support this model's head size of "
+                    + model.attention().headSize());
+            hardware = hardware.withoutGpus();
+        }
+    }
+
+    /** Refuses a model that cannot fit the GPU, before its weights are downloaded. */
+    private void requireMemory(ModelSpec model) {
+        if (!hardware.hasGpus()) {
+            return;
+        }
+        RecipeDraft savedDraft = draft;
+        draft = kind == RunKind.GRPO ? draft.with("grpo.new_tokens", 1) : draft;
+        rule(model, true, new FinetuneRule.Data(kind, 1, 1, List.of(1), 1)).requireMemory(costs());
+        draft = savedDraft;
+    }
+
+    private FinetuneRule rule(ModelSpec model, boolean trainedOnChatTokens, FinetuneRule.Data data) {
+        layers = model.layers();
+        FinetuneRule.Model modelInfo = new FinetuneRule.Model(
+                ParameterTable.of(model.base()).elements(),
+                model.hiddenSize(),
+                model.maxPositions(),
+                !model.feedForward().mixesPositions(),
+                trainedOnChatTokens);
+        // A tiny model's matmuls are too small to benefit from multiple threads or CPU bf16.
+        boolean mixedPrecision = !modelInfo.isTiny() && hardware.cpuBf16();
+        // One multi-threaded worker needs only one copy of the model, and a small batch cannot keep a second worker
+        // busy.
+        int threads = modelInfo.isTiny() ? 1 : Runtime.getRuntime().availableProcessors();
+        if (hardware.hasGpus()) {
+            draft = draft.with("train.device", TrainSpec.Device.CUDA.key());
+            mixedPrecision =
+                    hardware.gpuRefusal(model, TrainSpec.Precision.BF16_MIXED).isEmpty();
+            threads = Math.max(
+                    1,
+                    Math.min(ClusterSpec.CUDA_THREADS, threads / hardware.gpus().size()));
+        } else {
+            threads = (int) Math.max(
+                    1, threads / reader.userDraft().count(BatchRule.MIN_WORKERS).orElse(1));
+        }
+        draft = draft.with("train.precision", mixedPrecision ? "bf16-mixed" : "fp32");
+        if (local) {
+            draft = draft.with("cluster.threads_per_worker", threads);
+        }
+        // LoRA workers share the frozen weights, and wait for each other once per step instead of once per operation.
+        boolean userSetsLayout = reader.overrides().stream().anyMatch(setting -> setting.startsWith("cluster"))
+                || Stream.of("cluster", "train.global_batch", "train.micro_batch", "train.accumulate")
+                        .anyMatch(request::sets);
+        cpuWorkers = local && !hardware.hasGpus() && threads % 2 == 0 && !userSetsLayout ? 2 : 1;
+        boolean choosesLayers = !request.setsLength() && !request.sets("lora.targets") && !request.sets("lora.layers");
+        return new FinetuneRule(modelInfo, data, request.method(), choosesLayers);
+    }
+}

@@ -1,0 +1,171 @@
+package org.steelworks.ops.workflow.finetune;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.kernel.DeviceFingerprint;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.ThroughputProbe;
+import org.steelworks.ops.run.plan.WorkerLayout;
+
+/** Applies step shapes to a recipe draft, and finds their time and memory on the training hardware. */
+final class StepCosts implements FinetuneRule.Machine {
+    /**
+     * Corrects the probe's step time, which is too low: it omits waiting for the node, and its few layers stay in the
+     * CPU cache.
+     */
+    private static final double PROBE_CORRECTION = 1.15;
+
+    /** The correction for GRPO, as measured with SmolLM2-135M. */
+    private static final double GRPO_PROBE_CORRECTION = 1.6;
+
+    private final DraftReader reader;
+    private final Hardware hardware;
+    private final RecipeDraft draft;
+    private final List<String> probeOverrides;
+    private final RunKind kind;
+    private final int layers;
+    private final int cpuWorkers;
+    private final Map<FinetuneRule.StepConfig, Double> stepSecondsCache = new HashMap<>();
+
+    /** @param probeOverrides recipe overrides that apply only while measuring */
+    StepCosts(
+            DraftReader reader,
+            Hardware hardware,
+            RecipeDraft draft,
+            List<String> probeOverrides,
+            RunKind kind,
+            int layers,
+            int cpuWorkers) {
+        this.reader = reader;
+        this.hardware = hardware;
+        this.draft = draft;
+        this.probeOverrides = probeOverrides;
+        this.kind = kind;
+        this.layers = layers;
+        this.cpuWorkers = cpuWorkers;
+    }
+
+    /** Applies the shape to the draft, with as many workers as the batch and the memory allow. */
+    RecipeDraft draftForShape(FinetuneRule.StepConfig shape) {
+        int microBatches = shape.rows() / shape.microBatch();
+        // a cluster may get more workers later
+        int localWorkers =
+                Math.max(Integer.highestOneBit(hardware.workers()), shape.lora() && shape.packed() ? cpuWorkers : 1);
+        int workers = hardware.local() ? Math.min(microBatches, localWorkers) : microBatches;
+        while (workers > 1 && shortageOf(draftForShape(shape, workers)).isPresent()) {
+            workers /= 2;
+        }
+        return draftForShape(shape, workers);
+    }
+
+    private RecipeDraft draftForShape(FinetuneRule.StepConfig shape, int workers) {
+        RecipeDraft draftForShape = draft;
+        if (kind == RunKind.GRPO) {
+            draftForShape = draftForShape.with("grpo.prompt_tokens", shape.length());
+        } else {
+            draftForShape = draftForShape.with("data.sequence_length", shape.length());
+        }
+        if (kind == RunKind.SFT) {
+            draftForShape = draftForShape.with("data.packing", shape.packed() ? "apart" : "none");
+        }
+        if (shape.lora()) {
+            draftForShape = draftForShape
+                    .with("lora.rank", FinetuneDefaults.RANK)
+                    .with("lora.alpha", FinetuneDefaults.ALPHA)
+                    .with("lora.targets", "all-linear");
+        }
+        if (cpuWorkers > 1) {
+            draftForShape = draftForShape.with(
+                    "cluster.threads_per_worker", Runtime.getRuntime().availableProcessors() / workers);
+        }
+        if (shape.upperLayersOnly()) {
+            draftForShape = draftForShape.with("lora.layers", (layers + 1) / 2);
+        }
+        int microBatches = shape.rows() / shape.microBatch();
+        return draftForShape
+                .with("train.global_batch", shape.rows())
+                .with("train.micro_batch", shape.microBatch())
+                .with("train.accumulate", microBatches / workers)
+                .with("train.recompute_layers", shape.activationCheckpointing() ? layers : 0)
+                .with("cluster.workers.max", workers);
+    }
+
+    @Override
+    public FinetuneRule.StepConfig withUserBatch(FinetuneRule.StepConfig shape) {
+        RecipeDraft complete = reader.complete(draftForShape(shape, 1));
+        long rows = complete.count(BatchRule.GLOBAL_BATCH).orElse(shape.rows());
+        long microBatch = complete.count(BatchRule.MICRO_BATCH).orElse(shape.microBatch());
+        return shape.withBatch((int) rows, (int) Math.min(rows, microBatch));
+    }
+
+    @Override
+    public double stepSeconds(FinetuneRule.StepConfig shape) {
+        return stepSecondsCache.computeIfAbsent(shape, key -> {
+            RunSpec.Training run =
+                    reader.read(draftForShape(shape).withAll(probeOverrides)).training();
+            Workload workload = Workload.of(run);
+            int workers = workers(run);
+            if (hardware.hasGpus()) {
+                return hardware.local()
+                        ? measureStepSeconds(run, workload, workers)
+                        : GpuStepTimeEstimate.stepSeconds(run, workload, workers);
+            }
+            if (hardware.local()) {
+                return measureStepSeconds(run, workload, workers);
+            }
+            if (!DeviceFingerprint.hasNativeBf16(Placement.HOST)) {
+                // This CPU has no native bf16, so measure in fp32 to avoid timing an emulation.
+                run = reader.read(draftForShape(shape).withAll(probeOverrides).with("train.precision", "fp32"))
+                        .training();
+            }
+            double leaves = run.train().leaves();
+            return measureStepSeconds(run, workload, 1) * Math.ceil(leaves / workers) / leaves;
+        });
+    }
+
+    private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
+        return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
+                * new ThroughputProbe(run, workload)
+                        .repeatUntilStable()
+                        .plan(WorkerLayout.local(workers), null)
+                        .stepSeconds();
+    }
+
+    int workers(RunSpec.Training run) {
+        return Math.min(
+                Math.max(run.cluster().minWorkers(), Math.max(cpuWorkers, hardware.workers())),
+                Math.min(run.cluster().maxWorkers(), run.train().leaves()));
+    }
+
+    @Override
+    public Optional<MemoryShortage> shortage(FinetuneRule.StepConfig shape) {
+        return shortageOf(draftForShape(shape));
+    }
+
+    private Optional<MemoryShortage> shortageOf(RecipeDraft candidate) {
+        RunSpec.Training run = reader.read(candidate).training();
+        if (hardware.hasGpus()) {
+            // The user's overrides may select a precision that the GPU does not support.
+            hardware.gpuRefusal(run.model().spec(), run.train().precision()).ifPresent(reason -> {
+                throw new DeviceMissingException(reason);
+            });
+        }
+        return hardware.shortage(run, workers(run));
+    }
+
+    @Override
+    public int cpuWorkers() {
+        return cpuWorkers;
+    }
+
+    @Override
+    public int gpus() {
+        return hardware.gpus().size();
+    }
+}

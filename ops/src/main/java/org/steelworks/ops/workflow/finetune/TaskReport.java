@@ -1,0 +1,105 @@
+package org.steelworks.ops.workflow.finetune;
+
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.eval.classify.BagOfWords;
+import org.steelworks.eval.classify.ClassReport;
+import org.steelworks.eval.inference.PairLikelihood;
+import org.steelworks.eval.score.Accuracy;
+import org.steelworks.eval.task.answer.FinalAnswer;
+
+/**
+ * The scores that depend on the kind of answers: classes, free text or preference pairs.
+ *
+ * @param lines more rows for the table of {@link BeforeAndAfter}, followed by sentences
+ * @param json more fields for {@code summary.json}
+ */
+record TaskReport(List<String> lines, ObjectNode json) {
+    /** For classes, this trains the baseline on the run's training data. */
+    static TaskReport of(
+            RunSpec.Training run, List<ExampleSplit.Question> questions, HeldOutAnswers before, HeldOutAnswers after)
+            throws IOException {
+        TaskReport report = new TaskReport(new ArrayList<>(), JSON.createObjectNode());
+        if (after.answers().isEmpty()) {
+            return report;
+        }
+        if (!after.classes().isEmpty()) {
+            report.addClasses(BagOfWords.train(run.examples(), after.classes()), questions, before, after);
+        } else if (after.chrF() != null) {
+            report.addFreeText(before, after);
+        } else if (!after.pairs().isEmpty()) {
+            report.addPairs(before.pairs(), after.pairs());
+        }
+        return report;
+    }
+
+    private void addClasses(
+            BagOfWords baseline, List<ExampleSplit.Question> questions, HeldOutAnswers before, HeldOutAnswers after) {
+        List<ClassReport.Prediction> predictions = new ArrayList<>();
+        for (HeldOutAnswers.Answer answer : after.answers()) {
+            ExampleSplit.Question question = questions.get(answer.question());
+            predictions.add(
+                    new ClassReport.Prediction(question.prompt(), FinalAnswer.of(question.answer()), answer.text()));
+        }
+        ClassReport report = new ClassReport(after.classes(), predictions, Optional.of(baseline));
+        addAccuracy(
+                "accuracy",
+                "accuracy",
+                new Accuracy(before.exactMatches(questions), predictions.size()),
+                report.accuracy());
+        lines.addAll(report.lines());
+        List<String> expected = questions.stream()
+                .map(question -> FinalAnswer.of(question.answer()))
+                .toList();
+        ClassReport.unseenWarning(after.classes(), expected).ifPresent(lines::add);
+        report.baselineAccuracy().orElseThrow().metrics("baseline_accuracy").forEach(json::put);
+        json.set("classes", JSON.valueToTree(after.classes()));
+        json.set("unseen_classes", JSON.valueToTree(ClassReport.outside(after.classes(), expected)));
+        json.set("confusions", JSON.valueToTree(report.confusions()));
+    }
+
+    private void addFreeText(HeldOutAnswers before, HeldOutAnswers after) {
+        lines.add(BeforeAndAfter.row(
+                "  chrF",
+                String.format(Locale.ROOT, "%.1f", before.chrF()),
+                String.format(Locale.ROOT, "%.1f", after.chrF())));
+        if (!after.scored()) {
+            lines.add("");
+            lines.add("chrF covers the first " + after.maxTokens() + " tokens of "
+                    + after.answers().size() + " answers.");
+        }
+        json.put("chrf_before", before.chrF()).put("chrf_after", after.chrF());
+    }
+
+    private void addPairs(Map<Integer, PairLikelihood> before, Map<Integer, PairLikelihood> after) {
+        List<Integer> pairs = List.copyOf(after.keySet());
+        Accuracy preferred = Accuracy.of(pairs, pair -> after.get(pair).prefersChosen());
+        Accuracy rewarded = Accuracy.of(pairs, pair -> after.get(pair).rewardsChosen(before.get(pair)));
+        addAccuracy(
+                "prefers chosen",
+                "preference_accuracy",
+                Accuracy.of(pairs, pair -> before.get(pair).prefersChosen()),
+                preferred);
+        lines.add(
+                "Preference accuracy: " + preferred.describe() + ", where the chosen answer is more likely per token");
+        lines.add("Reward accuracy:     " + rewarded.describe() + ", where training favoured the chosen answer");
+        rewarded.metrics("reward_accuracy").forEach(json::put);
+        json.put("pairs", pairs.size());
+    }
+
+    private void addAccuracy(String label, String key, Accuracy before, Accuracy after) {
+        lines.add(BeforeAndAfter.row("  " + label, before.percent(), after.percent()));
+        lines.add("");
+        json.put(key + "_before", before.value());
+        after.metrics(key + "_after").forEach(json::put);
+    }
+}

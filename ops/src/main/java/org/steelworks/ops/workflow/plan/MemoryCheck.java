@@ -1,0 +1,72 @@
+package org.steelworks.ops.workflow.plan;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.WorkerLayout;
+import org.steelworks.ops.run.plan.WorkerNeeds;
+
+/**
+ * Compares a plan with this machine's memory.
+ *
+ * @param shortages why the run does not fit
+ * @param warnings why it would not fit after the loss of a worker or a machine
+ */
+public record MemoryCheck(List<String> shortages, List<String> warnings) {
+    public static MemoryCheck of(
+            PlanReport plan, RunSpec.Training run, Workload workload, WorkerLayout layout, Optional<GpuBudget> gpu) {
+        // Without a speed estimate, this machine lacks the recipe's device. It will not run the training, so its memory
+        // is irrelevant.
+        long available =
+                plan.pace() == null ? Long.MAX_VALUE : MachineFacts.read().memoryBytes();
+        List<String> shortages = new ArrayList<>();
+        hostShortage(plan, layout.workersOnHost(), available).ifPresent(shortages::add);
+        gpu.flatMap(WorkerNeeds.onGpu(run, workload.maxLength())::shortageMessage)
+                .ifPresent(shortages::add);
+        List<String> warnings = new ArrayList<>();
+        if (shortages.isEmpty() && plan.oneWorkerFewer() != null) {
+            afterWorkerLoss(plan, layout, available).ifPresent(warnings::add);
+        }
+        PlanReport.OneMachineFewer afterLoss = plan.oneMachineFewer();
+        if (afterLoss != null && Boolean.FALSE.equals(afterLoss.fits())) {
+            warnings.add("after the loss of a machine, another one needs " + PlanText.size(afterLoss.neededHostBytes())
+                    + ", and it has " + PlanText.size(afterLoss.hostMemoryBytes())
+                    + "; keep a spare machine in the cluster, or use fewer workers per machine");
+        }
+        return new MemoryCheck(shortages, warnings);
+    }
+
+    private static Optional<String> hostShortage(PlanReport plan, int localWorkers, long available) {
+        long needed = hostBytes(plan, plan.memoryPerWorker().get("total"), localWorkers);
+        return needed <= available
+                ? Optional.empty()
+                : Optional.of(localWorkers + " workers need " + PlanText.size(needed) + ", this machine has "
+                        + PlanText.size(available)
+                        + "; use fewer workers, cluster.replicas below all, or a smaller train.micro_batch");
+    }
+
+    /** The remaining workers take over the lost worker's optimizer state and leaves. */
+    private static Optional<String> afterWorkerLoss(PlanReport plan, WorkerLayout layout, long available) {
+        int localWorkers = Math.min(layout.workersOnHost(), layout.workers() - 1);
+        long needed = hostBytes(plan, plan.oneWorkerFewer().memoryBytes(), localWorkers);
+        return needed <= available
+                ? Optional.empty()
+                : Optional.of("after the loss of a worker, those on this machine need up to " + PlanText.size(needed)
+                        + ", and it has " + PlanText.size(available) + "; keep a spare worker in the cluster");
+    }
+
+    /**
+     * Returns the host memory that a machine's workers need. They share one copy of the reference model or frozen
+     * weights.
+     */
+    private static long hostBytes(PlanReport plan, long workerBytes, int workers) {
+        Map<String, Long> memory = plan.memoryPerWorker();
+        long shared = memory.getOrDefault("reference", 0L) + memory.getOrDefault("frozen_weights", 0L);
+        return workerBytes * workers - shared * (workers - 1);
+    }
+}

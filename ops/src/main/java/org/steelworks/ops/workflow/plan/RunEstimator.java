@@ -1,0 +1,250 @@
+package org.steelworks.ops.workflow.plan;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.RankPlan;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.KernelException;
+import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.plan.MemoryPlan;
+import org.steelworks.gpu.plan.NetworkPlan;
+import org.steelworks.gpu.plan.OverheadPlan;
+import org.steelworks.gpu.plan.ThroughputPlan;
+import org.steelworks.gpu.plan.TrafficPlan;
+import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.ops.lab.LinkRate;
+import org.steelworks.ops.lab.bench.ExchangeSettings;
+import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.run.data.SourceEpochs;
+import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.finetune.Workload;
+import org.steelworks.ops.run.plan.BatchLayoutRule;
+import org.steelworks.ops.run.plan.ThroughputProbe;
+import org.steelworks.ops.run.plan.TransportProbe;
+import org.steelworks.ops.run.plan.WorkerLayout;
+import org.steelworks.ops.run.plan.WorkerNeeds;
+
+/**
+ * Estimates the memory, disk space and time of a training run.
+ *
+ * @param link the network bandwidth of each machine
+ * @param gpu a worker's GPU, or empty if its size is unknown or the run uses CPUs
+ * @param hostMemoryGib the memory of one machine, or null for that of this machine
+ */
+public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudget> gpu, Double hostMemoryGib) {
+    /** Bytes per parameter: the weight and two optimizer moments in fp32. */
+    private static final int STATE_BYTES_PER_PARAMETER = 12;
+    /**
+     * A spare worker is recommended if losing a worker would multiply the busiest worker's load, in leaves, by at least
+     * this factor.
+     */
+    private static final double SPARE_THRESHOLD = 1.5;
+
+    /** Measures this machine for a few seconds, and returns the estimates. */
+    public PlanReport estimate(RunSpec.Training run, Workload workload, SourceEpochs epochs) throws IOException {
+        int workers = layout.workers();
+        ParameterTable table = ParameterTable.of(run.model().spec());
+        TrainSpec train = run.train();
+        int replicas = Math.min(run.cluster().replicas(), workers);
+        long freeGpuBytes = gpu.map(GpuBudget::freeBytes).orElse(0L);
+        WorkerNeeds needs = WorkerNeeds.of(run, workers, workload.maxLength(), freeGpuBytes);
+        boolean lora = table.spec().hasLora();
+        int sequenceLength = run.data().sequenceLength();
+        long rows = (long) train.globalBatch()
+                * (run.objective() == null ? 1 : run.objective().sequencesPerSample());
+        long tokens = Math.multiplyExact(rows * sequenceLength, train.steps());
+        long checkpointBytes = table.elements() * STATE_BYTES_PER_PARAMETER;
+        NetworkPlan network = layout.machines() > 1 ? measureNetwork() : null;
+        List<PlanReport.Scaling> scaling = null;
+        PlanReport.Pace throughput = null;
+        String throughputUnknownReason = null;
+        ThroughputProbe probe = null;
+        try {
+            probe = new ThroughputProbe(run, workload, layout.workersOnHost());
+            ThroughputPlan timing = probe.plan(layout, network);
+            scaling = network == null ? null : scaling(probe, network);
+            double overhead = OverheadPlan.seconds(
+                    needs.host().total(),
+                    checkpointBytes,
+                    train.steps(),
+                    run.checkpoint().everySteps());
+            throughput = new PlanReport.Pace(
+                    timing.tokensPerSecond(),
+                    timing.stepSeconds(),
+                    timing.validationSeconds(),
+                    timing.totalSeconds(),
+                    overhead);
+        } catch (DeviceMissingException e) {
+            throughputUnknownReason = e.getMessage();
+        } catch (KernelException e) {
+            if (train.device() != TrainSpec.Device.CUDA) {
+                throw e;
+            }
+            throughputUnknownReason = "the GPU cannot compute a micro-batch: " + e.getMessage();
+        }
+        return new PlanReport(
+                table.base().elements(),
+                lora ? table.elements() : null,
+                BucketPlan.of(table, train.optimizer().name()).size(),
+                workers,
+                replicas,
+                train.leaves(),
+                run.objective() == null
+                        ? null
+                        : new PlanReport.Rows(rows, sequenceLength, workload.length(), workload.maxLength()),
+                train.steps(),
+                rows * sequenceLength,
+                tokens,
+                hostMemory(needs.host(), lora),
+                train.device() == TrainSpec.Device.CUDA ? gpuMemory(needs, gpu) : null,
+                needs.leaves(),
+                workers > 1
+                        ? afterWorkerLoss(
+                                workers, needs, WorkerNeeds.of(run, workers - 1, workload.maxLength(), freeGpuBytes))
+                        : null,
+                network == null
+                        ? null
+                        : afterMachineLoss(run, layout.withoutOneMachine(), probe, network, freeGpuBytes),
+                network == null ? null : traffic(run, network),
+                scaling,
+                throughput,
+                throughputUnknownReason,
+                checkpointBytes,
+                checkpointBytes * checkpointsOnDisk(run, throughput),
+                epochs.sources().stream().map(RunEstimator::source).toList());
+    }
+
+    private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace throughput) {
+        double minutes = throughput == null ? Double.POSITIVE_INFINITY : throughput.totalSeconds() / 60;
+        long keepEvery = run.checkpoint().keepEvery();
+        long permanent = keepEvery == 0 ? 0 : run.train().steps() / keepEvery;
+        boolean audited = run.cluster().auditEvery() != ClusterSpec.AUDIT_OFF
+                && run.cluster().maxWorkers() > 1;
+        return permanent
+                + (audited ? 1 : 0)
+                + run.checkpoint().keep()
+                + 1L
+                + run.checkpoint().maxTimedCheckpoints(minutes)
+                + ShardIntegrityTracker.maxFallbackCheckpoints(minutes);
+    }
+
+    private static Map<String, Long> hostMemory(MemoryPlan memory, boolean lora) {
+        Map<String, Long> parts = new LinkedHashMap<>();
+        parts.put("master_weights", memory.masterWeights());
+        parts.put("compute_weights", memory.computeWeights());
+        parts.put("gradients", memory.gradients());
+        parts.put("inbox", memory.receivedGradients());
+        if (memory.reference() > 0) {
+            parts.put(lora ? "frozen_weights" : "reference", memory.reference());
+        }
+        parts.put("moments", memory.moments());
+        parts.put("snapshots", memory.snapshots());
+        parts.put("activations", memory.activations());
+        parts.put("fragments", memory.fragmentation());
+        parts.put("process", memory.processOverhead());
+        parts.put("total", memory.total());
+        return parts;
+    }
+
+    private static PlanReport.Gpu gpuMemory(WorkerNeeds needs, Optional<GpuBudget> gpu) {
+        Map<String, Long> parts = new LinkedHashMap<>();
+        parts.put("weights", needs.device().weights());
+        parts.put("gradients", needs.device().gradients());
+        parts.put("activations", needs.device().activations());
+        parts.put("total", needs.device().total());
+        return new PlanReport.Gpu(
+                parts,
+                gpu.map(GpuBudget::totalBytes).orElse(null),
+                gpu.map(GpuBudget::freeBytes).orElse(null),
+                needs.offloadsSums());
+    }
+
+    private static PlanReport.OneFewer afterWorkerLoss(int workers, WorkerNeeds before, WorkerNeeds after) {
+        return new PlanReport.OneFewer(
+                workers - 1,
+                after.leaves(),
+                after.host().total(),
+                after.leaves() >= SPARE_THRESHOLD * before.leaves() || (after.offloadsSums() && !before.offloadsSums()),
+                after.device() == null ? null : after.device().total(),
+                after.device() == null ? null : after.offloadsSums());
+    }
+
+    /** @param probe null if this machine cannot run the recipe, which also makes its memory irrelevant */
+    private PlanReport.OneMachineFewer afterMachineLoss(
+            RunSpec.Training run,
+            WorkerLayout remaining,
+            ThroughputProbe probe,
+            NetworkPlan network,
+            long freeGpuBytes) {
+        long localBytes = probe == null ? 0 : MachineFacts.read().memoryBytes();
+        long machineBytes = hostMemoryGib == null ? localBytes : (long) Math.ceil(hostMemoryGib * (1L << 30));
+        RankPlan ranks = remaining.ranks(
+                run,
+                WorkerNeeds.reported(run, machineBytes, freeGpuBytes),
+                probe == null ? 0 : probe.plan(remaining, network).leafSeconds());
+        TrafficPlan traffic = remaining.traffic(run, ranks);
+        return new PlanReport.OneMachineFewer(
+                remaining.machines(),
+                remaining.workers(),
+                ranks.maxLeaves(),
+                probe == null ? null : probe.plan(remaining, network, ranks).stepSeconds(),
+                traffic.reduceBytes() + traffic.broadcastBytes(),
+                ranks.fullestMachine().neededBytes(),
+                machineBytes == 0 ? null : machineBytes,
+                machineBytes == 0 ? null : ranks.fits());
+    }
+
+    private NetworkPlan measureNetwork() throws IOException {
+        int cores = Runtime.getRuntime().availableProcessors();
+        int threads = layout.workersPerMachine() * ExchangeSettings.aeron().tcpThreadsFor(cores);
+        return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
+    }
+
+    private PlanReport.Network traffic(RunSpec.Training run, NetworkPlan network) {
+        TrafficPlan traffic = layout.traffic(run);
+        return new PlanReport.Network(
+                layout.machines(),
+                run.train().reduceDtype().key(),
+                link.bytesPerSecond(),
+                network.dataPlaneBytesPerSecond(),
+                traffic.reduceBytes(),
+                traffic.broadcastBytes(),
+                traffic.totalBytes(),
+                network.seconds(traffic),
+                BatchLayoutRule.advise(
+                                run.train().globalBatch(),
+                                run.train().microBatch(),
+                                run.train().accumulate(),
+                                layout)
+                        .map(PlanReport.BetterBatch::of)
+                        .orElse(null));
+    }
+
+    /** Estimates the step time for one machine, and for 0.5, 1 and 2 times the planned number of machines. */
+    private List<PlanReport.Scaling> scaling(ThroughputProbe probe, NetworkPlan network) {
+        int machines = layout.machines();
+        return IntStream.of(1, machines / 2, machines, 2 * machines)
+                .distinct()
+                .mapToObj(count -> count == machines ? layout : layout.withMachines(count))
+                .map(other -> new PlanReport.Scaling(
+                        other.machines(),
+                        other.workers(),
+                        probe.plan(other, network).stepSeconds()))
+                .toList();
+    }
+
+    private static PlanReport.Source source(SourceEpochs.Passes source) {
+        return new PlanReport.Source(
+                source.path(),
+                source.samples() == 0 ? null : source.samples(),
+                source.passes() == 0 ? null : source.passes());
+    }
+}

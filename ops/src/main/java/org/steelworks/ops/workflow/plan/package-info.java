@@ -1,0 +1,2 @@
+/** The estimates of {@code steel plan}. */
+package org.steelworks.ops.workflow.plan;

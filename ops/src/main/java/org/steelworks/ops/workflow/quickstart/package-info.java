@@ -1,0 +1,2 @@
+/** The quickstart, which takes a small model from raw text to chat. */
+package org.steelworks.ops.workflow.quickstart;

@@ -1,0 +1,153 @@
+package org.steelworks.ops.workflow.finetune;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.cli.SparseModel;
+import org.steelworks.ops.cli.finetune.CommandConsole;
+import org.steelworks.ops.cli.finetune.FinetuneCommand;
+import org.steelworks.ops.cli.recipe.RecipeOptions;
+import picocli.CommandLine;
+
+/**
+ * Tests how {@code finetune} chooses training settings from a cluster's reported hardware. The model has 8 billion
+ * parameters (16 GB in bf16). No local GPU is needed.
+ */
+class ClusterPlanTest {
+    private static final long GIB = 1L << 30;
+
+    @TempDir
+    Path folder;
+
+    private final ObjectNode status = new ObjectMapper().createObjectNode();
+    private final StringWriter output = new StringWriter();
+
+    @Test
+    void shouldChooseLoraInBf16AndUseAllGpus() throws Exception {
+        node("a", 89, 24, 0);
+        node("b", 89, 24, 0);
+
+        RunSpec.Training run = plan(400, FinetuneRule.Method.AUTO);
+
+        assertThat(run.train().device()).isEqualTo(TrainSpec.Device.CUDA);
+        assertThat(run.train().precision()).isEqualTo(TrainSpec.Precision.BF16_MIXED);
+        assertThat(run.model().spec().hasLora()).isTrue();
+        assertThat(run.train().recomputeLayers()).isZero();
+        assertThat(run.cluster().maxWorkers()).isGreaterThanOrEqualTo(2);
+        assertThat(output.toString()).contains("Device: 2 GPUs", "an assumed speed");
+    }
+
+    @Test
+    void shouldAdaptMicroBatchAndRecomputationToFreeGpuMemory() throws Exception {
+        node("free", 80, 80, 0);
+        TrainSpec highMemory = plan(2000, FinetuneRule.Method.AUTO).train();
+        status.removeAll();
+        node("occupied", 80, 80, 56);
+        TrainSpec lowMemory = plan(2000, FinetuneRule.Method.AUTO).train();
+
+        assertThat(highMemory.microBatch()).isGreaterThan(1);
+        assertThat(highMemory.recomputeLayers()).isZero();
+        assertThat(lowMemory.microBatch()).isOne();
+        assertThat(lowMemory.recomputeLayers()).isEqualTo(32);
+    }
+
+    @Test
+    void shouldSuggestOnlyApplicableFixesIfTheModelDoesNotFit() {
+        node("free", 89, 24, 0);
+        assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
+                .hasMessageContaining("--lora")
+                .hasMessageNotContaining("other programs");
+        node("half-filled", 89, 24, 12);
+        assertThatThrownBy(() -> plan(10, FinetuneRule.Method.AUTO))
+                .hasMessageContainingAll("24.00 GiB", "stop the other programs");
+        node("old", 75, 15, 0);
+        assertThatThrownBy(() -> plan(10, FinetuneRule.Method.FULL))
+                .hasMessageContaining("no bf16")
+                .hasMessageNotContaining("--lora");
+    }
+
+    @Test
+    void shouldUseCpusUnlessAllWorkersHaveGpus() {
+        node("plain", 0, 0, 0);
+        assertThatThrownBy(() -> hardware(TrainSpec.Device.CUDA))
+                .hasMessageContainingAll("node plain", "steel gpu install");
+        node("fast", 89, 24, 0);
+
+        assertThat(hardware(null).gpus()).isEmpty();
+        assertThat(output.toString()).contains("will use CPUs", "node plain");
+
+        ((ObjectNode) status.path("workers").get(0)).put("state", "drained");
+        assertThat(hardware(null).gpus()).hasSize(1);
+        assertThat(hardware(TrainSpec.Device.CPU).gpus()).isEmpty();
+    }
+
+    @Test
+    void shouldRequireDiskSpaceForABf16Export() throws Exception {
+        node("a", 89, 24, 0);
+        OutputSize size = new OutputSize(plan(10, FinetuneRule.Method.AUTO));
+
+        size.requireFreeSpace(16 * GIB);
+        assertThatThrownBy(() -> size.requireFreeSpace(14 * GIB)).hasMessageContaining("14.00 GiB free");
+    }
+
+    private void node(String name, int computeCapability, int gib, int usedGib) {
+        status.withArray("workers").addObject().put("node", name).put("state", "idle");
+        ObjectNode node = status.withArray("nodes")
+                .addObject()
+                .put("name", name)
+                .put("cores", 8)
+                .put("memory_bytes", 32 * GIB);
+        node.putObject("processors")
+                .put("gpus", gib == 0 ? 0 : 1)
+                .put("gpu_capability", computeCapability)
+                .put("gpu_memory_bytes", gib * GIB);
+        if (gib > 0) {
+            node.putArray("devices").addObject().put("memory_used_bytes", usedGib * GIB);
+        }
+    }
+
+    private Hardware hardware(TrainSpec.Device requestedDevice) {
+        return ClusterHardware.of(status, Optional.ofNullable(requestedDevice), output::write);
+    }
+
+    private RunSpec.Training plan(int tokens, FinetuneRule.Method method) throws Exception {
+        Path dir = Files.createTempDirectory(folder, "plan");
+        Path model = SparseModel.write(dir.resolve("start"), SparseModel.LLAMA_8B);
+        Path data = Files.writeString(
+                dir.resolve("rows.csv"),
+                IntStream.range(0, 50)
+                        .mapToObj(i -> "x".repeat(tokens) + i + "," + i)
+                        .collect(Collectors.joining("\n", "question,answer\n", "\n")));
+        Request request =
+                new Request(model.toString(), List.of(data), List.of(), Map.of(), List.of(), method, 10, List.of());
+        OutputFolder out = new OutputFolder(dir.resolve("out"));
+        out.begin(request);
+        CommandLine command = new CommandLine(new FinetuneCommand()).setErr(new PrintWriter(output, true));
+        new Planner(
+                        new CommandConsole(command.getCommandSpec()),
+                        request,
+                        out,
+                        hardware(null),
+                        false,
+                        List.of(),
+                        () -> 0)
+                .plan();
+        return RecipeOptions.read(command.getCommandSpec(), out.recipe(), List.of(), null)
+                .training();
+    }
+}

@@ -1,0 +1,102 @@
+package org.steelworks.ops.workflow.quickstart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.workflow.text.FittedLine;
+
+/**
+ * Tests the quickstart with real workers. It is interrupted after its deliberate worker kill, then resumed in a moved
+ * folder with more workers.
+ */
+@Timeout(1200)
+class QuickstartSystemTest {
+    private static final int STEPS = 40;
+
+    @TempDir
+    Path folder;
+
+    /** Records the output, and interrupts the quickstart like Ctrl-C after a line that contains {@code stopMarker}. */
+    private record RecordingConsole(List<String> output, String stopMarker) implements QuickstartConsole {
+        @Override
+        public void println(String line) {
+            output.add(line);
+            if (line.contains(stopMarker)) {
+                throw new SimulatedInterrupt();
+            }
+        }
+
+        @Override
+        public void progress(String stage, double fraction, FittedLine detail) {}
+    }
+
+    private static final class SimulatedInterrupt extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    private List<String> run(String dir, int workers, boolean resume, String stopMarker) throws Exception {
+        List<String> output = new ArrayList<>();
+        QuickstartSpec spec =
+                new QuickstartSpec(folder.resolve(dir), workers, 1, resume, 0, resume ? null : Long.valueOf(7), STEPS);
+        new QuickstartRun(spec, new RecordingConsole(output, stopMarker)).run();
+        return output;
+    }
+
+    @Test
+    @Tag("long")
+    void shouldAnswerNearlyAllQuestionsAfterAFullRun() throws Exception {
+        QuickstartSpec spec = new QuickstartSpec(folder.resolve("full"), 2, 0, false, 0, 2L);
+
+        Path file = new QuickstartRun(spec, new RecordingConsole(new ArrayList<>(), "no such line")).run();
+
+        JsonNode questions = new ObjectMapper().readTree(file.toFile()).path("questions");
+        assertThat(questions.path("asked").asInt()).isEqualTo(50);
+        assertThat(questions.path("right").asInt()).isGreaterThanOrEqualTo(45);
+        assertThat(questions.path("right_in_english").asInt())
+                .as("a question that the quickstart can suggest")
+                .isPositive();
+    }
+
+    @Test
+    void shouldResumeInAMovedFolderWithOtherWorkersWithoutKillingAgain() throws Exception {
+        assertThatThrownBy(() -> run("q", 2, false, "recovered in")).isInstanceOf(SimulatedInterrupt.class);
+        Files.move(folder.resolve("q"), folder.resolve("moved"));
+
+        List<String> output = run("moved", 3, true, "no such line");
+
+        assertThat(output).noneMatch(line -> line.contains("killed worker"));
+        assertThat(output).anyMatch(line -> line.contains("kills so far: 1"));
+        JsonNode summary =
+                new ObjectMapper().readTree(folder.resolve("moved/summary.json").toFile());
+        assertThat(summary.path("kills").asInt()).isEqualTo(1);
+        assertThat(summary.path("recovery_seconds")).hasSize(1);
+        assertThat(summary.path("seed").asLong()).isEqualTo(7);
+        assertThat(output)
+                .anyMatch(line -> line.contains("facts from the training text"))
+                .anyMatch(line -> line.contains("--kills 0 --seed 7"));
+        assertThat(summary.path("workers").asInt()).isEqualTo(3);
+        assertThat(summary.path("sample_before").asText())
+                .startsWith(DemoLanguage.of(System.getenv()).prompt());
+        assertThat(summary.path("sample").asText())
+                .startsWith(DemoLanguage.of(System.getenv()).prompt())
+                .isNotEqualTo(summary.path("sample_before").asText());
+        assertThat(folder.resolve("q")).doesNotExist();
+
+        String weightsHash = summary.path("weights_sha256").asText();
+        List<String> again = run("moved", 1, true, "no such line");
+        assertThat(again).anyMatch(line -> line.contains("step " + STEPS + " of " + STEPS + " is done"));
+        JsonNode last =
+                new ObjectMapper().readTree(folder.resolve("moved/summary.json").toFile());
+        assertThat(last.path("weights_sha256").asText()).isEqualTo(weightsHash);
+    }
+}
