@@ -24,6 +24,9 @@
     <module>gpu-actors</module>
     <module>checkpoint</module>
     <module>eval</module>
+    <module>ops/run</module>
+    <module>ops/node</module>
+    <module>ops/serve</module>
     <module>ops</module>
   </modules>
 
@@ -91,11 +94,19 @@
       <dependency><groupId>org.steelworks</groupId><artifactId>gpu-actors</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>eval</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
 
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-jdbc_2.13</artifactId><version>${pekko-jdbc.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId><version>${pekko-http.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-core_2.13</artifactId><version>${pekko-http.version}</version></dependency>
 
+      <!-- Pekko's modules ask for different versions. -->
+      <dependency><groupId>org.scala-lang</groupId><artifactId>scala-library</artifactId><version>2.13.17</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.14.1</version></dependency>
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-client</artifactId><version>${aeron.version}</version></dependency>

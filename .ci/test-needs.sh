@@ -49,7 +49,7 @@ unmet_needs() {
 # tagged_tests TAG: prints "TIER FILE [METHOD]" for each class or method below the current folder that has the tag.
 tagged_tests() {
     # shellcheck disable=SC2016
-    grep -rlF --include='*Test.java' "@Tag(\"$1\")" -- */src/test/java | LC_ALL=C sort | xargs -r awk -v wanted="$1" '
+    grep -rlsF --include='*Test.java' "@Tag(\"$1\")" -- */src/test/java */*/src/test/java | LC_ALL=C sort | xargs -r awk -v wanted="$1" '
         FNR == 1 { tier = classTier = "default" }
         /^ *@Tag\(/ {
             split($0, quoted, "\"")

@@ -344,14 +344,14 @@ long_tests() {
 fault_tests() {
     case $fault in '' | *[!0-9]*) fail "--fault $fault: give a number of docs/internals/fault-tests.md" 2 ;; esac
     # shellcheck disable=SC2016
-    found=$(cd "$home" && grep -rl '^ *@Faults(' -- */src/test/java | xargs awk -v fault="$fault" '
+    found=$(cd "$home" && grep -rl '^ *@Faults(' -- */src/test/java */*/src/test/java | xargs awk -v fault="$fault" '
         /^ *@Faults\(/ { marked = $0 ~ "[^0-9]" fault "[^0-9]" }
         marked && /(class|void) / {
             marked = 0
             test = path[split(FILENAME, path, "[/.]") - 1]
             if (test == "LabFaults") test = "FailureMatrixSystemTest"
             else if ($1 == "void") test = test "#" substr($2, 1, index($2, "(") - 1)
-            print path[1], test
+            print substr(FILENAME, 1, index(FILENAME, "/src/") - 1), test
         }')
     [ -n "$found" ] || fail "--fault $fault: docs/internals/fault-tests.md has no such fault" 4
     maven_tests -pl "$(printf '%s\n' "$found" | cut -d' ' -f1 | sort -u | paste -sd,)" -am \

@@ -10,31 +10,19 @@
   </parent>
   <artifactId>ops</artifactId>
   <name>Steelworks ops</name>
-  <description>Command line, HTTP API, dashboard, metrics, process launch</description>
+  <description>The command line, its workflows, test clusters and benchmarks</description>
 
   <dependencies>
-    <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>data-actors</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>gpu-actors</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>checkpoint</artifactId></dependency>
-    <dependency><groupId>org.steelworks</groupId><artifactId>eval</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-toml</artifactId></dependency>
-    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http_2.13</artifactId></dependency>
-    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-stream-typed_2.13</artifactId></dependency>
-    <!-- No code uses sharding, but nodes of earlier releases compare one of its settings when a node joins them. -->
-    <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-sharding_2.13</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
-    <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId></dependency>
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></dependency>
-    <!-- The SDK needs it for credentials that assume a role. -->
-    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sts</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>run</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>node</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>org.steelworks</groupId><artifactId>serve</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.sshd</groupId><artifactId>sshd-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
@@ -46,10 +34,6 @@
   </dependencies>
 
   <build>
-    <resources>
-      <resource><directory>src/main/resources</directory><excludes><exclude>steel-version.properties</exclude></excludes></resource>
-      <resource><directory>src/main/resources</directory><filtering>true</filtering><includes><include>steel-version.properties</include></includes></resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>

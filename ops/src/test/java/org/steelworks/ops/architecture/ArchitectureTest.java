@@ -362,7 +362,7 @@ class ArchitectureTest {
     @Test
     void shouldReferenceOnlyExistingCodeInTheWorkersJitDirectives() throws IOException {
         String directives = Files.readString(
-                Path.of("src/main/resources/org/steelworks/ops/platform/machine/worker-compiler.json"));
+                Path.of("run/src/main/resources/org/steelworks/ops/platform/machine/worker-compiler.json"));
 
         assertThat(Pattern.compile("org/steelworks[\\w/]*\\w")
                         .matcher(directives)

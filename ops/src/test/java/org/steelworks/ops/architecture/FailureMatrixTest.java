@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.testkit.MavenModules;
 
 /** Checks that every numbered fault has a row in docs/internals/fault-tests.md, and a test annotated with its number. */
 class FailureMatrixTest {
@@ -30,8 +31,7 @@ class FailureMatrixTest {
     @Test
     void shouldHaveATestForEachFault() throws IOException {
         Set<Integer> tested = new TreeSet<>();
-        for (String module :
-                List.of("cluster-core/model", "cluster-core", "data-actors", "gpu-actors", "checkpoint", "ops")) {
+        for (String module : MavenModules.all()) {
             try (Stream<Path> files = Files.walk(REPO_ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     tested.addAll(faultNumbers(FAULTS_ANNOTATION, file));

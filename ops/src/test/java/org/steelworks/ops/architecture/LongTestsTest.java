@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.MavenModules;
 
 /** Checks that {@code steel test --long} runs every test that {@code --all} excludes. */
 class LongTestsTest {
@@ -79,15 +80,7 @@ class LongTestsTest {
     void shouldListAllLongTestsAndNoDeletedOnes() throws Exception {
         List<String> all = new ArrayList<>();
         List<String> tagged = new ArrayList<>();
-        for (String module : List.of(
-                "cluster-core/model",
-                "cluster-core",
-                "data-actors/text",
-                "data-actors",
-                "gpu-actors",
-                "checkpoint",
-                "eval",
-                "ops")) {
+        for (String module : MavenModules.all()) {
             try (Stream<Path> files = Files.walk(REPO_ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(path -> !path.endsWith("Fuzzed.java"))
                         .filter(Files::isRegularFile)

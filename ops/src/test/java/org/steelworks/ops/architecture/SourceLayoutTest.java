@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.testkit.MavenModules;
 
 /** Checks that packages stay small, and that each has a description. */
 class SourceLayoutTest {
@@ -22,15 +23,7 @@ class SourceLayoutTest {
 
     @BeforeEach
     void findSources() throws IOException {
-        for (String module : List.of(
-                "cluster-core/model",
-                "cluster-core",
-                "data-actors/text",
-                "data-actors",
-                "gpu-actors",
-                "checkpoint",
-                "eval",
-                "ops")) {
+        for (String module : MavenModules.all()) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 List<Path> found =
                         files.filter(file -> file.toString().endsWith(".java")).toList();

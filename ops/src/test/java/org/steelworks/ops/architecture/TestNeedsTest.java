@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.MavenModules;
 
 /** Checks how {@code steel test} finds and lists the tests that a user or machine cannot run. */
 class TestNeedsTest {
@@ -36,7 +37,7 @@ class TestNeedsTest {
 
     @Test
     void shouldTagEveryTestWhoseFixtureNeedsRootOrAPackage() throws IOException {
-        for (String module : List.of("cluster-core", "data-actors", "gpu-actors", "checkpoint", "eval", "ops")) {
+        for (String module : MavenModules.all()) {
             try (Stream<Path> files = Files.walk(REPO_ROOT.resolve(module).resolve("src/test/java"))) {
                 for (Path file : files.filter(path -> path.toString().endsWith("Test.java"))
                         .filter(path -> !path.endsWith("TestNeedsTest.java"))

@@ -17,6 +17,7 @@ import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Makes one of a real node's three workers wrong or slow. The simulation tests are the short form. */
 @Tag("long")

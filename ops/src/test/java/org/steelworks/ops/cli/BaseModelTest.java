@@ -29,6 +29,7 @@ import org.steelworks.eval.inference.Detokenizer;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
 import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** Tests the plain chat template and EOS handling when fine-tuning base models. Runs are prepared but not trained. */

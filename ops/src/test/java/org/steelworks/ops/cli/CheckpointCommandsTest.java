@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.ops.examples.QuickstartCorpus;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests {@code steel checkpoint} and {@code steel export} on checkpoints with known weights. */
 class CheckpointCommandsTest {

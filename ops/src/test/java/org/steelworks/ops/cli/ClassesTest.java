@@ -29,6 +29,7 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ScriptedModel;
 import org.steelworks.ops.serve.Serving;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.chat.ChatMessage;
 import org.steelworks.text.chat.ChatRequest;
 

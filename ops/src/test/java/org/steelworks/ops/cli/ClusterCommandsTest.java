@@ -42,6 +42,7 @@ import org.steelworks.ops.node.status.KnownNode;
 import org.steelworks.ops.node.status.StatusBoard;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.remote.hub.HubSettings;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests the cluster commands against a server with fake runs. */
 @Timeout(120)

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests CLI commands with the CUDA build of libtorch on two emulated GPUs. {@code gpu-actors/src/test/cuda/README.md}

@@ -23,6 +23,7 @@ import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferenceScorer;
 import org.steelworks.ops.run.finetune.TuningExamples;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests the precomputation of DPO reference log-probabilities on emulated GPUs, in a cluster whose control node has no

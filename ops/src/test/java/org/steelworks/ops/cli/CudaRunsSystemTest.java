@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests that end-to-end runs on two emulated GPUs match the same runs on the CPU. All runs share one node. */
 @Tag("cuda")

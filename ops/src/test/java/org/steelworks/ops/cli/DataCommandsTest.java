@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests {@code prepare}, {@code convert} and {@code pack} on small synthetic files. */
 class DataCommandsTest {

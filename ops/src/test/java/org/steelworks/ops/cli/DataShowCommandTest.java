@@ -17,6 +17,7 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.SubmittedExamples;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 class DataShowCommandTest {
     @TempDir

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Follows the installation guide from {@code steel dist} to a run. */
 @Tag("long")

@@ -24,6 +24,7 @@ import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests which rows an epoch over several files contains, and how the commands report it. */
 class EpochTest {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests that a two-node evaluation writes the same files as a single process, even if a worker node and the control

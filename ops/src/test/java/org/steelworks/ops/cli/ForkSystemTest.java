@@ -34,6 +34,7 @@ import org.steelworks.ops.jobs.eval.EvalScores;
 import org.steelworks.ops.node.process.WorkerProcesses;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests {@code steel fork}. A fork without changes must reproduce its parent for every kind of training and worker

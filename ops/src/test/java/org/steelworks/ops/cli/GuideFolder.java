@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** A folder in which a test follows a guide. */
 record GuideFolder(Path dir) {

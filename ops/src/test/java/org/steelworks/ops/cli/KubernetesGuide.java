@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.ops.kubernetes.ControlPlane;
 import org.steelworks.ops.kubernetes.Programs;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** A folder in which the commands of the Kubernetes guide run as they do in a checkout. */
 record KubernetesGuide(Path dir, ControlPlane api) {

@@ -22,6 +22,7 @@ import org.steelworks.ops.kubernetes.PodImage;
 import org.steelworks.ops.kubernetes.PodRunner;
 import org.steelworks.ops.kubernetes.Programs;
 import org.steelworks.ops.lab.drill.DrillRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Follows the Kubernetes guide, and runs the chart's Pods in the lab. One run then survives the loss of every pod.

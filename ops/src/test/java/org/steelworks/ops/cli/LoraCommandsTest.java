@@ -29,6 +29,7 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests commands and recipes that load a LoRA run or a PEFT adapter folder as a model. {@code LoraGoldenTest} checks

@@ -17,6 +17,7 @@ import org.steelworks.ops.remote.s3.S3Server;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests that {@code steel train} resumes from a checkpoint mirror in S3. {@code MirrorRulesTest} is the faster test.

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.remote.mlflow.MlflowRun;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.transfer.track.MlflowSync;
 import org.steelworks.ops.transfer.track.TrackedRun;
 import org.steelworks.ops.transfer.track.TrackedState;

@@ -29,6 +29,7 @@ import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests that commands and jobs give the same results with S3 URLs as with local files. Tagged long because it installs

@@ -33,6 +33,7 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.CompletionScorer;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.serve.Serving;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**

@@ -27,6 +27,7 @@ import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Applies a short, seeded random sequence of user actions (continue, fork, move, delete) to a tiny run. Two of

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.testkit.TinyModel;
 
 class ReasoningCommandsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests the {@code config}, {@code plan} and {@code doctor} commands. */
 class RecipeCommandsTest {

@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Runs GRPO with real processes, a randomly initialized model and an external reward program. */
 @Timeout(900)

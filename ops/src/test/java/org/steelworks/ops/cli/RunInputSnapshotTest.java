@@ -25,6 +25,7 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.transfer.upload.UploadStore;
 
 /** Tests that a run copies its inputs before the first step, and finds the copies later. */

@@ -18,6 +18,7 @@ import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests that a run can be continued, forked and verified with only its own folder and the model hub. */
 @Timeout(900)

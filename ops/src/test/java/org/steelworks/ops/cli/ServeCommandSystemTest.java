@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Runs {@code steel serve} as the guides show it, from its start to its shutdown. */
 @Timeout(600)

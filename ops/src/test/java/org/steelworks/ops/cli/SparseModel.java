@@ -8,6 +8,7 @@ import org.steelworks.checkpoint.format.ElementType;
 import org.steelworks.checkpoint.format.SafetensorsHeader;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Writes large test models whose bf16 weights are zeros in a sparse file. They use the tiny tokenizer, which yields

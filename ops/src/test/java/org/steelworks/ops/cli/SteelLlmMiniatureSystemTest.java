@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Runs the commands of the guide "Reproduce Steel-LLM" in a shell, as its section "Rehearse on a CPU" says. */
 @Tag("long")

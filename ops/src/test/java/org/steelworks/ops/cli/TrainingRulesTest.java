@@ -14,6 +14,7 @@ import org.steelworks.ops.cli.train.RepeatedSteps;
 import org.steelworks.ops.cli.train.ZeroLearningRateRule;
 import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests the warnings about steps that the user probably did not intend: zero learning rate, recomputed steps and

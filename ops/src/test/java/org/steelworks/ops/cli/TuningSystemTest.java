@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.node.process.WorkerProcesses;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests that SFT, DPO and GRPO runs are bit-identical for any worker count, whichever process is killed.

@@ -30,6 +30,7 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.transfer.upload.UploadReplicator;
 import org.steelworks.ops.transfer.upload.UploadStore;
 import org.steelworks.ops.transfer.upload.Uploads;

@@ -11,6 +11,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.steelworks.ops.testkit.MavenModules;
 
 /**
  * Tests that the source layout diagram in {@code architecture.md} lists exactly the packages of each module, including
@@ -54,11 +55,9 @@ class LayoutDiagramTest {
 
     private static List<String> actualPackages() throws IOException {
         List<String> folders = new ArrayList<>();
-        String pom = Files.readString(Page.REPO_ROOT.resolve("pom.xml"));
-        for (MatchResult module :
-                Pattern.compile("<module>(.*)</module>").matcher(pom).results().toList()) {
-            Path root = Page.REPO_ROOT.resolve(module.group(1)).resolve(SOURCES);
-            int depth = module.group(1).equals("ops") ? 3 : 2;
+        for (String module : MavenModules.all()) {
+            Path root = Page.REPO_ROOT.resolve(module).resolve(SOURCES);
+            int depth = module.startsWith("ops") ? 3 : 2;
             try (Stream<Path> files = Files.walk(root)) {
                 // Derived from the files, because Git leaves empty folders in place.
                 files.filter(Files::isRegularFile)
@@ -66,7 +65,7 @@ class LayoutDiagramTest {
                         .flatMap(folder -> Stream.iterate(folder, path -> path != null, Path::getParent))
                         .filter(folder -> folder.getNameCount() <= depth)
                         .distinct()
-                        .forEach(folder -> folders.add(module.group(1) + "/" + SOURCES + folder));
+                        .forEach(folder -> folders.add(module + "/" + SOURCES + folder));
             }
         }
         return folders;

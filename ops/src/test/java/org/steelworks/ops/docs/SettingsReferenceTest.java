@@ -36,7 +36,7 @@ class SettingsReferenceTest {
                 "The folder of `steel gpu install` (default: `steelworks/cuda` in `XDG_DATA_HOME` or `~/.local/share`)");
         page.row("`STEEL_JAVA_HOME`, `STEEL_JVM_FLAGS`", "The Java installation, and additional JVM flags");
         page.row("`HF_HOME`, `HF_TOKEN` and others", "[Model downloads](hub.md#settings)");
-        for (String module : List.of("cluster-core", "ops")) {
+        for (String module : List.of("cluster-core", "ops/node", "ops/run")) {
             ConfigObject steel = ConfigFactory.parseFile(
                             new File("../" + module + "/src/main/resources/reference.conf"))
                     .getObject("steel")

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.eval.inference.ModelSize;
 import org.steelworks.ops.cli.TinyLora;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 class ModelRegistryTest {
     @TempDir

@@ -42,11 +42,11 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.FaultyRelay;
 import org.steelworks.ops.cli.FaultyRelay.Fault;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests {@code steel download} against a server with fake runs. Each test writes the job's output files itself. */
 @Timeout(120)

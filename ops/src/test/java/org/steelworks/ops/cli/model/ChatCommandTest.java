@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.chat.ChatMessage;
 
 /** Tests {@code steel chat} on a model with random weights, a 256-token context and a byte-level tokenizer. */

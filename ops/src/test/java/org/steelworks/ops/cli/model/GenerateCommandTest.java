@@ -22,7 +22,7 @@ import org.steelworks.eval.inference.LanguageModel;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 class GenerateCommandTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -23,7 +23,7 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTensor;
 import org.steelworks.core.tensor.Shape;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Compares {@code steel logits} with PyTorch's golden files, using the tolerances in their manifests. */
 class LogitsCommandTest {

@@ -20,10 +20,10 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.PromptConsistencyTest;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.testkit.TinyModel;
 
 class RecipeWarningsTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -21,12 +21,12 @@ import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.ops.cli.TinyLora;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.Hub;
 import org.steelworks.ops.remote.hub.HubProgress;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.LocalHub;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests which Hugging Face Hub models a restricted API token may use, on a node whose cache was filled with the

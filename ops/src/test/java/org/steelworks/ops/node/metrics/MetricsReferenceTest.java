@@ -90,8 +90,12 @@ class MetricsReferenceTest {
     }
 
     private static List<String> metersIn(String source) throws IOException {
-        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
-            Path file = files.filter(path -> path.endsWith(source)).findFirst().orElseThrow();
+        try (Stream<Path> node = Files.walk(Path.of("node/src/main/java"));
+                Stream<Path> serve = Files.walk(Path.of("serve/src/main/java"))) {
+            Path file = Stream.concat(node, serve)
+                    .filter(path -> path.endsWith(source))
+                    .findFirst()
+                    .orElseThrow();
             return METER_IN_SOURCE
                     .matcher(Files.readString(file))
                     .results()

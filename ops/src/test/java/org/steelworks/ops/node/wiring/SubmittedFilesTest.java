@@ -32,7 +32,7 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.cli.TinyLora;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 /**
  * Tests how a node validates the files of a submitted job, which it reads in isolated child processes. The node has no

@@ -24,7 +24,7 @@ import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.finetune.example.TemplateRule;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.text.bpe.WordSplit;
 
 class GgufFilesTest {

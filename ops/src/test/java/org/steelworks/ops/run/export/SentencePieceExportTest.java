@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 class SentencePieceExportTest {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Tests that {@code steel finetune} rejects invalid input before training and leaves no output folder. */
 class FinetuneCommandTest {

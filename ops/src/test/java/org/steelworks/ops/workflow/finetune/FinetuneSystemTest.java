@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.remote.webhook.Receiver;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RecipeSteps;
 import org.steelworks.ops.workflow.train.RunRecord;
 

@@ -28,11 +28,11 @@ import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.cli.SparseModel;
-import org.steelworks.ops.cli.TinyModel;
 import org.steelworks.ops.cli.finetune.CommandConsole;
 import org.steelworks.ops.cli.finetune.FinetuneCommand;
 import org.steelworks.ops.cli.recipe.RecipeAdvice;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.testkit.TinyModel;
 import org.steelworks.ops.workflow.train.RecipeSteps;
 import picocli.CommandLine;
 

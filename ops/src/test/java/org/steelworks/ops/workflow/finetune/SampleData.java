@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Invented files for each kind of data that {@code steel finetune} accepts. */
 enum SampleData {

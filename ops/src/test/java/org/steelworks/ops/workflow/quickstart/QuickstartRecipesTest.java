@@ -16,7 +16,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.gpu.plan.GpuBudget;
-import org.steelworks.ops.cli.TinyModel;
+import org.steelworks.ops.testkit.TinyModel;
 
 /** Every recipe that a quickstart writes is valid, for random texts, machines and options. */
 class QuickstartRecipesTest {
