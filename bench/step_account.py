@@ -3,8 +3,8 @@
 
     python bench/step_account.py [--seq 128] [--micro 1] [--steps 30] [--rounds 3]
 
-Each round runs the bare kernels (BareStep.java), `steel train` with one worker, and PyTorch with our allocator settings.
-Prints the median milliseconds of a step as one JSON object per thread count. Needs torch.
+Each round runs the bare kernels (BareStep.java), `steel train` with one worker, and PyTorch with our allocator
+settings. Prints the median milliseconds of a step as one JSON object per thread count. Needs torch.
 """
 
 import argparse
