@@ -92,6 +92,8 @@ def all_hashes(steel: str, recipes: list[Path], work: Path) -> dict[str, str]:
                 run(steel, "submit", recipe, "--dir", folder, "--follow", "-q", *overrides)
                 if not all(step["grad_norm"] > CLIP for step in metrics(folder)):
                     sys.exit(f"{folder} has a step without clipping")
+                if any(step.get("reward_std") == 0 for step in metrics(folder)):
+                    sys.exit(f"{folder} has a step whose rewards are all equal")
                 found[folder.name] = run(steel, "checkpoint", "hash", folder)
     return found
 
@@ -101,7 +103,10 @@ def hashes(steels: dict[str, str], work: Path, _pairs: int) -> dict[str, object]
     base = pretraining(inputs, "pretrain", ODD_MODEL)
     run(steels["other"], "train", base, "--dir", work / "base", "--workers", 1)
     run(steels["other"], "export", work / "base", "--tokenizer", TOKENIZER, "--out", inputs / "model")
-    rollouts = {"completions": 3, "prompt_tokens": 64, "new_tokens": 7}
+    # A random model never answers correctly, so a built-in reward would leave all advantages at zero.
+    (inputs / "reward.sh").write_text('while IFS= read -r line; do echo "${#line}"; done\n')
+    reward = {"command": ["sh", str(inputs / "reward.sh")]}
+    rollouts = {"completions": 3, "prompt_tokens": 64, "new_tokens": 7, "reward": reward}
     recipes = [
         base,
         tuning(inputs, "sft", lambda n: {"question": f"What follows {n}?", "answer": f"It is {n + 1}."}),
