@@ -45,6 +45,8 @@ class FailureMatrixSystemTest {
         if (labRun != null) {
             labRun.close();
         }
+        // JUnit keeps the folder only if the factory fails, and a failed dynamic test does not count.
+        assertThat(healthy).as("no scenario failed; the logs are in %s", dir).isTrue();
     }
 
     @TestFactory

@@ -147,6 +147,9 @@ public final class CoordinatorRecovery {
             return Optional.of(ReasonCode.SHUTDOWN_INTERRUPTED.of());
         } else if (data.hasFeedMoved()) {
             return Optional.of(ReasonCode.FEED_MOVED.of());
+        } else if (!intent.isEnding() && workers.canGrow()) {
+            // These workers registered before the last member did, so no later event would let them join.
+            return Optional.of(ReasonCode.LATE_WORKER_JOINS.of());
         }
         return data.hasPending() ? Optional.of(ReasonCode.DATA_CHANGED.of()) : Optional.empty();
     }

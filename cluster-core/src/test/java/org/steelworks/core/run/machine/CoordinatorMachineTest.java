@@ -654,6 +654,24 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    void shouldAdmitAWorkerThatRegistersWithASuccessorBeforeTheMembers() {
+        machine = new CoordinatorMachine(settings(1), effects, 0, 0);
+        startRun(member(0, 1));
+        Effects successorEffects = new Effects();
+        CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 7, 0);
+        successor.takeover().recover(machine.plan(), false, false);
+
+        successor.onRegistered(member(1, 1), 0, nowNs);
+        successor.onRegistered(member(0, 1), 1, nowNs);
+
+        assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
+        successor.onStopReport(member(0, 1), 1, stopReportAt(7, 1), nowNs);
+        successor.onStopReport(member(1, 1), 1, StopReport.empty(), nowNs);
+        assertThat(successorEffects.journaledPlan.generation().members())
+                .containsExactlyInAnyOrder(member(0, 1), member(1, 1));
+    }
+
+    @Test
     void shouldRecomputeStepsRecordedOnlyInLostFiles() {
         startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
