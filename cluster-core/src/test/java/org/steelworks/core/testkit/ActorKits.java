@@ -29,4 +29,17 @@ public final class ActorKits {
     public static ActorTestKit create(String name, Config config) {
         return ActorTestKit.create(name, DEADLINES.withFallback(config));
     }
+
+    /** Creates a cluster node on a free loopback port. It has not joined a cluster yet. */
+    public static ActorTestKit clusterNode(String name) {
+        return create(
+                name,
+                ConfigFactory.parseString(
+                                """
+                                pekko.actor.provider = cluster
+                                pekko.remote.artery.canonical { hostname = 127.0.0.1, port = 0 }
+                                pekko.cluster.jmx.multi-mbeans-in-same-jvm = on
+                                """)
+                        .withFallback(ConfigFactory.load()));
+    }
 }

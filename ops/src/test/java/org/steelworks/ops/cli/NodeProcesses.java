@@ -130,6 +130,12 @@ final class NodeProcesses implements AutoCloseable {
         return CliRun.of(command.toArray());
     }
 
+    /** Returns the shell commands that make later {@code steel} commands use this cluster. */
+    String shellExports() {
+        return "export STEEL_CLUSTER=http://127.0.0.1:%d STEEL_TOKEN=$(cat '%s')\n"
+                .formatted(httpPort, folder.resolve(CONTROL).resolve("token"));
+    }
+
     /** Sends a GET request to the control node as its administrator. */
     HttpResponse<String> get(String path) throws IOException, InterruptedException {
         String token =
@@ -160,6 +166,14 @@ final class NodeProcesses implements AutoCloseable {
             throw new AssertionError(run.err());
         }
         return run.out().strip();
+    }
+
+    /** Repeats a command until it succeeds, which it may not while a node joins. */
+    void awaitOk(Object... arguments) {
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> steel(arguments), run -> run.exitCode() == 0);
     }
 
     /**

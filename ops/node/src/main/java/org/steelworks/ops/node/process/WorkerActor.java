@@ -14,7 +14,6 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -83,6 +82,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final StatusListener listener;
     private final TimerScheduler<Command> timers;
     private final ActorRef<SlotProtocol.ToSlot> slot;
+    private final SlotListings listings;
     private final SlotClaim claim;
     private final SlotProcess process;
     private final SlotRun run;
@@ -142,14 +142,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
                 SlotProtocol.actorName(CudaDevices.detect().anyUsable()));
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
+        this.listings = new SlotListings(context.getSystem().receptionist(), this.slot);
         this.claim = new SlotClaim(worker, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
-        if (exclusion != null) {
-            listIfFaulty();
-        }
+        listIfFaulty();
         RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
@@ -226,12 +225,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void register() {
         if (isInService()) {
-            getContext().getSystem().receptionist().tell(Receptionist.register(SlotProtocol.KEY, slot));
+            listings.add(SlotProtocol.KEY);
         }
-    }
-
-    private void deregister() {
-        getContext().getSystem().receptionist().tell(Receptionist.deregister(SlotProtocol.KEY, slot));
     }
 
     private Behavior<Command> onDrain(Drain drain) {
@@ -278,13 +273,11 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     /** Lets runs count the automatic exclusions of the whole cluster. */
     private void listIfFaulty() {
-        getContext()
-                .getSystem()
-                .receptionist()
-                .tell(
-                        exclusion != null && exclusion.automatic()
-                                ? Receptionist.register(SlotProtocol.FAULTY_KEY, slot)
-                                : Receptionist.deregister(SlotProtocol.FAULTY_KEY, slot));
+        if (exclusion != null && exclusion.automatic()) {
+            listings.add(SlotProtocol.FAULTY_KEY);
+        } else {
+            listings.remove(SlotProtocol.FAULTY_KEY);
+        }
     }
 
     private void setExclusion(Exclusion next) {
@@ -317,7 +310,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         if (claim.run() != null) {
             run.leave(drained ? "node " + worker.node() + " is drained" : "the worker is excluded");
         }
-        deregister();
+        listings.remove(SlotProtocol.KEY);
         report();
         return this;
     }
@@ -353,7 +346,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         @Override
         public void givenUp(boolean givenUp) {
             if (givenUp) {
-                deregister();
+                listings.remove(SlotProtocol.KEY);
                 claim.clear();
             } else {
                 register();

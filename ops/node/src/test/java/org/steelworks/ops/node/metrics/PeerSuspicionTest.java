@@ -3,7 +3,6 @@ package org.steelworks.ops.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,25 +14,10 @@ import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.ops.node.status.ClusterSnapshot;
 
 class PeerSuspicionTest {
-    private static ActorTestKit node() {
-        return ActorKits.create(
-                "peers",
-                ConfigFactory.parseMap(Map.of(
-                                "pekko.actor.provider",
-                                "cluster",
-                                "pekko.remote.artery.canonical.hostname",
-                                "127.0.0.1",
-                                "pekko.remote.artery.canonical.port",
-                                0,
-                                "pekko.cluster.jmx.multi-mbeans-in-same-jvm",
-                                true))
-                        .withFallback(ConfigFactory.load()));
-    }
-
     @Test
     void shouldExportPhiAndRemoteTrafficMetrics() {
-        ActorTestKit firstNode = node();
-        ActorTestKit secondNode = node();
+        ActorTestKit firstNode = ActorKits.clusterNode("peers");
+        ActorTestKit secondNode = ActorKits.clusterNode("peers");
         try {
             Meters meters = new Meters();
             meters.peers(new PeerSuspicion(firstNode.system()));

@@ -22,6 +22,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +46,8 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.ops.platform.health.Exclusion;
+import org.steelworks.ops.platform.health.ExclusionMark;
 
 class WorkerActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -597,6 +601,27 @@ class WorkerActorTest {
         assertThat(awaitState(SlotStatus.State.IDLE).exclusion()).isNull();
         assertThat(registeredSlots()).hasSize(1);
         assertThat(folder.resolve("excluded-w0.json")).doesNotExist();
+    }
+
+    /** Unlike the local receptionist, that of a cluster stops if it is asked to remove an actor that it does not list. */
+    @Test
+    void shouldKeepTheReceptionistOfAClusterAliveThroughARepair() throws IOException {
+        kit.shutdownTestKit();
+        kit = ActorKits.clusterNode("repair");
+        Cluster cluster = Cluster.get(kit.system());
+        cluster.manager().tell(Join.create(cluster.selfMember().address()));
+        new ExclusionMark(folder, 0).write(new Exclusion(Reason.plain("ECC errors"), false, 1));
+        startSupervisor();
+        await().atMost(DEADLINE).until(() -> slots.containsKey(0));
+        assertThat(registeredSlots()).isEmpty();
+
+        // The node is found once it has joined and the receptionist has listed its supervisor.
+        await().atMost(DEADLINE).until(() -> awaitReply(WorkerControl.drain(kit.system(), "node-1", true))
+                .done());
+        awaitReply(WorkerControl.drain(kit.system(), "node-1", false));
+        awaitReply(WorkerControl.exclude(kit.system(), "node-1/w0", null));
+
+        await().atMost(DEADLINE).until(() -> registeredSlots().size() == 1);
     }
 
     @Test
