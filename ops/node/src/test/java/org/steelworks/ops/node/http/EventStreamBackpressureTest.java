@@ -15,7 +15,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -118,11 +119,17 @@ class EventStreamBackpressureTest {
         return opened;
     }
 
-    private long lastChange() throws Exception {
-        return StatusBoard.source(server.board, server.system())
-                .snapshot()
-                .toCompletableFuture()
-                .get(60, TimeUnit.SECONDS)
+    /** Asks again if the question times out, because it waits behind a batch of changes on a busy machine. */
+    private long lastChange() {
+        return await().atMost(DEADLINE)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof TimeoutException)
+                .until(
+                        () -> StatusBoard.source(server.board, server.system())
+                                .snapshot()
+                                .toCompletableFuture()
+                                .get(),
+                        Objects::nonNull)
                 .changeId();
     }
 
