@@ -184,6 +184,14 @@ class ExperimentCommandsTest {
     }
 
     @Test
+    void shouldWarnIfASweepCannotBeRankedByValidation() {
+        assertThat(sweep().err()).contains("without validation");
+        assertThat(steel(ada, 0, "jobs", "--group", NAME, "--sort", "validation_loss")
+                        .err())
+                .contains("no job has a validation_loss");
+    }
+
+    @Test
     void shouldRefuseAGridWhole() {
         String tooMany = IntStream.range(0, 257).mapToObj(Integer::toString).collect(Collectors.joining(","));
         Map.of(

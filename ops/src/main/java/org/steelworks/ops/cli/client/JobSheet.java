@@ -51,7 +51,7 @@ final class JobSheet {
                 .toList();
     }
 
-    private boolean has(String column) {
+    boolean has(String column) {
         return rows.stream().anyMatch(row -> row.cell(column) != null);
     }
 

@@ -58,6 +58,9 @@ public final class JobsCommand implements Callable<Integer> {
             sheet.sort(sort == null ? "submitted" : sort, reverse);
         }
         List<JsonNode> jobs = sheet.jobs();
+        if (sort != null && !jobs.isEmpty() && !sheet.has(sort)) {
+            spec.commandLine().getErr().println("warning: no job has a " + sort + ", so the list is not ranked");
+        }
         if (csv) {
             sheet.printCsv(spec.commandLine().getOut());
         } else if (json) {

@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.recipe.RecipeWarnings;
+import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.history.RecipeColumns;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -111,8 +112,19 @@ record Sweep(CommandSpec command, String name, int priority, String key, Path di
             }
         }
         points.forEach(point -> notes.addAll(warnings(point.recipe())));
+        if (points.stream().anyMatch(point -> lacksValidation(point.recipe()))) {
+            notes.add("warning: without validation, runs are ranked by their last training batch, which is noisy;"
+                    + " set data.validation, and keep train.validate_every above 0");
+        }
+        notes.add("steel jobs --group lists each job's values and results. The group is named: " + name);
         notes.forEach(command.commandLine().getErr()::println);
         return ids;
+    }
+
+    private static boolean lacksValidation(Recipe recipe) {
+        return recipe.spec().kind().trains()
+                && (recipe.training().train().validateEvery() == 0
+                        || Workload.full(recipe.training()).validationBatches() == 0);
     }
 
     private static List<String> warnings(Recipe recipe) {
