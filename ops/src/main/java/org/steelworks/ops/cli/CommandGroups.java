@@ -43,9 +43,10 @@ final class CommandGroups {
 
             Clusters
               up          Start a cluster on this machine, with a dashboard
-              submit      Send a recipe to a cluster
+              submit      Send a recipe or a hyperparameter sweep to a cluster
               status      Show a cluster's machines, workers and alerts
-              jobs        List a cluster's jobs
+              jobs        List a cluster's jobs, or rank those of a sweep
+              drain       Take a machine or a bad GPU out of all runs
 
             Examples
               steel quickstart

@@ -20,7 +20,9 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "A node or worker stays drained across restarts, until you repeat the command with --undo. steel status"
-                    + " shows when the workers have left."
+                    + " shows when the workers have left.",
+            "",
+            "To exclude a bad GPU, drain its worker: cuda:3 of the node gpu-2 has the worker gpu-2/w3."
         })
 public final class DrainCommand implements Callable<Integer> {
     @Spec

@@ -72,7 +72,7 @@ record Action(String method, String path, String body, String label, String conf
         return post(
                 "/api/v1/workers/" + worker.replace("/", "%2F") + "/drain",
                 "{\"drained\":" + excluded + "}",
-                translations.translate(excluded ? "action.exclude" : "action.undrain"),
+                translations.translate(excluded ? "action.exclude" : "action.readmit"),
                 translations.translate(excluded ? "action.exclude.sure" : "action.readmit.sure", worker));
     }
 

@@ -211,10 +211,10 @@ class LargeClusterTest {
         }
 
         cluster.reportWorkerLost(50, 5);
-        assertThat(page.locator(".contents")).containsText("2 need attention", LONG_TIMEOUT);
+        assertThat(page.locator(".contents")).containsText("2 to check", LONG_TIMEOUT);
 
         cluster.step(98);
-        assertThat(page.locator(".contents")).not().containsText("2 need attention", LONG_TIMEOUT);
+        assertThat(page.locator(".contents")).not().containsText("2 to check", LONG_TIMEOUT);
 
         assertThat(page.locator("#link.on"))
                 .isVisible(new LocatorAssertions.IsVisibleOptions().setTimeout(LONG_TIMEOUT_MS));
