@@ -125,7 +125,7 @@ public enum ReasonCode {
     NOT_UP("it did not finish starting, and made no progress for {0} s"),
     NO_RUN_ANSWER("no answer to run {0} within {1} s"),
     LOG_TAIL("last lines of {0}: {1}"),
-    PROCESS_RESTARTS("it is started again in {0} ms"),
+    PROCESS_RESTARTS("restart delay: {0} ms"),
     GIVEN_UP("given up after {0} starts that failed in the same way: {1}"),
 
     // Progress of a run

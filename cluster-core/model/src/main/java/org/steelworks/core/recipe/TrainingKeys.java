@@ -318,7 +318,7 @@ final class TrainingKeys {
                 POSITIVE,
                 builtIn(1.0),
                 CROSS_ENTROPY,
-                "Factor by which the logits are multiplied.");
+                "Factor by which the loss multiplies the logits. Generation, scoring and exports do not apply it.");
     }
 
     static void fork() {

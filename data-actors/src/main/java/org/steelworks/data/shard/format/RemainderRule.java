@@ -31,26 +31,28 @@ public enum RemainderRule {
      * @param stopped whether an error ended the packing early
      */
     public Decision decide(long usedTokens, long tokensPerShard, boolean stopped) {
-        String fill = usedTokens + " of " + tokensPerShard + " tokens";
+        String fill = "the last shard has " + usedTokens + " of " + tokensPerShard + " tokens";
         boolean aboveThreshold = !stopped && (double) usedTokens / tokensPerShard > ORIGINAL_THRESHOLD;
         return switch (this) {
             case KEEP_ONCE ->
-                new Decision(usedTokens > 0, false, usedTokens > 0 ? fill + " left: written, padded" : "nothing left");
+                new Decision(usedTokens > 0, false, usedTokens > 0 ? fill + ", and is padded" : "all shards are full");
             case ORIGINAL_SINGLE ->
                 new Decision(
                         true,
                         aboveThreshold,
                         aboveThreshold
-                                ? fill + " left, over 5 %: written, padded, and a shard of padding after it"
-                                : fill + " left: written, padded");
+                                ? fill + ", which is over 5 %, so it is padded and followed by a shard of padding"
+                                : fill + ", and is padded");
             case ORIGINAL_MULTIPLE ->
                 new Decision(
                         aboveThreshold,
                         false,
                         aboveThreshold
-                                ? fill + " left, over 5 %: written, padded"
-                                : fill + " left: discarded"
-                                        + (stopped ? ", an error ended the process" : ", at most 5 %"));
+                                ? fill + ", which is over 5 %, so it is padded and written"
+                                : fill + ", and is discarded"
+                                        + (stopped
+                                                ? " because an error ended the process"
+                                                : " because that is at most 5 %"));
         };
     }
 }

@@ -510,7 +510,7 @@ public record FinetuneRule(Model model, Data data, Method method, boolean choose
             lines.add("Layers: only the upper half is adapted, so that more examples fit into the time");
         }
         lines.add(format(
-                "Batch:  %.0f per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
+                "Batch:  about %.0f examples per step, in sequences of up to %,d tokens%s; small batches give a short run more steps",
                 examples(shape),
                 shape.length(),
                 shape.activationCheckpointing() ? ", with activation checkpointing to fit into memory" : ""));
