@@ -1,6 +1,7 @@
 package org.steelworks.core.step;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
@@ -51,7 +52,7 @@ final class SimCoordinator implements CoordinatorPort {
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     private final Set<Member> expelled = new HashSet<>();
     /** The ledger writes that wait for disk space. They are lost with the process. */
-    private final Deque<List<StableStep>> queuedRecords = new ArrayDeque<>();
+    private final List<List<StableStep>> queuedRecords = new ArrayList<>();
 
     private long pausedUntilNs;
     private boolean stopJournalled;
@@ -436,8 +437,15 @@ final class SimCoordinator implements CoordinatorPort {
         world.checkUnlessCorrupted(
                 Double.valueOf(loss).equals(world.reference.decision(step).validationLoss()),
                 "step " + step + " has another validation");
-        world.check(step == world.ledger.size(), "the validation of step " + step + " is added after later steps");
-        world.ledger.set((int) step - 1, world.ledger.get((int) step - 1).withValidationLoss(loss));
+        world.check(step >= world.ledger.size(), "the validation of step " + step + " is added after later steps");
+        boolean queued = queuedRecords.stream().flatMap(List::stream).anyMatch(record -> record.step() == step);
+        world.check(queued || step == world.ledger.size(), "step " + step + " is validated before it is recorded");
+        queuedRecords.replaceAll(records -> records.stream()
+                .map(record -> record.step() == step ? record.withValidationLoss(loss) : record)
+                .toList());
+        if (step == world.ledger.size()) {
+            world.ledger.set((int) step - 1, world.ledger.get((int) step - 1).withValidationLoss(loss));
+        }
         world.resumedValidations++;
     }
 
@@ -622,7 +630,7 @@ final class SimCoordinator implements CoordinatorPort {
 
     void onSpaceFreed() {
         while (!queuedRecords.isEmpty()) {
-            write(queuedRecords.poll());
+            write(queuedRecords.remove(0));
         }
         if (machine != null) {
             machine.onStorageBlocked(Reason.NONE);

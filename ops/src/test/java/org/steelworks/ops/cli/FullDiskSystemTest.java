@@ -1,7 +1,6 @@
 package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
+import org.steelworks.core.testkit.SmallDisk;
 
 /**
  * Fills the file system that holds a run's folder and its journal, in a private mount namespace.
@@ -32,7 +32,6 @@ import org.steelworks.core.testkit.Faults;
 @Faults(48)
 class FullDiskSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
-    private static final int DISK_BYTES = 32 << 20;
     private static final Pattern FAILED_SAVE = Pattern.compile("step-(\\d+)[^\"]*No space left");
     private static final Pattern DASHBOARD = Pattern.compile("http://127\\.0\\.0\\.1:\\d+");
 
@@ -40,27 +39,17 @@ class FullDiskSystemTest {
     private Path dir;
 
     private final HttpClient http = HttpClient.newHttpClient();
-    private Path disk;
-    private Process namespace;
+    private SmallDisk disk;
     private Process training;
 
     @BeforeEach
     void mount() throws IOException {
-        String script = "mount -t tmpfs -o size=" + DISK_BYTES + " small \"$0\" && echo && exec cat";
-        namespace = new ProcessBuilder(
-                        "unshare",
-                        "-m",
-                        "sh",
-                        "-c",
-                        script,
-                        Files.createDirectory(dir.resolve("disk")).toString())
-                .start();
-        assertThat(namespace.getInputStream().read()).as("the disk is mounted").isEqualTo('\n');
+        disk = new SmallDisk(dir.resolve("disk"));
     }
 
     @AfterEach
     void unmount() throws InterruptedException {
-        namespace.destroyForcibly();
+        disk.close();
         if (training != null) {
             SteelProcess.kill(training);
         }
@@ -69,13 +58,11 @@ class FullDiskSystemTest {
     @Test
     void shouldSurviveALostWorkerOnAFullDiskWithTheSameWeights() throws Exception {
         Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
-        disk = Path.of("/proc/" + namespace.pid() + "/root" + dir.resolve("disk"));
-        TrainedRun run = new TrainedRun(disk.resolve("run"));
+        TrainedRun run = new TrainedRun(disk.path().resolve("run"));
         startTraining(recipe);
         await("the first step").atMost(DEADLINE).until(() -> run.steps() > 0);
 
-        assertThatThrownBy(() -> Files.write(disk.resolve("filler"), new byte[DISK_BYTES]))
-                .hasMessageContaining("No space left");
+        disk.fill();
         await("a full ledger").atMost(DEADLINE).until(() -> lastFailedSave() > run.steps() + 100);
         ProcessHandle worker = training.children()
                 .filter(child -> child.info().commandLine().orElse("").contains("java"))
@@ -91,7 +78,7 @@ class FullDiskSystemTest {
         long target = lastFailedSave() + 200;
         await("steps after the kill").atMost(DEADLINE).until(() -> lastFailedSave() >= target);
 
-        Files.delete(disk.resolve("filler"));
+        disk.free();
         training.destroy();
         training.waitFor();
 
@@ -106,7 +93,7 @@ class FullDiskSystemTest {
     private void startTraining(Path recipe) throws IOException {
         ProcessBuilder steel = SteelProcess.builder(
                 LabRun.SMALL_JVM_FLAGS, List.of("train", recipe, "--dir", dir.resolve("disk/run"), "--workers", 2));
-        steel.command().addAll(0, List.of("nsenter", "-m", "-t", Long.toString(namespace.pid())));
+        steel.command().addAll(0, List.of("nsenter", "-m", "-t", Long.toString(disk.namespacePid())));
         training = steel.redirectErrorStream(true)
                 .redirectOutput(dir.resolve("output").toFile())
                 .start();
@@ -124,7 +111,7 @@ class FullDiskSystemTest {
                 .header(
                         "Authorization",
                         "Bearer "
-                                + Files.readString(disk.resolve("run/node/token"))
+                                + Files.readString(disk.path().resolve("run/node/token"))
                                         .strip())
                 .build();
         return FAILED_SAVE

@@ -46,6 +46,10 @@ final class RecordFiles implements Closeable {
         double seconds() {
             return step.seconds();
         }
+
+        PendingStep withValidation(double result) {
+            return new PendingStep(step.withValidationLoss(result), workers, generation, peakFlops);
+        }
     }
 
     private final StepLines lines;
@@ -151,8 +155,16 @@ final class RecordFiles implements Closeable {
                 && ValidationPlaceholder.isPresentIn(metricsPath);
     }
 
-    /** Fills in the validation result of the last metrics line, if that line is for this step and lacks one. */
+    /** Adds a late validation result to its step, which is either the last one written or still queued. */
     void addValidation(long step, double result) throws IOException {
+        List<PendingStep> queued = List.copyOf(pending);
+        pending.clear();
+        queued.forEach(each -> pending.add(each.step().step() == step ? each.withValidation(result) : each));
+        fillPlaceholder(step, result);
+    }
+
+    /** Fills in the validation result of the last metrics line, if that line is for this step and lacks one. */
+    private void fillPlaceholder(long step, double result) throws IOException {
         if (step == metrics.lastStep() && supersededTo == 0) {
             lock.checkNotFenced();
             ValidationPlaceholder.fill(metricsPath, result);
@@ -265,7 +277,7 @@ final class RecordFiles implements Closeable {
             supersededTo = 0;
         } else if (decision.validationLoss() != null
                 && !decision.validationLoss().isNaN()) {
-            addValidation(decision.step(), decision.validationLoss());
+            fillPlaceholder(decision.step(), decision.validationLoss());
         }
         lastDurableStep = decision.step();
         latestProgress = new RunProgress(

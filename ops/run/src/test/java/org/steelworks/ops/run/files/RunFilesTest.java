@@ -31,6 +31,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.bucket.BucketGroup;
@@ -66,6 +67,7 @@ import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
 import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.core.testkit.SmallDisk;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.plan.FeedPlan;
@@ -645,6 +647,31 @@ class RunFilesTest {
                         .requiredRollback()
                         .lastGoodStep())
                 .isEqualTo(2);
+    }
+
+    @Test
+    @Tag("needs-root")
+    void shouldKeepALateValidationOfAStepThatWaitsForDiskSpace() throws Exception {
+        try (SmallDisk disk = new SmallDisk(folder.resolve("disk"))) {
+            // The folder's lock resolves the real path, which leads out of the disk's namespace.
+            Files.createDirectory(folder.resolve("disk/D"));
+            folder = disk.path();
+            RunFiles files = open(1);
+            disk.fill();
+            CompletionStage<RunStorage.Outcome> recorded =
+                    files.record(List.of(step(1).withValidationLoss(Double.NaN)));
+            files.recordValidation(1, 2.5);
+            get(files.withShards(shards -> "the calls above are done"));
+            assertThat(folder.resolve("D/metrics.jsonl")).isEmptyFile();
+
+            disk.free();
+            files.flush();
+            get(recorded);
+
+            assertThat(lines("metrics.jsonl").get(0).path("validation_loss").asDouble())
+                    .isEqualTo(2.5);
+            get(files.close());
+        }
     }
 
     @Test
