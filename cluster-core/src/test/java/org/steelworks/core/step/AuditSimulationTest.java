@@ -59,6 +59,18 @@ class AuditSimulationTest {
         assertThat(world.devices.admitsDoubt()).isTrue();
     }
 
+    /** In this schedule, healthy devices replay a wrong step of the ledger while the run has no coordinator. */
+    @Test
+    void shouldCompareAReplayThatANewCoordinatorDidNotSee() {
+        SimWorld world = new SimWorld(155003822);
+        world.devices.inject(Fault.GRADIENTS);
+
+        world.run();
+
+        assertThat(world.ledger.get(0).gradientDigest())
+                .isEqualTo(world.reference.decision(1).gradientDigest());
+    }
+
     @Test
     void shouldLoseNothingIfTheCoordinatorDiesDuringAnAuditOrItsRollback() {
         forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {

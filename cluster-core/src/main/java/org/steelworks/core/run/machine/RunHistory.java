@@ -21,6 +21,9 @@ final class RunHistory {
     /** The step through which members may discard their decisions. It falls back when steps are replayed. */
     private long acknowledgedStep;
 
+    /** The last accepted step if it was skipped and not yet compared with the ledger, otherwise -1. */
+    private long stepToCompare = -1;
+
     private Reason writeError = Reason.NONE;
     private long lastCheckpointStep;
 
@@ -94,17 +97,31 @@ final class RunHistory {
 
     /** After a coordinator restart, treats every step in the ledger as accepted. */
     void recover() {
-        lastAcceptedStep = lastRecordedStep;
+        skipTo(lastRecordedStep);
+        acknowledgedStep = Math.max(0, lastRecordedStep - 1);
+    }
+
+    /**
+     * Treats the ledger's steps through {@code step} as accepted. The members may be replaying them, so the last one is
+     * still compared with the ledger if they report it. A difference in any earlier step shows in that one.
+     */
+    private void skipTo(long step) {
+        if (step > lastAcceptedStep) {
+            lastAcceptedStep = step;
+            stepToCompare = step;
+        }
     }
 
     /** Resumes after {@code step}, even if later steps were decided before. */
     void resumeFrom(long step) {
         acknowledgedStep = Math.min(acknowledgedStep, step);
         lastAcceptedStep = step;
+        stepToCompare = -1;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
     void truncateAfter(long step) {
+        stepToCompare = -1;
         submittedStep = step;
         acknowledgedStep = step;
         lastAcceptedStep = step;
@@ -116,12 +133,20 @@ final class RunHistory {
     List<StableStep> accept(List<StableStep> steps) {
         List<StableStep> newSteps = new ArrayList<>();
         for (StableStep step : steps) {
-            if (step.step() == lastAcceptedStep + 1) {
+            if (acceptIfNext(step.step())) {
                 newSteps.add(step);
-                lastAcceptedStep = step.step();
             }
         }
         return updateHighestAccepted(newSteps);
+    }
+
+    private boolean acceptIfNext(long step) {
+        if (step != lastAcceptedStep + 1 && step != stepToCompare) {
+            return false;
+        }
+        lastAcceptedStep = step;
+        stepToCompare = -1;
+        return true;
     }
 
     /**
@@ -131,7 +156,7 @@ final class RunHistory {
      * @return the steps to record
      */
     List<StableStep> accept(List<StopReport> reports, long baseStep) {
-        lastAcceptedStep = Math.max(lastAcceptedStep, Math.min(lastRecordedStep, baseStep - 1));
+        skipTo(Math.min(lastRecordedStep, baseStep - 1));
         Map<Long, Decision> decisions = new TreeMap<>();
         for (StopReport report : reports) {
             for (Decision decision : report.unrecorded()) {
@@ -143,9 +168,8 @@ final class RunHistory {
         }
         List<StableStep> newSteps = new ArrayList<>();
         for (Decision decision : decisions.values()) {
-            if (decision.step() == lastAcceptedStep + 1 && decision.step() < baseStep) {
+            if (decision.step() < baseStep && acceptIfNext(decision.step())) {
                 newSteps.add(StableStep.unmeasured(decision));
-                lastAcceptedStep = decision.step();
             }
         }
         return updateHighestAccepted(newSteps);
