@@ -581,8 +581,12 @@ final class SimCoordinator implements CoordinatorPort {
             return;
         }
         long newest = newestRecoverableStep(RESPONSIVE_NS);
+        long saved = world.checkpoints.keySet().stream().mapToLong(s -> s).max().orElse(0);
+        // State that is behind the ledger and no newer than the checkpoint saves no step.
+        boolean useless = newest < world.ledger.size() && newest <= saved;
         world.check(
-                newest < 0, "the run goes back to a checkpoint though all buckets of step " + newest + " have holders");
+                newest < 0 || useless,
+                "the run goes back to a checkpoint though all buckets of step " + newest + " have holders");
     }
 
     /** Checks that a graceful shutdown saved the last step for which the members hold every bucket. */
