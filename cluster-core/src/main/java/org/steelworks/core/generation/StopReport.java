@@ -2,6 +2,8 @@ package org.steelworks.core.generation;
 
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * A worker's reply to Stop, with everything needed to plan the next generation. After replying, the worker decides no
@@ -34,6 +36,13 @@ public record StopReport(
         List<Decision> unrecorded) {
     public StopReport {
         unrecorded = List.copyOf(unrecorded);
+    }
+
+    /** Whether this worker has decided the same step with another gradient. */
+    public boolean contradicts(Decision other) {
+        return Stream.concat(Stream.ofNullable(decision), unrecorded.stream())
+                .anyMatch(own ->
+                        own.step() == other.step() && !Objects.equals(own.gradientDigest(), other.gradientDigest()));
     }
 
     /** The report of a worker without any state of the run. */

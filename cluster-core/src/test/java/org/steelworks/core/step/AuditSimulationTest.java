@@ -71,6 +71,17 @@ class AuditSimulationTest {
                 .isEqualTo(world.reference.decision(1).gradientDigest());
     }
 
+    /** In this schedule, the faulty device reaches the last step alone, and returns before the last checkpoint. */
+    @Test
+    void shouldNotSaveTheStateOfADeviceThatTheRunHadGivenUp() {
+        SimWorld world = new SimWorld(183394817);
+        world.devices.inject(Fault.GRADIENTS);
+
+        world.run();
+
+        assertThat(world.devices.admitsDoubt()).as("the weights were checked").isFalse();
+    }
+
     @Test
     void shouldLoseNothingIfTheCoordinatorDiesDuringAnAuditOrItsRollback() {
         forSchedules(3, seed -> SimWorld.withFixedWorkers(seed, false), world -> {

@@ -525,6 +525,7 @@ public final class CoordinatorMachine {
 
     /** Chooses the state from which the next generation starts, once all workers have stopped. */
     private void chooseStart(long nowNs) {
+        workers.expelDiverged();
         planner.addReasonDetail(progressWatch.blame(stopRound));
         if (stopRound.isEmpty()) {
             changeGeneration(planner.reason(), nowNs);

@@ -210,6 +210,16 @@ final class Membership {
         }
     }
 
+    /** Expels the workers whose state must not be mixed with the run's. They return without state. */
+    void expelDiverged() {
+        for (Member member : stopRound.divergedMembers()) {
+            expel(
+                    member,
+                    ReasonCode.FOREIGN_STATE.of(
+                            stopRound.reports(List.of(member)).get(0).enteredIn()));
+        }
+    }
+
     /**
      * Expels workers that have not answered Stop in time, and returns whether there were any. The thread that answers also
      * sends the heartbeats, so a worker that is still heard has not received Stop. It keeps its process and its state.

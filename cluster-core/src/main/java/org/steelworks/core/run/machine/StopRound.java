@@ -66,6 +66,22 @@ final class StopRound {
         return reports.containsKey(member) && reports.size() > 1;
     }
 
+    /**
+     * Returns the members whose state contradicts that of the newest generation. A worker can train on after the run has
+     * given it up, and a faulty device then reaches the same steps with other weights.
+     */
+    List<Member> divergedMembers() {
+        StopReport newest = reports.values().stream()
+                .filter(report -> report.decision() != null)
+                .max(Comparator.comparingLong(StopReport::enteredIn))
+                .orElse(null);
+        return reports.keySet().stream()
+                .filter(member -> newest != null
+                        && reports.get(member).enteredIn() < newest.enteredIn()
+                        && reports.get(member).contradicts(newest.decision()))
+                .toList();
+    }
+
     List<StopReport> reports(List<Member> members) {
         return members.stream().map(reports::get).toList();
     }
