@@ -45,13 +45,12 @@ class AuditSimulationTest {
     }
 
     /**
-     * A generation that was given up can train on, and the run may adopt its state later. These schedules fail if the audit
+     * A generation that was given up can train on, and the run may adopt its state later. This schedule fails if the audit
      * record has forgotten its workers. A change of the protocol changes the schedules, and may need new seeds.
      */
-    @ParameterizedTest
-    @ValueSource(longs = {1418, 4530})
-    void shouldDoubtTheStepsOfADeviceThatTrainedWithoutItsCoordinator(long seed) {
-        SimWorld world = new SimWorld(seed);
+    @Test
+    void shouldDoubtTheStepsOfADeviceThatTrainedWithoutItsCoordinator() {
+        SimWorld world = new SimWorld(1418);
         world.devices.inject(Fault.GRADIENTS);
 
         world.run();
@@ -71,10 +70,11 @@ class AuditSimulationTest {
                 .isEqualTo(world.reference.decision(1).gradientDigest());
     }
 
-    /** In this schedule, the faulty device reaches the last step alone, and returns before the last checkpoint. */
-    @Test
-    void shouldNotSaveTheStateOfADeviceThatTheRunHadGivenUp() {
-        SimWorld world = new SimWorld(183394817);
+    /** The faulty device trains on alone and then returns. In the first schedule, that is after the last audit. */
+    @ParameterizedTest
+    @ValueSource(longs = {183394817, 4530})
+    void shouldNotSaveTheStateOfADeviceThatTheRunHadGivenUp(long seed) {
+        SimWorld world = new SimWorld(seed);
         world.devices.inject(Fault.GRADIENTS);
 
         world.run();

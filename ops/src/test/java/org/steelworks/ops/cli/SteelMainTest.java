@@ -26,7 +26,7 @@ class SteelMainTest {
         assertThat(lines).filteredOn(line -> line.startsWith("  steel ")).hasSize(3);
         assertThat(lines)
                 .filteredOn(line -> line.matches(" {2}[a-z]+ {2,}[A-Z].*"))
-                .hasSize(15)
+                .hasSize(16)
                 .allSatisfy(line -> assertThat(CliRun.of(line.strip().split(" ", 2)[0], "--help")
                                 .exitCode())
                         .isZero());
