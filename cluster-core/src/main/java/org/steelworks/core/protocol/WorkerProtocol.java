@@ -72,7 +72,7 @@ public final class WorkerProtocol {
     /** A message from a worker process. */
     public sealed interface FromWorker extends WireMessage {}
 
-    /** The first message of a process, sent once it has started. */
+    /** The first message of a process, sent once it has started. It is repeated until the node sends work. */
     public record Up(ActorRef<ToWorker> worker, long pid) implements FromWorker {}
 
     /**

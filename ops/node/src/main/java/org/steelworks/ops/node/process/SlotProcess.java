@@ -194,7 +194,7 @@ final class SlotProcess {
         }
     }
 
-    /** Returns whether the report came from this slot's process. */
+    /** Returns whether the report came from this slot's process, and is not a repetition. */
     boolean onUp(WorkerProtocol.Up report) {
         if (process == null || report.pid() != process.pid()) {
             context.getLog()
@@ -202,6 +202,9 @@ final class SlotProcess {
                             "worker {}: pid {} reports that it is up, but does not belong to this slot",
                             worker,
                             report.pid());
+            return false;
+        }
+        if (isUp()) {
             return false;
         }
         processRef = report.worker();

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -43,7 +44,7 @@ import sun.misc.SignalHandler;
 public final class WorkerMain {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
     private static final int FAILED = 70;
-    private static final Duration COUNTER_REPORT_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
     private static final int TERMINATED = 128 + 15;
 
     private WorkerMain() {}
@@ -102,13 +103,13 @@ public final class WorkerMain {
                 onFatalError);
         WorkerProtocol.Up up =
                 new WorkerProtocol.Up(self, ProcessHandle.current().pid());
-        node.get().tell(up);
+        // Artery drops the first message without notice if the handshake is slow, as it is on an overloaded machine.
+        Cancellable announcements = system.scheduler()
+                .scheduleWithFixedDelay(
+                        Duration.ZERO, REPORT_INTERVAL, () -> node.get().tell(up), system.executionContext());
         system.scheduler()
                 .scheduleWithFixedDelay(
-                        COUNTER_REPORT_INTERVAL,
-                        COUNTER_REPORT_INTERVAL,
-                        engine::reportCounters,
-                        system.executionContext());
+                        REPORT_INTERVAL, REPORT_INTERVAL, engine::reportCounters, system.executionContext());
         return Behaviors.receive(WorkerProtocol.ToWorker.class)
                 .onMessage(WorkerProtocol.Reattach.class, reattach -> {
                     node.set(reattach.node());
@@ -116,6 +117,7 @@ public final class WorkerMain {
                     return Behaviors.same();
                 })
                 .onAnyMessage(message -> {
+                    announcements.cancel();
                     engine.onMessage(message);
                     return Behaviors.same();
                 })

@@ -241,6 +241,21 @@ class WorkerActorTest {
     }
 
     @Test
+    void shouldIgnoreARepeatedReportThatTheProcessIsUp() {
+        startSupervisor();
+        SlotStatus status = simulateWorkerUp();
+        awaitState(SlotStatus.State.IDLE);
+        TestProbe<WorkerProtocol.ToWorker> repeated = kit.createTestProbe(WorkerProtocol.ToWorker.class);
+
+        inbox(status.incarnation()).tell(new WorkerProtocol.Up(repeated.getRef(), status.pid()));
+        inbox(status.incarnation()).tell(new WorkerProtocol.Counted(status.pid(), 7, 0));
+        await().atMost(DEADLINE).until(() -> slots.get(0).staleFrames() == 7);
+        claim("run-1", coordinator);
+
+        assertThat(process.receiveMessage(DEADLINE)).isInstanceOf(WorkerProtocol.EnterRun.class);
+    }
+
+    @Test
     void shouldDropMessagesFromADeadProcess() {
         startSupervisor();
         SlotStatus first = simulateWorkerUp();
