@@ -28,8 +28,8 @@ import org.steelworks.ops.testkit.TinyModel;
 @Tag("cuda")
 class CudaFinetuneSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
-    /** A generous timeout that only a hung command reaches. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(15);
+    /** Only a hung command reaches this. The 8B model takes over 20 minutes on a slow and busy machine. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(60);
 
     /** bf16 keeps 8 bits, so one rounding of a loss near 6 is up to 0.016. The CPU computes in fp32. */
     private static final double TOLERANCE = 0.05;
