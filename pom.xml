@@ -330,24 +330,9 @@
             <plugin>
               <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <!-- javac honours -XDignore.symbol.file only in a process of its own. -->
-                <fork>true</fork>
-                <executable>${java.home}/bin/javac</executable>
+                <!-- Inside Maven's JVM, javac honours -XDignore.symbol.file only through its legacy API. -->
+                <forceLegacyJavacApi>true</forceLegacyJavacApi>
                 <compilerArgs combine.self="override">
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                   <arg>-XDstringConcat=inline</arg>
                   <!-- The only way to silence the warning about sun.misc.Signal, which has no public replacement. -->
                   <arg>-XDignore.symbol.file</arg>

@@ -222,8 +222,8 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         ensure_venv
         "$home/.ci/mlflow-server" || fail "MLflow could not be installed"
     fi
-    # Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
-    export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
+    # Without Error Prone, Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
+    [ "$mode" = all ] || export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
     mkdir -p "$state"
     log=$state/test.log
     : >"$log"
