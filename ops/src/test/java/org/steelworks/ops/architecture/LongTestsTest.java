@@ -77,6 +77,40 @@ class LongTestsTest {
     }
 
     @Test
+    void shouldRunTheSliceInCiWhileThereIsTimeForIt(@TempDir Path folder) throws Exception {
+        assertThat(runCi(folder, 55, 0))
+                .containsExactly("test --all", "test --long --slice 1 -Dsteel.checks", "exit code 0");
+    }
+
+    @Test
+    void shouldNameTheSliceThatCiHasNoTimeFor(@TempDir Path folder) throws Exception {
+        assertThat(runCi(folder, 80, 0))
+                .containsExactly(
+                        "test --all",
+                        "steel test: left out, because --all took 80 of CI's 90 minutes: ./steel test --long --slice 1",
+                        "exit code 0");
+    }
+
+    @Test
+    void shouldFailCiAfterASlowFailure(@TempDir Path folder) throws Exception {
+        assertThat(runCi(folder, 80, 1)).containsExactly("test --all", "exit code 1");
+    }
+
+    /** Runs {@code .ci/run} with a launcher that prints its arguments and advances the clock. */
+    private static List<String> runCi(Path folder, int minutes, int exitCode) throws Exception {
+        String commands =
+                """
+                mkdir -p project/.ci && cd project && cp "$home/.ci/run" "$0" .ci
+                echo 1 >.ci/long-tests && echo 0 >clock
+                echo 'cat clock' >date
+                echo 'echo "$*"; echo %d >clock; exit %d' >steel
+                chmod +x date steel
+                PATH=$PWD:$PATH .ci/run; echo "exit code $?"
+                """;
+        return CiScript.run("long-slices.sh", folder, commands.formatted(minutes * 60, exitCode));
+    }
+
+    @Test
     void shouldListAllLongTestsAndNoDeletedOnes() throws Exception {
         List<String> all = new ArrayList<>();
         List<String> tagged = new ArrayList<>();
