@@ -70,6 +70,18 @@ class AuditSimulationTest {
                 .isEqualTo(world.reference.decision(1).gradientDigest());
     }
 
+    /** In this schedule, a rollback begins after a wrong step of the ledger was replayed, but before it was compared. */
+    @Test
+    void shouldNotRollBackToAReplayedStepThatWasNotCompared() {
+        SimWorld world = new SimWorld(64902185);
+        world.devices.inject(Fault.GRADIENTS);
+
+        world.run();
+
+        assertThat(world.ledger.get(0).gradientDigest())
+                .isEqualTo(world.reference.decision(1).gradientDigest());
+    }
+
     /** The faulty device trains on alone and then returns. In the first schedule, that is after the last audit. */
     @ParameterizedTest
     @ValueSource(longs = {183394817, 4530})

@@ -69,6 +69,9 @@ final class SimCoordinator implements CoordinatorPort {
 
     private boolean replayDiffers;
 
+    /** The last step that was written or compared. During a replay it is below the ledger's end, as in the real files. */
+    private long durableStep;
+
     private String lastEvent = "";
 
     SimCoordinator(SimWorld world) {
@@ -109,6 +112,7 @@ final class SimCoordinator implements CoordinatorPort {
             machine.takeover().markValidationMissing(world.ledger.size());
         }
         replayDiffers = false;
+        durableStep = world.ledger.size();
         machine.takeover().audits(world.devices.record);
         tick(++incarnation);
         if (world.devices.record.rollback() != null) {
@@ -380,7 +384,7 @@ final class SimCoordinator implements CoordinatorPort {
         PendingSave pendingSave = save;
         if (world.diskFull) {
             failSave("no space left");
-        } else if (world.ledger.size() < pendingSave.step || replayDiffers) {
+        } else if (Math.min(durableStep, world.ledger.size()) < pendingSave.step || replayDiffers) {
             scheduleForSave(pendingSave, world.tickNs(20 * MS), this::publishWhenDurable);
         } else if (world.chance(0.1)) {
             failSave("no space left");
@@ -686,6 +690,7 @@ final class SimCoordinator implements CoordinatorPort {
             } else if (decision.step() == world.ledger.size() && !SimWorld.lacksValidation(decision)) {
                 world.ledger.set(world.ledger.size() - 1, decision);
             }
+            durableStep = decision.step();
         }
         long expectedIncarnation = incarnation;
         int chapters = world.chapterHardwareVersion + world.rollbacks;
@@ -707,8 +712,10 @@ final class SimCoordinator implements CoordinatorPort {
     public void publishEvent(RunNotice notice) {
         lastEvent = notice.type() + " " + notice.reason();
         if (notice.type() == RunNotice.Type.GENERATION) {
-
             world.generations++;
+            if (machine.plan().base().source() != Base.Source.MEMBERS) {
+                durableStep = machine.plan().base().step();
+            }
             if (save != null && save.since != machine.plan().savesSince()) {
                 save = null;
             }

@@ -499,6 +499,20 @@ class RunFilesTest {
     }
 
     @Test
+    void shouldPublishTheCheckpointOfAReplayedStepOnlyAfterComparingIt() throws Exception {
+        RunFiles files = open(1);
+        get(files.record(List.of(step(1), step(2))));
+        files.onNewGeneration(plan(2, Base.initial()), FINGERPRINT, 1e9);
+        files.part(savedMessage(MEMBER_A, 2, writeBucketGroup(0, 2, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, 2, writeBucketGroup(1, 2, MEMBER_B)), false);
+        await().during(Duration.ofSeconds(2)).atMost(Duration.ofSeconds(20)).until(checkpointEvents::isEmpty);
+
+        get(files.record(List.of(step(1), step(2))));
+
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 2"));
+    }
+
+    @Test
     void shouldStartAChapterAtTheNewestCheckpointAndIgnoreSupersededSteps() throws Exception {
         Fingerprint other = new Fingerprint(Map.of("threads", "2"));
         Chapter secondChapter = new Chapter(2, 2, other, "threads was 1, now 2");
