@@ -50,7 +50,8 @@ final class TuningSamples {
                     "option_" + ExamItem.letter(i).toLowerCase(Locale.ROOT),
                     item.options().get(i));
         }
-        row.put("std_ans", item.letter()).put("answer_detail", item.explanation());
+        // Only a question without an explanation is converted with the prompt that the benchmarks use.
+        row.put("std_ans", item.letter()).put("answer_detail", random.chance(50) ? item.explanation() : "");
     }
 
     private void instruction(ObjectNode row, String questionKey, String answerKey) {
