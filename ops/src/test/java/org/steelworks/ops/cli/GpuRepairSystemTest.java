@@ -2,12 +2,16 @@ package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Dialog;
+import com.microsoft.playwright.Page;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.browser.BrowserSession;
+import org.steelworks.ops.browser.TestBrowser;
 
 /** Follows "Excluding one GPU" of the operations guide, with CPU workers. {@code WorkerActorTest} is the short form. */
 @Tag("long")
@@ -55,5 +59,41 @@ class GpuRepairSystemTest {
                     .isZero();
         }
         run.assertHealthy(recipe, dir.resolve("alone"));
+    }
+
+    @Test
+    @Tag("needs-chromium")
+    void shouldExcludeAndReadmitAWorkerFromTheDashboard() throws Exception {
+        try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"));
+                TestBrowser browser = new TestBrowser()) {
+            nodes.start(NodeProcesses.CONTROL, "control, data");
+            nodes.start(NODE, "gpu", "worker.slots = 2");
+            nodes.awaitWorkers("idle", "idle");
+            BrowserSession session = browser.newAccessibilitySession("en-US", 1280, 900);
+            Page page = session.page();
+            page.onDialog(Dialog::accept);
+            page.navigate(nodes.url() + "/ui/login");
+            page.fill("#token", nodes.adminToken());
+            page.click("button[type=submit]");
+            page.waitForURL(nodes.url() + "/");
+            page.navigate(nodes.url() + "/ui/cluster");
+
+            page.click(workerButton("Exclude"));
+            page.waitForSelector(workerButton("Readmit"));
+            nodes.awaitWorkers("idle", "excluded");
+            assertThat(session.accessibilityViolations()).isEmpty();
+            page.screenshot(new Page.ScreenshotOptions()
+                    .setFullPage(true)
+                    .setPath(Path.of("target", "pictures", "excluded-worker.png")));
+
+            page.click(workerButton("Readmit"));
+            page.waitForSelector(workerButton("Exclude"));
+            nodes.awaitWorkers("idle", "idle");
+            session.closeAndVerify(nodes.url());
+        }
+    }
+
+    private static String workerButton(String label) {
+        return "#workers tr:has-text('%s') button:text-is('%s')".formatted(WORKER, label);
     }
 }

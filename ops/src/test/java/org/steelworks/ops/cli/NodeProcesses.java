@@ -125,7 +125,7 @@ final class NodeProcesses implements AutoCloseable {
     /** Runs a command against the cluster. */
     CliRun steel(Object... arguments) {
         List<Object> command = new ArrayList<>(List.of(arguments));
-        command.addAll(List.of("--cluster", "http://127.0.0.1:" + httpPort));
+        command.addAll(List.of("--cluster", url()));
         command.addAll(List.of("--token-file", folder.resolve(CONTROL).resolve("token")));
         return CliRun.of(command.toArray());
     }
@@ -136,12 +136,18 @@ final class NodeProcesses implements AutoCloseable {
                 .formatted(httpPort, folder.resolve(CONTROL).resolve("token"));
     }
 
+    String url() {
+        return "http://127.0.0.1:" + httpPort;
+    }
+
+    String adminToken() throws IOException {
+        return Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
+    }
+
     /** Sends a GET request to the control node as its administrator. */
     HttpResponse<String> get(String path) throws IOException, InterruptedException {
-        String token =
-                Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
-                .header("Authorization", "Bearer " + token)
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url() + path))
+                .header("Authorization", "Bearer " + adminToken())
                 .build();
         return HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
     }
