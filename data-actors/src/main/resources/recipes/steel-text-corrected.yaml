@@ -1,8 +1,6 @@
-# steel-text without the harm that it does to chat markers, Chinese text, code, formulas and tables. Each deviation has its
-# reason beside it. docs/reference/operators.md explains careful and prose_only.
+# steel-text without the harm that it does to chat markers, Chinese and other languages, code, formulas and tables. Each
+# deviation has its reason beside it. docs/reference/operators.md explains careful and prose_only.
 process:
-  - chinese_convert_mapper:
-      mode: t2s
   - clean_email_mapper: {prose_only: true}
   # a < that means less than is no tag: i<n, a<b
   - clean_html_mapper: {careful: true, prose_only: true}
@@ -14,6 +12,8 @@ process:
   # without expand_macro_mapper, which also replaces the name in a macro's own definition
   # Chinese punctuation is wide and has curly quotes
   - fix_unicode_mapper: {careful: true, prose_only: true}
+  # Japanese and Korean share characters with Chinese; first in the original, where markup would hide the language
+  - chinese_convert_mapper: {mode: t2s, careful: true}
   # without punctuation_normalization_mapper, which turns Chinese punctuation into ASCII
   - remove_repeat_sentences_mapper:
       lowercase: false
@@ -47,6 +47,8 @@ process:
   - special_characters_filter:
       min_ratio: 0.0
       max_ratio: 0.4
+      # the original's special characters include letters, and the commonest vowel signs of Devanagari
+      careful: true
       prose_only: true
   - text_length_filter:
       min_len: 10
@@ -58,6 +60,8 @@ process:
       tokenization: false
       min_ratio: 0.0
       max_ratio: 0.5
+      # as in special_characters_filter
+      careful: true
       prose_only: true
   # not SimHash: frequent shingles, such as the blanks of indentation, decide its hash, and it never checks a match
   - document_jaccard_deduplicator:

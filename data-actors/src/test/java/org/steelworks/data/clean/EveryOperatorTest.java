@@ -34,7 +34,12 @@ final class EveryOperatorTest {
 
     /** Parameter sets tested in addition to the defaults. */
     private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
-            entry("chinese_convert_mapper", List.of("{mode: t2s}")),
+            entry("chinese_convert_mapper", List.of("{mode: t2s}", "{mode: t2s, careful: true}")),
+            entry("special_characters_filter", List.of("{careful: true}")),
+            entry("flagged_words_filter", List.of("{flagged_words_dir: '" + WordListFiltersTest.LISTS + "'}")),
+            entry(
+                    "stopwords_filter",
+                    List.of("{use_words_aug: true, stopwords_dir: '" + WordListFiltersTest.LISTS + "'}")),
             entry("clean_email_mapper", List.of("{repl: <email>}")),
             entry("clean_links_mapper", List.of("{repl: '|'}", "{careful: true}")),
             entry("clean_ip_mapper", List.of("{repl: 1.1.1.1}", "{careful: true}")),
@@ -75,8 +80,12 @@ final class EveryOperatorTest {
                                     + "', num_permutations: 20, num_bands: 5, num_rows_per_band: 4}")));
 
     /** Operators whose defaults are unsupported or need a user-supplied file. */
-    private static final List<String> REQUIRE_PARAMETERS =
-            List.of("chinese_convert_mapper", "perplexity_filter", "language_id_score_filter");
+    private static final List<String> REQUIRE_PARAMETERS = List.of(
+            "chinese_convert_mapper",
+            "perplexity_filter",
+            "language_id_score_filter",
+            "flagged_words_filter",
+            "stopwords_filter");
 
     /** Texts on which Data-Juicer's mapper is not idempotent. */
     private static final Map<String, String> NON_IDEMPOTENT_INPUTS = Map.ofEntries(

@@ -28,6 +28,14 @@ public final class CodePointSet {
         return set;
     }
 
+    CodePointSet without(CodePointSet other) {
+        CodePointSet rest = new CodePointSet();
+        for (int i = 0; i < bits.length; i++) {
+            rest.bits[i] = bits[i] & ~other.bits[i];
+        }
+        return rest;
+    }
+
     private void add(int first, int last) {
         for (int c = first; c <= last; c++) {
             bits[c >> 6] |= 1L << c;

@@ -29,5 +29,14 @@ public final class SpecialCharacters {
             1F947-1F9FF 1FA70-1FA7C 1FA80-1FA88 1FA90-1FABD 1FABF-1FAC5 1FACE-1FADB 1FAE0-1FAE8 1FAF0-1FAF8
             """);
 
+    /** The same without the letters and combining marks, such as the vowel signs of Devanagari. */
+    private static final CodePointSet WITHOUT_LETTERS =
+            ALL.without(CodePointSet.matching("[[[:L:][:M:]]&[:age=13.0:]]"));
+
     private SpecialCharacters() {}
+
+    /** @param careful whether letters and combining marks are never special */
+    public static CodePointSet of(boolean careful) {
+        return careful ? WITHOUT_LETTERS : ALL;
+    }
 }

@@ -136,8 +136,12 @@ public final class PrepareRun {
             lock = lock(spec.out());
             UnitFolder folder = UnitFolder.of(spec.out(), plan.digest());
             List<UnitFolder> otherPlanFolders = folder.otherPlanFolders();
-            boolean outputVersionChanged =
-                    otherPlanFolders.stream().anyMatch(other -> !other.hasRulesVersion(PreparePlan.OUTPUT_VERSION));
+            boolean outputVersionChanged = otherPlanFolders.stream()
+                    .anyMatch(other -> !other.hasRulesVersion(PreparePlan.OUTPUT_VERSION)
+                            || plan.earlierDigests().stream().anyMatch(digest -> other.folder()
+                                    .endsWith(UnitFolder.of(spec.out(), digest)
+                                            .folder()
+                                            .getFileName())));
             folder.removeOthers();
             Optional<PrepareReport> completedReport = findCompletedReport(plan, listener);
             if (completedReport.isPresent()) {

@@ -3,6 +3,7 @@ package org.steelworks.data.clean.filter;
 import java.util.function.Function;
 import org.steelworks.data.clean.StatisticRange;
 import org.steelworks.data.clean.WordSplitter;
+import org.steelworks.text.CodePointSet;
 
 /**
  * Filters texts by the fraction of word n-grams that occur more than once ({@code word_rep_ratio}). The ratio is 0 for
@@ -17,15 +18,17 @@ public final class WordRepetitionFilter extends RangeFilter {
     /**
      * Splits words at white space. Both bounds are inclusive.
      *
+     * @param special the characters that are stripped from both ends of a word
      * @param repLen the number of words per n-gram, at least 1
      */
-    public WordRepetitionFilter(int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, Words::wordIds);
+    public WordRepetitionFilter(CodePointSet special, int repLen, double minRatio, double maxRatio) {
+        this(repLen, minRatio, maxRatio, text -> Words.wordIds(text, special));
     }
 
     /** Splits words with the given tokenizer. */
-    public WordRepetitionFilter(WordSplitter splitter, int repLen, double minRatio, double maxRatio) {
-        this(repLen, minRatio, maxRatio, text -> TokenizerWords.wordIds(splitter, text));
+    public WordRepetitionFilter(
+            WordSplitter splitter, CodePointSet special, int repLen, double minRatio, double maxRatio) {
+        this(repLen, minRatio, maxRatio, text -> TokenizerWords.wordIds(splitter, special, text));
     }
 
     private WordRepetitionFilter(int repLen, double minRatio, double maxRatio, Function<String, int[]> toWordIds) {

@@ -1,6 +1,8 @@
 package org.steelworks.data.clean.filter;
 
 import java.util.Arrays;
+import java.util.function.Consumer;
+import org.steelworks.text.CodePointSet;
 import org.steelworks.text.PythonText;
 import org.steelworks.text.SpecialCharacters;
 import org.steelworks.text.StringInterner;
@@ -11,11 +13,13 @@ import org.steelworks.text.StringInterner;
  */
 final class Words {
     private final char[] text;
+    private final CodePointSet special;
     private final StringInterner vocabulary;
     private int[] ids = new int[64];
     private int count;
 
-    private Words(char[] text) {
+    private Words(char[] text, CodePointSet special) {
+        this.special = special;
         this.text = text;
         vocabulary = new StringInterner(text.length / 2);
     }
@@ -44,13 +48,27 @@ final class Words {
         return count;
     }
 
+    /** Passes on each word as it stands in the text. */
+    static void forEachWord(String text, Consumer<String> consumer) {
+        char[] chars = text.toCharArray();
+        int start = 0;
+        for (int i = 0; i <= chars.length; i++) {
+            if (i == chars.length || isSeparator(chars[i])) {
+                if (i > start) {
+                    consumer.accept(text.substring(start, i));
+                }
+                start = i + 1;
+            }
+        }
+    }
+
     private static boolean isSeparator(char c) {
         return c == ' ' || c == '\n' || c == '\t';
     }
 
     /** Returns the IDs of the lowercased words in order. Equal words have equal IDs. */
-    static int[] wordIds(String text) {
-        return new Words(text.toCharArray()).wordIds();
+    static int[] wordIds(String text, CodePointSet special) {
+        return new Words(text.toCharArray(), special).wordIds();
     }
 
     private int[] wordIds() {
@@ -91,14 +109,14 @@ final class Words {
         int end = to;
         while (start < end) {
             int codePoint = Character.codePointAt(word, start, end);
-            if (!SpecialCharacters.ALL.contains(codePoint)) {
+            if (!special.contains(codePoint)) {
                 break;
             }
             start += Character.charCount(codePoint);
         }
         while (end > start) {
             int codePoint = Character.codePointBefore(word, end, start);
-            if (!SpecialCharacters.ALL.contains(codePoint)) {
+            if (!special.contains(codePoint)) {
                 break;
             }
             end -= Character.charCount(codePoint);

@@ -19,6 +19,7 @@ import org.steelworks.data.read.unit.TextFileOptions;
  * @param texts how text files are read
  * @param recipe the operators. If there are none, the texts are only converted.
  * @param recipeDigest identifies the recipe and its parameters. Work done under another digest is not reused.
+ * @param earlierRecipeDigests the digests that the recipe had in earlier releases, whose finished results stay valid
  */
 public record InputSet(
         String name,
@@ -27,9 +28,22 @@ public record InputSet(
         TextField textField,
         TextFileOptions texts,
         OperatorRecipe recipe,
-        String recipeDigest) {
+        String recipeDigest,
+        List<String> earlierRecipeDigests) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
     private static final Set<String> RESERVED_NAMES = Set.of("quarantine", "trace", "events");
+
+    /** Creates a set whose recipe has had no other digest. */
+    public InputSet(
+            String name,
+            List<Path> paths,
+            RawFormat format,
+            TextField textField,
+            TextFileOptions texts,
+            OperatorRecipe recipe,
+            String recipeDigest) {
+        this(name, paths, format, textField, texts, recipe, recipeDigest, List.of());
+    }
 
     /** Creates a set that reads each record's {@code text} field and uses the default text file settings. */
     public InputSet(String name, List<Path> paths, RawFormat format, OperatorRecipe recipe, String recipeDigest) {
@@ -47,6 +61,7 @@ public record InputSet(
 
     public InputSet {
         paths = List.copyOf(paths);
+        earlierRecipeDigests = List.copyOf(earlierRecipeDigests);
         if (!NAME.matcher(name).matches() || RESERVED_NAMES.contains(name)) {
             throw new IllegalArgumentException("input set \"" + name + "\": a name has letters, digits, dot, dash and "
                     + "underscore, at most 100, begins with a letter or digit, and is not one of " + RESERVED_NAMES);

@@ -5,11 +5,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
+import java.util.function.Function;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.read.record.ReadingRules;
@@ -55,14 +56,11 @@ public record PreparePlan(
                     + spec.sets().stream().map(InputSet::name).toList()
                     + " are empty; give files with records");
         }
-        List<String> legacyDigests = IntStream.range(FIRST_RELEASED_VERSION, OUTPUT_VERSION)
-                .mapToObj(version -> digest(version, spec, scan.files()))
-                .toList();
         return new PreparePlan(
                 spec,
                 units,
-                digest(OUTPUT_VERSION, spec, scan.files()),
-                legacyDigests,
+                digest(OUTPUT_VERSION, InputSet::recipeDigest, spec, scan.files()),
+                earlierDigests(spec, scan.files()),
                 scan.notes(),
                 SizeWarnings.peakBytes(spec, units));
     }
@@ -82,7 +80,8 @@ public record PreparePlan(
                         set.textField(),
                         set.texts(),
                         recipe,
-                        set.recipeDigest()))
+                        set.recipeDigest(),
+                        set.earlierRecipeDigests()))
                 .toList();
         PrepareSpec changed = new PrepareSpec(
                 sets,
@@ -124,7 +123,33 @@ public record PreparePlan(
         return spec.sets().get(unit.file().set());
     }
 
-    private static String digest(int version, PrepareSpec spec, List<InputFile> files) {
+    private static List<String> earlierDigests(PrepareSpec spec, List<InputFile> files) {
+        List<String> digests = new ArrayList<>();
+        int earlierRecipes = spec.sets().stream()
+                .mapToInt(set -> set.earlierRecipeDigests().size())
+                .max()
+                .orElse(0);
+        for (int version = FIRST_RELEASED_VERSION; version <= OUTPUT_VERSION; version++) {
+            if (version < OUTPUT_VERSION) {
+                digests.add(digest(version, InputSet::recipeDigest, spec, files));
+            }
+            for (int i = 0; i < earlierRecipes; i++) {
+                int release = i;
+                digests.add(digest(
+                        version,
+                        set -> set.earlierRecipeDigests().stream()
+                                .skip(release)
+                                .findFirst()
+                                .orElse(set.recipeDigest()),
+                        spec,
+                        files));
+            }
+        }
+        return digests;
+    }
+
+    private static String digest(
+            int version, Function<InputSet, String> recipeDigest, PrepareSpec spec, List<InputFile> files) {
         StringBuilder description = new StringBuilder();
         description.append(version).append('|').append(spec.rules()).append('|').append(spec.traceDocuments());
         description
@@ -135,7 +160,7 @@ public record PreparePlan(
                 .append('\n');
         for (InputSet set : spec.sets()) {
             description.append(set.name()).append('|').append(set.recipe().name());
-            description.append('|').append(set.recipeDigest());
+            description.append('|').append(recipeDigest.apply(set));
             description.append('|').append(set.textField().name()).append('\n');
         }
         for (InputFile file : files) {

@@ -2,16 +2,20 @@ package org.steelworks.data.clean.map;
 
 import org.steelworks.data.clean.Mapper;
 import org.steelworks.text.ChineseConversion;
+import org.steelworks.text.ChinesePassages;
 
 /**
  * Converts traditional to simplified Chinese ({@code t2s}). As in Data-Juicer, the text is truncated at the first NUL.
+ * Careful mode converts only the passages in the Chinese language ({@link ChinesePassages}), and truncates nothing.
  */
 public final class ChineseConvertMapper implements Mapper {
     public static final String NAME = "chinese_convert_mapper";
 
     private final ChineseConversion conversion;
+    private final boolean careful;
 
-    public ChineseConvertMapper(ChineseConversion conversion) {
+    public ChineseConvertMapper(ChineseConversion conversion, boolean careful) {
+        this.careful = careful;
         this.conversion = conversion;
     }
 
@@ -22,6 +26,7 @@ public final class ChineseConvertMapper implements Mapper {
 
     @Override
     public String map(String text) {
-        return conversion.convert(text);
+        String converted = conversion.convert(text);
+        return careful && !converted.equals(text) ? ChinesePassages.map(text, conversion::convert) : converted;
     }
 }

@@ -5,6 +5,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.steelworks.text.CodePointSet;
+import org.steelworks.text.SpecialCharacters;
 
 /** The validated values of an operator's parameters, with defaults filled in. */
 final class Arguments {
@@ -13,6 +15,9 @@ final class Arguments {
      * relies on it.
      */
     static final String MODEL_SUFFIX = "_model";
+
+    /** The same for a parameter whose value is a folder of word lists. */
+    static final String FOLDER_SUFFIX = "_dir";
 
     private final Map<String, Object> values = new HashMap<>();
 
@@ -54,6 +59,18 @@ final class Arguments {
         Path file = folders.find(description, parameter, getStringOrEmpty(parameter), names);
         onModelUsed.accept(file);
         return file;
+    }
+
+    /** Returns the word lists in the folder that the parameter {@code KIND_dir} names or, if it is unset, searches for them. */
+    List<Path> findWordLists(String kind) {
+        List<Path> files = folders.findWordLists(kind, getString(kind + FOLDER_SUFFIX));
+        files.forEach(onModelUsed);
+        return files;
+    }
+
+    /** Returns the special characters, according to the parameter {@code careful}. */
+    CodePointSet specialCharacters() {
+        return SpecialCharacters.of(getBoolean(Mappers.CAREFUL));
     }
 
     String getString(String name) {

@@ -22,7 +22,7 @@ import org.steelworks.text.UnicodeRepair;
  * damages ordinary text. Its default, false, matches Data-Juicer.
  */
 final class Mappers {
-    private static final String CAREFUL = "careful";
+    static final String CAREFUL = "careful";
 
     private Mappers() {}
 
@@ -31,8 +31,11 @@ final class Mappers {
         return List.of(
                 new OperatorEntry(
                         ChineseConvertMapper.NAME,
-                        List.of(OperatorParameter.text(
-                                "mode", "s2t", "Direction of the conversion; t2s, traditional to simplified.")),
+                        List.of(
+                                OperatorParameter.text(
+                                        "mode", "s2t", "Direction of the conversion; t2s, traditional to simplified."),
+                                careful(
+                                        "Whether only Chinese is converted, not Japanese, Korean or names in other languages.")),
                         Mappers::chineseConvert),
                 new OperatorEntry(
                         CleanEmailMapper.NAME, List.of(replacement), a -> new CleanEmailMapper(replacement(a))),
@@ -113,7 +116,7 @@ final class Mappers {
             throw new IllegalArgumentException("mode " + mode + " is not available; write mode: t2s, the only direction"
                     + " whose dictionaries come with this program");
         }
-        return new ChineseConvertMapper(TextTables.traditionalToSimplified());
+        return new ChineseConvertMapper(TextTables.traditionalToSimplified(), arguments.getBoolean(CAREFUL));
     }
 
     private static Operator fixUnicode(Arguments arguments) {

@@ -5,7 +5,7 @@ package org.steelworks.data.clean.recipe;
  *
  * @param name the name in Data-Juicer
  * @param kind the type of its values
- * @param defaultValue the default: a Long, Double, Boolean, String or null, depending on {@code kind}
+ * @param defaultValue the default: a Long, Double, Boolean, String, list of strings or null, depending on {@code kind}
  * @param description a one-sentence description with unit and bounds
  */
 public record OperatorParameter(String name, ValueKind kind, Object defaultValue, String description) {

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.steelworks.core.recipe.NearestName;
 import org.steelworks.core.recipe.YamlText;
 import org.steelworks.core.recipe.YamlValue;
@@ -32,6 +33,10 @@ public final class OperatorRecipeReader {
             "steel-code",
             "quickstart-text",
             "quickstart-code");
+
+    /** The digests of the bundled recipes' texts in earlier releases. Add one whenever such a file changes. */
+    private static final Map<String, List<String>> RELEASED_DIGESTS =
+            Map.of("steel-text-corrected", List.of("bf714fb9cfd9b2778786c33553a8f371"));
 
     /**
      * Top-level keys of published recipes other than {@code process}. They configure Data-Juicer's paths and execution,
@@ -68,10 +73,13 @@ public final class OperatorRecipeReader {
      *
      * @param unusedKeys the keys that were validated but have no effect, in file order
      * @param digest the digest of the text and the model files. Work done under another digest is not reused.
+     * @param earlierDigests the digests that a bundled recipe had in earlier releases, whose finished results stay valid
      */
-    public record RecipeFile(OperatorRecipe recipe, List<String> unusedKeys, String digest) {
+    public record RecipeFile(
+            OperatorRecipe recipe, List<String> unusedKeys, String digest, List<String> earlierDigests) {
         public RecipeFile {
             unusedKeys = List.copyOf(unusedKeys);
+            earlierDigests = List.copyOf(earlierDigests);
         }
 
         /**
@@ -98,10 +106,12 @@ public final class OperatorRecipeReader {
             List<Operator> remaining = recipe.operators().stream()
                     .filter(operator -> !skipped.contains(operator.name()))
                     .toList();
+            UnaryOperator<String> withSkipped = whole -> RecipeDigest.of(whole + new TreeSet<>(skipped), List.of());
             return new RecipeFile(
                     new OperatorRecipe(recipe.name(), remaining, recipe.models()),
                     unusedKeys,
-                    RecipeDigest.of(digest + new TreeSet<>(skipped), List.of()));
+                    withSkipped.apply(digest),
+                    earlierDigests.stream().map(withSkipped).toList());
         }
     }
 
@@ -157,7 +167,8 @@ public final class OperatorRecipeReader {
             return new RecipeFile(
                     new OperatorRecipe(recipeName(file), operators, List.copyOf(models)),
                     unused,
-                    RecipeDigest.of(yaml, models));
+                    RecipeDigest.of(yaml, models),
+                    earlierDigests(recipeName(file), yaml));
         } catch (IllegalArgumentException | IOException e) {
             throw new OperatorRecipeException(file, process.line(), e.getMessage());
         }
@@ -176,7 +187,8 @@ public final class OperatorRecipeReader {
         for (YamlValue item : process.values()) {
             for (Entry operator : entries(item)) {
                 for (Entry parameter : entries(operator.value())) {
-                    if (parameter.key().endsWith(Arguments.MODEL_SUFFIX)
+                    if ((parameter.key().endsWith(Arguments.MODEL_SUFFIX)
+                                    || parameter.key().endsWith(Arguments.FOLDER_SUFFIX))
                             && parameter.value() instanceof YamlValue.Scalar scalar
                             && scalar.value() instanceof String path
                             && !path.isEmpty()) {
@@ -186,6 +198,12 @@ public final class OperatorRecipeReader {
             }
         }
         return models;
+    }
+
+    private static List<String> earlierDigests(String name, String yaml) {
+        return RELEASED_DIGESTS.containsKey(name) && yaml.equals(TextTables.readResource("/recipes/" + name + ".yaml"))
+                ? RELEASED_DIGESTS.get(name)
+                : List.of();
     }
 
     private static YamlValue parse(String file, String yaml) {
@@ -312,7 +330,7 @@ public final class OperatorRecipeReader {
     private static Object value(YamlValue node) {
         return node instanceof YamlValue.Sequence sequence
                 ? sequence.values().stream()
-                        .map(item -> (String) ((YamlValue.Scalar) item).value())
+                        .map(item -> ((YamlValue.Scalar) item).text())
                         .toList()
                 : ((YamlValue.Scalar) node).value();
     }

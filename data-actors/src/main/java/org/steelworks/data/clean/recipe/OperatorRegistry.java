@@ -60,10 +60,11 @@ public final class OperatorRegistry {
 
     /** Returns the registry of all operators. */
     public static OperatorRegistry standard() {
-        return new OperatorRegistry(Stream.of(Mappers.entries(), filters(), WordModels.entries(), deduplicators())
-                .flatMap(List::stream)
-                .map(entry -> SUPPORTS_PROSE_ONLY.contains(entry.name()) ? entry.withProseOnly() : entry)
-                .toList());
+        return new OperatorRegistry(
+                Stream.of(Mappers.entries(), filters(), WordModels.entries(), WordLists.entries(), deduplicators())
+                        .flatMap(List::stream)
+                        .map(entry -> SUPPORTS_PROSE_ONLY.contains(entry.name()) ? entry.withProseOnly() : entry)
+                        .toList());
     }
 
     private static List<OperatorEntry> filters() {
@@ -109,8 +110,10 @@ public final class OperatorRegistry {
                         SpecialCharactersFilter.NAME,
                         List.of(
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
-                                OperatorParameter.number("max_ratio", 0.25, "Maximum ratio.")),
-                        a -> new SpecialCharactersFilter(a.getDouble("min_ratio"), a.getDouble("max_ratio"))));
+                                OperatorParameter.number("max_ratio", 0.25, "Maximum ratio."),
+                                WordModels.CAREFUL),
+                        a -> new SpecialCharactersFilter(
+                                a.specialCharacters(), a.getDouble("min_ratio"), a.getDouble("max_ratio"))));
     }
 
     private static List<OperatorEntry> deduplicators() {

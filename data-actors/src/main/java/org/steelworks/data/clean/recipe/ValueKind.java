@@ -6,11 +6,14 @@ import org.steelworks.core.recipe.YamlValue;
 public enum ValueKind {
     WHOLE("a whole number"),
     WHOLE_OR_NOTHING("a whole number or null"),
+    WHOLES("a list of whole numbers"),
     NUMBER("a number"),
+    NUMBER_OR_NOTHING("a number or null"),
     BOOLEAN("true or false"),
     TEXT("a string"),
     TEXT_OR_NOTHING("a string or null"),
-    TEXTS("a string or a list of strings");
+    TEXTS("a string or a list of strings"),
+    COMMAND("a list with a program and its arguments, such as [python3, score.py]");
 
     private final String expected;
 
@@ -25,7 +28,14 @@ public enum ValueKind {
 
     boolean accepts(YamlValue node) {
         if (node instanceof YamlValue.Sequence sequence) {
-            return this == TEXTS && sequence.values().stream().allMatch(TEXT::accepts);
+            return switch (this) {
+                case TEXTS -> sequence.values().stream().allMatch(TEXT::accepts);
+                case WHOLES -> sequence.values().stream().allMatch(WHOLE::accepts);
+                case COMMAND ->
+                    sequence.values().stream()
+                            .allMatch(item -> item instanceof YamlValue.Scalar word && word.text() != null);
+                default -> false;
+            };
         }
         if (!(node instanceof YamlValue.Scalar scalar)) {
             return false;
@@ -35,6 +45,8 @@ public enum ValueKind {
             case WHOLE -> value instanceof Long;
             case WHOLE_OR_NOTHING -> value == null || value instanceof Long;
             case NUMBER -> value instanceof Long || (value instanceof Double number && Double.isFinite(number));
+            case NUMBER_OR_NOTHING -> value == null || NUMBER.accepts(node);
+            case WHOLES, COMMAND -> false;
             case BOOLEAN -> value instanceof Boolean;
             case TEXT, TEXTS -> value instanceof String;
             case TEXT_OR_NOTHING -> value == null || value instanceof String;

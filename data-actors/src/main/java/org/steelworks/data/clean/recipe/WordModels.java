@@ -15,7 +15,10 @@ final class WordModels {
 
     private static final OperatorParameter LANGUAGE =
             OperatorParameter.text("lang", "en", "Language, by which the model file is named.");
-    private static final OperatorParameter TOKENIZATION = OperatorParameter.flag(
+    static final OperatorParameter CAREFUL = OperatorParameter.flag(
+            Mappers.CAREFUL, false, "Whether letters and vowel signs are never special characters.");
+
+    static final OperatorParameter TOKENIZATION = OperatorParameter.flag(
             "tokenization",
             false,
             "Whether words are pieces of a SentencePiece model, instead of whitespace-separated.");
@@ -41,7 +44,8 @@ final class WordModels {
                                 SP_MODEL,
                                 OperatorParameter.integer("rep_len", 10, "Length of an n-gram in words, from 1."),
                                 OperatorParameter.number("min_ratio", 0.0, "Minimum ratio."),
-                                OperatorParameter.number("max_ratio", 0.5, "Maximum ratio.")),
+                                OperatorParameter.number("max_ratio", 0.5, "Maximum ratio."),
+                                CAREFUL),
                         WordModels::wordRepetition));
     }
 
@@ -58,11 +62,12 @@ final class WordModels {
         double min = arguments.getDouble("min_ratio");
         double max = arguments.getDouble("max_ratio");
         return hasModel(arguments)
-                ? new WordRepetitionFilter(loadSentencePiece(arguments)::forEachPiece, length, min, max)
-                : new WordRepetitionFilter(length, min, max);
+                ? new WordRepetitionFilter(
+                        loadSentencePiece(arguments)::forEachPiece, arguments.specialCharacters(), length, min, max)
+                : new WordRepetitionFilter(arguments.specialCharacters(), length, min, max);
     }
 
-    private static boolean hasModel(Arguments arguments) {
+    static boolean hasModel(Arguments arguments) {
         if (!arguments.getBoolean("tokenization")
                 && !arguments.getString("sp_model").isEmpty()) {
             throw new IllegalArgumentException("sp_model \"" + arguments.getString("sp_model")

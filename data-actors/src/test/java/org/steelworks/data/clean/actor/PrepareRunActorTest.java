@@ -51,7 +51,9 @@ import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.DurableStore;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.data.read.unit.UnitFolder;
 import org.steelworks.data.read.unit.UnitStore;
 import org.steelworks.text.FastTextCases;
@@ -514,6 +516,49 @@ class PrepareRunActorTest {
 
         assertThat(notices(spec)).singleElement().asString().contains("finished result of an earlier release");
         assertThat(report).hasContent(legacyReport);
+    }
+
+    private PrepareSpec correctedSpec(OperatorRecipeReader.RecipeFile recipe, String out) {
+        InputSet set = new InputSet(
+                "diary",
+                List.of(temp.resolve("diary.jsonl")),
+                RawFormat.AUTO,
+                TextField.TEXT,
+                TextFileOptions.DEFAULT,
+                recipe.recipe(),
+                recipe.digest(),
+                recipe.earlierDigests());
+        return PrepareSpec.of(List.of(set), temp.resolve(out), 1).withUnitBytes(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepTheResultsButNotTheUnitsOfTheReleasedCorrectedRecipe(boolean skips) throws Exception {
+        Files.writeString(temp.resolve("diary.jsonl"), "{\"text\": \"東の門は九時に開きます。\"}\n".repeat(40));
+        List<String> skipped = skips ? List.of("clean_ip_mapper") : List.of();
+        OperatorRecipeReader reader = new OperatorRecipeReader(OperatorRegistry.standard());
+        Path file = Path.of("src/test/resources/clean/released/steel-text-corrected.yaml");
+        var released = reader.read(file.toString(), Files.readString(file)).without(skipped);
+        var current = reader.bundledFile("steel-text-corrected").without(skipped);
+        run(correctedSpec(released, "finished"));
+        assertThatThrownBy(() -> run(correctedSpec(released, "unfinished"), new FailingStore(12)))
+                .isInstanceOf(PrepareFailure.class);
+
+        assertThat(notices(correctedSpec(current, "finished")))
+                .singleElement()
+                .asString()
+                .contains("finished result of an earlier release");
+        assertThat(notices(correctedSpec(current, "unfinished")))
+                .singleElement()
+                .asString()
+                .contains("starts again", "changed rules");
+
+        assertThat(temp.resolve("finished/diary.jsonl"))
+                .content(UTF_8)
+                .isEqualToIgnoringNewLines("{\"text\": \"东の门は九时に开きます。\"}");
+        assertThat(temp.resolve("unfinished/diary.jsonl"))
+                .content(UTF_8)
+                .isEqualToIgnoringNewLines("{\"text\": \"東の門は九時に開きます。\"}");
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.text.PerplexityCases;
+import org.steelworks.text.SpecialCharacters;
 import org.steelworks.text.piece.SentencePieces;
 
 /** Compares SentencePiece word statistics with Data-Juicer's ({@code tools/make_word_cases.py}). */
@@ -30,7 +31,8 @@ final class TokenizerWordsTest {
             assertThat(wordCountFilter.measure(text)).as(text).isEqualTo(words);
             assertThat(wordCountFilter.evaluate(text).keep()).isEqualTo(words >= 10 && words <= 30);
             for (int n = 1; n <= 3; n++) {
-                assertThat(new WordRepetitionFilter(tokenizer::forEachPiece, n, 0, 1).measure(text))
+                assertThat(new WordRepetitionFilter(tokenizer::forEachPiece, SpecialCharacters.ALL, n, 0, 1)
+                                .measure(text))
                         .as("%d-grams of %s", n, text)
                         .isEqualTo(testCase.get("repetition")
                                 .get(Integer.toString(n))

@@ -28,7 +28,7 @@ final class WordsTest {
                 text.append(FRAGMENTS[random.nextInt(FRAGMENTS.length)]);
             }
             List<Integer> expected = referenceWordIds(text.toString());
-            assertThat(Words.wordIds(text.toString()))
+            assertThat(Words.wordIds(text.toString(), SpecialCharacters.ALL))
                     .as("seed %d round %d: %s", seed, round, text)
                     .containsExactly(
                             expected.stream().mapToInt(Integer::intValue).toArray());

@@ -19,9 +19,15 @@ import org.steelworks.data.clean.recipe.RecipeText;
  * @param operators the operators, in order
  * @param text the recipe's source, from which other processes rebuild the operators
  * @param digest the digest of the recipe's text and model files; work done under another digest is not reused
+ * @param earlierDigests see {@link OperatorRecipeReader.RecipeFile}
  * @param unusedKeys Data-Juicer's keys for data paths and execution, which have no effect here
  */
-public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String digest, List<String> unusedKeys) {
+public record CleaningRecipe(
+        OperatorRecipe operators,
+        RecipeText text,
+        String digest,
+        List<String> earlierDigests,
+        List<String> unusedKeys) {
     public CleaningRecipe {
         unusedKeys = List.copyOf(unusedKeys);
     }
@@ -39,12 +45,12 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
             RecipeText text = new RecipeText(absolute(Path.of(nameOrFile + ".yaml")), bundledText(nameOrFile));
             OperatorRecipeReader.RecipeFile bundled =
                     new OperatorRecipeReader(OperatorRegistry.standard()).bundledFile(nameOrFile);
-            return new CleaningRecipe(bundled.recipe(), text, bundled.digest(), List.of());
+            return new CleaningRecipe(bundled.recipe(), text, bundled.digest(), bundled.earlierDigests(), List.of());
         }
         Path file = Path.of(nameOrFile);
         RecipeText text = new RecipeText(absolute(file), text(file));
         OperatorRecipeReader.RecipeFile parsed = text.read();
-        return new CleaningRecipe(parsed.recipe(), text, parsed.digest(), parsed.unusedKeys());
+        return new CleaningRecipe(parsed.recipe(), text, parsed.digest(), parsed.earlierDigests(), parsed.unusedKeys());
     }
 
     /**
@@ -54,9 +60,13 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
      */
     public CleaningRecipe without(List<String> skipped) {
         OperatorRecipeReader.RecipeFile remaining =
-                new OperatorRecipeReader.RecipeFile(operators, unusedKeys, digest).without(skipped);
+                new OperatorRecipeReader.RecipeFile(operators, unusedKeys, digest, earlierDigests).without(skipped);
         return new CleaningRecipe(
-                remaining.recipe(), new RecipeText(text.file(), text.yaml(), skipped), remaining.digest(), unusedKeys);
+                remaining.recipe(),
+                new RecipeText(text.file(), text.yaml(), skipped),
+                remaining.digest(),
+                remaining.earlierDigests(),
+                unusedKeys);
     }
 
     private static String absolute(Path file) {
@@ -65,7 +75,8 @@ public record CleaningRecipe(OperatorRecipe operators, RecipeText text, String d
 
     /** A recipe without operators, which only converts documents. */
     public static CleaningRecipe none() {
-        return new CleaningRecipe(new OperatorRecipe("none", List.of()), new RecipeText("none", ""), "none", List.of());
+        return new CleaningRecipe(
+                new OperatorRecipe("none", List.of()), new RecipeText("none", ""), "none", List.of(), List.of());
     }
 
     private static String text(Path file) throws IOException {

@@ -45,7 +45,8 @@ public final class InputNames {
                     textField,
                     textFiles,
                     recipe.operators(),
-                    recipe.digest()));
+                    recipe.digest(),
+                    recipe.earlierDigests()));
         }
         return sets;
     }
