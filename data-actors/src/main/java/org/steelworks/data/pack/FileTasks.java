@@ -75,7 +75,7 @@ final class FileTasks implements Closeable {
             return () -> readDocument(skip);
         }
         if (container == Container.LINES
-                && container.isSplittable(file.name())
+                && container.isSplittable(file.name(), file.path())
                 && input.detection().encoding() == Encoding.UTF_8) {
             long start = offset;
             long end = lineStartAfter(start + BATCH_BYTES);

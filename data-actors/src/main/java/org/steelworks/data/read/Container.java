@@ -44,11 +44,11 @@ public enum Container {
     static final byte[] PARQUET_MAGIC = "PAR1".getBytes(StandardCharsets.US_ASCII);
 
     private static final int PROBE_BYTES = 4096;
-    private static final Pattern CSV_FILE = Pattern.compile("\\.(csv|tsv)(\\.(gz|zst|bz2|xz|zip))?\\z");
+    private static final Pattern CSV_FILE = Pattern.compile("\\.(csv|tsv)" + RawFile.OPTIONAL_COMPRESSION + "\\z");
     private static final Pattern SPREADSHEET = Pattern.compile("\\.(xls[xmb]?|ods)\\z");
     private static final Pattern ARROW_FILE = Pattern.compile("\\.(arrows?|feather)\\z");
     private static final byte[] ZIP_MAGIC = {'P', 'K', 3, 4};
-    private static final Pattern WARC_FILE = Pattern.compile("\\.(warc|wet)(\\.(gz|zst|bz2|xz|zip))?\\z");
+    private static final Pattern WARC_FILE = Pattern.compile("\\.(warc|wet)" + RawFile.OPTIONAL_COMPRESSION + "\\z");
     private static final Pattern WARC_HEADER = Pattern.compile("WARC/\\d\\.\\d+\\r?\\n");
     /** Matches a JSON object that continues on the next line. A one-line object would end with its closing brace. */
     private static final Pattern MULTILINE_OBJECT = Pattern.compile("\\{([^\\r\\n]*[{\\[,])?[ \\t]*\\r?\\n");
@@ -104,8 +104,8 @@ public enum Container {
     }
 
     /** Whether a file can be split into byte ranges that are read independently. */
-    public boolean isSplittable(String name) {
-        return this == TABLE || (this == LINES && !RawFile.isCompressed(name));
+    public boolean isSplittable(String name, Path path) {
+        return this == TABLE || (this == LINES && !RawFile.isCompressed(RawFile.nameWithCompression(name, path)));
     }
 
     /** Returns whether the file is a single document, which is split into several records if it is too long. */

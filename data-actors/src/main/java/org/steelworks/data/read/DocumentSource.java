@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import org.steelworks.data.read.record.DamagedInput;
+import org.steelworks.data.read.record.DocumentSeparator;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
@@ -32,6 +33,10 @@ final class DocumentSource implements RecordSource {
     private int charCount;
     private boolean afterCarriageReturn;
     private boolean ended;
+    private boolean usesSeparators;
+    /** Whether the buffered text ends at a separator line, which is not in the buffer. */
+    private boolean atSeparator;
+
     private String corruptionMessage = "";
     private long startLine = 1;
     private long lines;
@@ -45,6 +50,12 @@ final class DocumentSource implements RecordSource {
         this.in = new ByteCursor(in);
         this.maxBytes = maxBytes;
         this.maxChars = maxChars;
+    }
+
+    /** Makes each {@link DocumentSeparator} end a document. Returns this source. */
+    DocumentSource withSeparators() {
+        usesSeparators = true;
+        return this;
     }
 
     /** Adds error records for pages or chapters whose text could not be extracted. Returns this source. */
@@ -70,6 +81,8 @@ final class DocumentSource implements RecordSource {
                     .forEach(line ->
                             damaged.add(new Damaged(startLine + line.offset(), line.bytes(), INVALID_LINE_MESSAGE)));
             dropFirst(end, chunk);
+            startLine += atSeparator ? 1 : 0;
+            atSeparator = false;
             if (!isBlank(document)) {
                 documents++;
                 return record;
@@ -101,12 +114,13 @@ final class DocumentSource implements RecordSource {
         in.close();
     }
 
-    /** Buffers bytes. Returns true at the end of the input, and false when the size limit is reached. */
+    /** Buffers bytes. Returns true at the end of a document, and false when the size limit is reached. */
     private boolean fill() throws IOException {
         while (true) {
             int b = peek();
             if (b < 0) {
                 ended = true;
+                dropSeparator();
                 return true;
             }
             if (b == '\n' && afterCarriageReturn) {
@@ -115,6 +129,11 @@ final class DocumentSource implements RecordSource {
                 continue;
             }
             afterCarriageReturn = b == '\r';
+            if ((b == '\n' || b == '\r') && dropSeparator()) {
+                in.read();
+                lines++;
+                return true;
+            }
             boolean startsChar = (b & 0xC0) != 0x80;
             if (size >= maxBytes || (startsChar && (charCount == maxChars || size >= maxBytes - 4))) {
                 afterCarriageReturn = false;
@@ -123,6 +142,13 @@ final class DocumentSource implements RecordSource {
             in.read();
             add(b == '\r' ? '\n' : b, startsChar);
         }
+    }
+
+    /** Removes the buffer's last line if it is a separator, and returns whether it was. */
+    private boolean dropSeparator() {
+        atSeparator = usesSeparators && DocumentSeparator.matches(text, boundaries.line, size);
+        size = atSeparator ? boundaries.line : size;
+        return atSeparator;
     }
 
     private void add(int b, boolean startsChar) {

@@ -123,11 +123,11 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
 
     private static OpenRecords openStream(
             Path path, String name, Container container, TableLayout layout, ReadOptions options) throws IOException {
-        boolean splittable = container.isSplittable(name);
+        boolean splittable = container.isSplittable(name, path);
         boolean fromStart = options.start() == 0;
         RawFile.CountingStream raw = RawFile.open(path, fromStart ? 0 : options.start() - 1);
         try {
-            InputStream content = content(name, raw, container, options);
+            InputStream content = content(RawFile.nameWithCompression(name, path), raw, container, options);
             long skipped = fromStart ? 0 : RawFile.skipToBoundary(content, options.bytes() + 1) - 1;
             // Offsets in a compressed file do not correspond to offsets in its content.
             long stopAt = splittable ? options.end() : Long.MAX_VALUE;
@@ -142,7 +142,7 @@ public record OpenRecords(RecordSource records, LongSupplier bytesRead) {
                         case ARRAY -> new ArraySource(content, maxBytes);
                         case VALUES -> new ValueSource(content, maxBytes);
                         case CSV -> SheetSource.csv(content, layout, maxBytes);
-                        case WHOLE -> new DocumentSource(content, maxBytes, options.maxChars());
+                        case WHOLE -> new DocumentSource(content, maxBytes, options.maxChars()).withSeparators();
                         case HTML -> openHtmlPage(content, options);
                         case WARC -> new WarcSource(content, maxBytes);
                         case ARCHIVE ->

@@ -2,10 +2,11 @@ package org.steelworks.data.read;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import org.steelworks.data.read.record.DocumentSeparator;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RecordSource;
 
-/** Plain text whose documents are separated by blank lines; line ends within a document become line feeds. */
+/** Plain text whose documents are separated by blank lines or a {@link DocumentSeparator}; line ends within a document become line feeds. */
 final class ParagraphSource implements RecordSource {
     private final LineSource lines;
     private final int maxBytes;
@@ -26,7 +27,7 @@ final class ParagraphSource implements RecordSource {
     public RawLine next() throws IOException {
         if (!begun) {
             begun = true;
-            nextLine = lines.next();
+            nextLine = nextText();
         }
         if (nextLine == null) {
             return null;
@@ -36,9 +37,18 @@ final class ParagraphSource implements RecordSource {
         do {
             line = nextLine;
             paragraph.add(line);
-            nextLine = lines.next();
+            nextLine = nextText();
         } while (nextLine != null && nextLine.number() == line.number() + 1);
         return paragraph.record(documents++, line.laterRecordsLost());
+    }
+
+    /** Skips separators, which leaves a gap in the line numbers. */
+    private RawLine nextText() throws IOException {
+        RawLine line = lines.next();
+        while (line != null && DocumentSeparator.matches(line.bytes())) {
+            line = lines.next();
+        }
+        return line;
     }
 
     @Override

@@ -8,9 +8,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.steelworks.data.read.record.DamagedInput;
@@ -20,7 +23,18 @@ import org.tukaani.xz.XZInputStream;
 /** Opens plain or compressed raw files, and seeks to record boundaries. */
 public final class RawFile {
     private static final int BUFFER_BYTES = 1 << 16;
-    private static final Pattern COMPRESSED_EXTENSION = Pattern.compile("(?i)\\.(gz|tgz|zst|bz2|xz|zip)$");
+    /** A regular expression for the extension of a compressed file. It also matches the empty string. */
+    public static final String OPTIONAL_COMPRESSION = "(\\.(gz|zstd?|bz2|xz|zip))?";
+
+    private static final Pattern COMPRESSED_EXTENSION = Pattern.compile("(?i)\\.(gz|tgz|zstd?|bz2|xz|zip)$");
+    /** The first bytes of each compression format, by its extension. */
+    private static final Map<String, Pattern> SIGNATURES = Map.of(
+            ".gz", Pattern.compile("\\x1f\\x8b\\x08"),
+            ".zst", Pattern.compile("\\x28\\xb5\\x2f\\xfd"),
+            ".bz2", Pattern.compile("BZh[1-9]1AY&SY"),
+            ".xz", Pattern.compile("\\xfd7zXZ\\x00"));
+
+    private static final int SIGNATURE_BYTES = 10;
     /** A 2 GiB window, the maximum in zstd. The memory limit for xz is the same. */
     private static final int ZSTD_MAX_WINDOW_LOG = 31;
 
@@ -31,6 +45,24 @@ public final class RawFile {
     /** Whether the file is compressed, and so must be read from its beginning. */
     public static boolean isCompressed(String name) {
         return COMPRESSED_EXTENSION.matcher(name).find();
+    }
+
+    /** Returns the name, with the extension of the file's compression appended if the name does not show it. */
+    public static String nameWithCompression(String name, Path path) {
+        if (isCompressed(name)) {
+            return name;
+        }
+        try (InputStream in = Files.newInputStream(path)) {
+            String start = new String(in.readNBytes(SIGNATURE_BYTES), StandardCharsets.ISO_8859_1);
+            return SIGNATURES.entrySet().stream()
+                    .filter(signature -> signature.getValue().matcher(start).lookingAt())
+                    .map(signature -> name + signature.getKey())
+                    .findFirst()
+                    .orElse(name);
+        } catch (IOException e) {
+            // Reading the file reports the error.
+            return name;
+        }
     }
 
     /** Counts the bytes read from disk, for progress. */
@@ -100,7 +132,7 @@ public final class RawFile {
      * the records are read.
      */
     public static InputStream openUntilCorruption(String name, Path path) throws IOException {
-        InputStream in = decompressed(name, open(path, 0));
+        InputStream in = decompressed(nameWithCompression(name, path), open(path, 0));
         return new BlockStream() {
             @Override
             public int read(byte[] into, int from, int length) throws IOException {
@@ -224,7 +256,7 @@ public final class RawFile {
         /** Opens a decompressor that concatenates all members of the file. */
         private InputStream openDecompressor() throws IOException {
             String lowerName = name.toLowerCase(Locale.ROOT);
-            if (lowerName.endsWith(".zst")) {
+            if (lowerName.endsWith(".zst") || lowerName.endsWith(".zstd")) {
                 return new ZstdInputStream(compressed).setLongMax(ZSTD_MAX_WINDOW_LOG);
             }
             if (lowerName.endsWith(".bz2")) {

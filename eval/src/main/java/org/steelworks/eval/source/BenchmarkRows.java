@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.input.DatasetFolder;
 import org.steelworks.data.read.input.RowFile;
 import org.steelworks.data.read.input.SkippedFiles;
@@ -143,7 +144,7 @@ final class BenchmarkRows {
     /** Returns the full extension, such as {@code .csv.gz}. */
     static String extension(Path file) {
         String name = file.getFileName().toString();
-        return name.substring(name.replaceFirst("(?i)\\.[a-z]+(\\.tar)?(\\.(gz|zst|bz2|xz|zip))?\\z", "")
+        return name.substring(name.replaceFirst("(?i)\\.[a-z]+(\\.tar)?" + RawFile.OPTIONAL_COMPRESSION + "\\z", "")
                 .length());
     }
 }

@@ -7,19 +7,19 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import org.steelworks.data.read.Container;
-import org.steelworks.data.read.format.RawFormat;
-import org.steelworks.data.read.input.DatasetFolder;
+import org.steelworks.data.read.input.CorpusFiles;
+import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.input.DetectedEncodings;
-import org.steelworks.data.read.input.FolderFiles;
 import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.input.NameRule;
+import org.steelworks.data.read.input.SeparatedText;
 import org.steelworks.data.read.input.SeveralSplits;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
-import org.steelworks.text.encoding.Encoding;
+import org.steelworks.data.shard.foreign.InputSelection;
 
 /**
  * Lists the raw files of the input sets, sorted by name within each path, and detects their formats. Unreadable files
@@ -27,8 +27,9 @@ import org.steelworks.text.encoding.Encoding;
  *
  * @param files the files in output order
  * @param notes notes on skipped files and detected encodings
+ * @param separated whether a text file has separator lines between its documents
  */
-record InputScan(List<InputFile> files, List<String> notes) {
+record InputScan(List<InputFile> files, List<String> notes, boolean separated) {
     /** The maximum number of causes in an error message. */
     private static final int MAX_LISTED_CAUSES = 3;
 
@@ -36,6 +37,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
     static InputScan of(List<InputSet> sets, ReadingRules rules, int maxRecordBytes, Consumer<Path> onOpen) {
         List<InputFile> files = new ArrayList<>();
         List<String> notes = new ArrayList<>();
+        List<Path> separated = new ArrayList<>();
         for (int set = 0; set < sets.size(); set++) {
             int fileCountBefore = files.size();
             Scan scan = new Scan(
@@ -46,6 +48,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     files,
                     new SkippedFiles(),
                     new DetectedEncodings(),
+                    separated,
                     onOpen);
             sets.get(set).paths().forEach(scan::root);
             if (files.size() == fileCountBefore) {
@@ -54,7 +57,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
             notes.addAll(scan.skipped.summarize());
             notes.addAll(scan.encodings.summarize());
         }
-        return new InputScan(List.copyOf(files), List.copyOf(notes));
+        return new InputScan(List.copyOf(files), List.copyOf(notes), !separated.isEmpty());
     }
 
     private static PrepareFailure noInputFailure(InputSet set, ReadingRules rules, List<String> skipped) {
@@ -77,6 +80,7 @@ record InputScan(List<InputFile> files, List<String> notes) {
             List<InputFile> files,
             SkippedFiles skipped,
             DetectedEncodings encodings,
+            List<Path> separated,
             Consumer<Path> onOpen) {
         void root(Path root) {
             onOpen.accept(root);
@@ -104,35 +108,38 @@ record InputScan(List<InputFile> files, List<String> notes) {
             }
         }
 
-        /**
-         * Lists the files to read. Under the corrected rules, generic formats exclude held-out files. Steel-LLM formats
-         * keep them, matching its scripts.
-         */
+        private CorpusOptions options() {
+            return new CorpusOptions(inputs.format(), inputs.textField(), inputs.texts());
+        }
+
+        /** Lists the files to read. Refuses a set that has only token ids. */
         private List<Path> listFiles(Path root) throws IOException {
-            List<Path> all = FolderFiles.of(root, NameRule.of(inputs.format(), rules), skipped);
-            return inputs.format().isGeneric() && rules == ReadingRules.CORRECTED
-                    ? DatasetFolder.withoutHeldOut(root, all, skipped)
-                    : all;
+            if (rules == ReadingRules.COMPAT) {
+                return CorpusFiles.of(root, inputs.format(), rules, skipped);
+            }
+            InputSelection selection = InputSelection.of(root, options(), false, skipped);
+            Optional<String> advice = selection.advice(root);
+            if (advice.isPresent() && inputs.paths().size() == 1) {
+                throw new PrepareFailure("there is no text to read: " + advice.get());
+            }
+            return selection.forText(skipped);
         }
 
         private void scanFile(Path root, Path path) throws IOException, FormatDetector.UnsupportedFile {
-            String source = (Files.isDirectory(root) ? root.relativize(path) : path.getFileName())
+            boolean named = !Files.isDirectory(root);
+            String source = (named ? path.getFileName() : root.relativize(path))
                     .toString()
                     .replace('\\', '/');
             long bytes = Files.size(path);
-            if (bytes == 0) {
-                skipped.add(path, "it is empty");
-                return;
-            }
-            if (!Files.isReadable(path)) {
-                throw new AccessDeniedException(path.toString());
-            }
-            FormatDetector scan = new FormatDetector(source, path, inputs.textField(), inputs.texts(), maxRecordBytes);
-            FormatDetector.Detection detection =
-                    inputs.format() == RawFormat.AUTO ? scan.detect() : withExplicitFormat(source, path);
-            scan.notes(detection).forEach(note -> skipped.addPartialSkip(path, note));
+            FormatDetector.Detection detection = options().detect(source, path, named, rules, maxRecordBytes);
+            new FormatDetector(source, path, inputs.textField(), inputs.texts(), maxRecordBytes)
+                    .notes(detection)
+                    .forEach(note -> skipped.addPartialSkip(path, note));
             if (inputs.texts().encoding() == null) {
                 encodings.add(source, detection.encoding());
+            }
+            if (separated.isEmpty() && detection.format().isTextFile() && SeparatedText.isSeparated(source, path)) {
+                separated.add(path);
             }
             long modifiedMs = Files.getLastModifiedTime(path).toMillis();
             files.add(new InputFile(
@@ -144,19 +151,6 @@ record InputScan(List<InputFile> files, List<String> notes) {
                     detection.format(),
                     detection.container(),
                     detection.encoding()));
-        }
-
-        private FormatDetector.Detection withExplicitFormat(String source, Path path)
-                throws IOException, FormatDetector.UnsupportedFile {
-            if (inputs.format() == RawFormat.PAGE) {
-                return new FormatDetector(source, path, inputs.textField(), inputs.texts(), maxRecordBytes)
-                        .detectHtml();
-            }
-            Encoding encoding = inputs.texts().encoding() == null
-                    ? Encoding.UTF_8
-                    : inputs.texts().encoding();
-            return new FormatDetector.Detection(
-                    inputs.format(), Container.of(source, path, inputs.format(), encoding, rules), encoding);
         }
     }
 }

@@ -56,13 +56,14 @@ public record PreparePlan(
                     + spec.sets().stream().map(InputSet::name).toList()
                     + " are empty; give files with records");
         }
-        return new PreparePlan(
-                spec,
-                units,
-                digest(OUTPUT_VERSION, InputSet::recipeDigest, spec, scan.files()),
-                earlierDigests(spec, scan.files()),
-                scan.notes(),
-                SizeWarnings.peakBytes(spec, units));
+        String digest = digest(OUTPUT_VERSION, InputSet::recipeDigest, spec, scan.files());
+        List<String> earlier = new ArrayList<>(earlierDigests(spec, scan.files()));
+        if (scan.separated()) {
+            // Version 3 first read separator lines as text. Only the jobs that have such lines get another digest.
+            earlier.add(digest);
+            digest = digest(OUTPUT_VERSION, set -> set.recipeDigest() + " separated", spec, scan.files());
+        }
+        return new PreparePlan(spec, units, digest, earlier, scan.notes(), SizeWarnings.peakBytes(spec, units));
     }
 
     /**

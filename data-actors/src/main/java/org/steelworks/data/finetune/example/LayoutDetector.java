@@ -20,6 +20,7 @@ import org.steelworks.data.finetune.column.ColumnRoles;
 import org.steelworks.data.finetune.column.RowSample;
 import org.steelworks.data.finetune.row.Example;
 import org.steelworks.data.finetune.row.Use;
+import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.read.input.FolderFiles;
@@ -33,8 +34,8 @@ import org.steelworks.data.read.record.ReadingRules;
 
 /** Samples a user's files, tries the standard formats on the sample, and lets {@link ColumnRoles} decide. */
 final class LayoutDetector {
-    private static final Pattern TABLE =
-            Pattern.compile("(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)(\\.(gz|zst|bz2|xz|zip))?");
+    private static final Pattern TABLE = Pattern.compile(
+            "(?i).*\\.(jsonl?|ndjson|parquet|arrow|feather|xls[xm]|csv|tsv)" + RawFile.OPTIONAL_COMPRESSION);
     private static final int TRIAL_ROWS = 512;
     private static final int TRIAL_FILES = 8;
 

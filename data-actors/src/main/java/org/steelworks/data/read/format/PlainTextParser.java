@@ -2,6 +2,7 @@ package org.steelworks.data.read.format;
 
 import java.nio.charset.CharacterCodingException;
 import java.util.function.Consumer;
+import org.steelworks.data.read.record.DocumentSeparator;
 import org.steelworks.data.read.record.RawLine;
 import org.steelworks.data.read.record.RawParser;
 import org.steelworks.data.read.record.RawRecord;
@@ -14,6 +15,9 @@ final class PlainTextParser implements RawParser {
     public RawRecord parse(RawLine record, Consumer<String> onOmittedField) {
         if (!record.problem().isEmpty()) {
             return new RawRecord.Malformed(record.problem());
+        }
+        if (DocumentSeparator.matches(record.bytes())) {
+            return new RawRecord.Skipped("the line separates documents");
         }
         try {
             String text = StrictUtf8.decode(record.bytes());

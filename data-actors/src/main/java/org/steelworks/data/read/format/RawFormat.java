@@ -113,6 +113,11 @@ public enum RawFormat {
         return this == TXT || this == TXT_LINES || this == DOCUMENT || this == PAGE || this == OFFICE || this == WARC;
     }
 
+    /** Whether the file is plain text without markup to remove. */
+    public boolean isTextFile() {
+        return this == TXT || this == TXT_LINES || this == DOCUMENT;
+    }
+
     /** The table columns that this format reads. If a table lacks a column, its records lack that key. */
     public List<String> columns(TextField field) {
         return switch (this) {

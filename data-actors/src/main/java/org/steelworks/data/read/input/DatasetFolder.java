@@ -354,7 +354,7 @@ public final class DatasetFolder {
                 .toList();
     }
 
-    private static String skipReason(Split split) {
+    static String skipReason(Split split) {
         return (split == Split.TEST
                         ? "it is in the test split"
                         : split == Split.VALIDATION ? "it is in the validation split" : "it is not in the train split")

@@ -43,6 +43,11 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
         }
     }
 
+    /** Whether a file with this name describes a data set, such as {@code README.md}. */
+    public static boolean isDocumentation(String name) {
+        return DOCUMENTATION.matcher(name).matches();
+    }
+
     /** The files that describe the splits. */
     public List<String> metadata() {
         if (!named().isEmpty()) {
@@ -207,7 +212,7 @@ public record DatasetListing(Path root, List<String> files, HubData data) {
                 .filter(file -> READABLE.accepts(file)
                         && !("/" + file).contains("/__MACOSX/")
                         && !DatasetFolder.METADATA.contains(name(file))
-                        && !DOCUMENTATION.matcher(name(file)).matches())
+                        && !isDocumentation(name(file)))
                 .toList();
         // Text files beside a loading script are usually its lists of addresses or labels.
         boolean onlyScript = readable.isEmpty()

@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
 
 /** Lists the input files of a folder recursively. */
 public final class FolderFiles {
+    static final String NO_PERMISSION = "permission to read it is denied; check its permissions";
+
     /** Metadata files that file managers, archivers and hub downloads create. */
     private static final Set<String> JUNK_NAMES =
             Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx", DatasetFolder.SELECTION_FILE);
@@ -91,7 +93,7 @@ public final class FolderFiles {
                 if (path.equals(start)) {
                     throw cause;
                 }
-                skippedFiles.add(path, "permission to read it is denied; check its permissions");
+                skippedFiles.add(path, NO_PERMISSION);
                 return FileVisitResult.CONTINUE;
             }
         });

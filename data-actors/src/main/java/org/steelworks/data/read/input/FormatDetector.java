@@ -220,7 +220,7 @@ public record FormatDetector(
     }
 
     private boolean hasExtension(String extensions) {
-        return hasExactExtension("(" + extensions + ")(\\.(gz|zst|bz2|xz|zip))?");
+        return hasExactExtension("(" + extensions + ")" + RawFile.OPTIONAL_COMPRESSION);
     }
 
     private boolean hasExactExtension(String extensions) {

@@ -17,7 +17,7 @@ public record NameRule(List<String> suffixes, boolean matchAnywhere) {
     /** Accepts every name. */
     public static final NameRule ANY = new NameRule(List.of(""), false);
 
-    private static final List<String> COMPRESSION_SUFFIXES = List.of("", ".gz", ".zst", ".bz2", ".xz", ".zip");
+    private static final List<String> COMPRESSION_SUFFIXES = List.of("", ".gz", ".zst", ".zstd", ".bz2", ".xz", ".zip");
 
     private static final String[] TEXT_SUFFIXES = {".txt", ".text", ".md", ".markdown", ".rst", ".tex", ".org"};
     private static final List<String> OFFICE = List.of(".docx", ".doc", ".odt", ".rtf", ".epub", ".pdf");
@@ -71,11 +71,12 @@ public record NameRule(List<String> suffixes, boolean matchAnywhere) {
                 .filter(suffix -> COMPRESSION_SUFFIXES.stream()
                         .noneMatch(compression -> !compression.isEmpty() && suffix.endsWith(compression)))
                 .toList();
-        return "end in " + String.join(", ", uncompressed) + " (also compressed as .gz, .zst, .bz2, .xz or .zip)";
+        return "end in " + String.join(", ", uncompressed)
+                + " (also compressed as .gz, .zst, .zstd, .bz2, .xz or .zip)";
     }
 
     private static NameRule dataSuffixes(boolean includeDocuments) {
-        List<String> dataSuffixes = new ArrayList<>(withCompression(".json", ".jsonl"));
+        List<String> dataSuffixes = new ArrayList<>(withCompression(".json", ".jsonl", ".ndjson"));
         dataSuffixes.add(".jsonl.tar.gz");
         dataSuffixes.add(".parquet");
         dataSuffixes.add(".arrow");

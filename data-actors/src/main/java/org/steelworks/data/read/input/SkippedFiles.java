@@ -2,18 +2,26 @@ package org.steelworks.data.read.input;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Collects skipped files, and summarizes each reason once with a count and an example. Not thread-safe. */
+/** Collects skipped files, and summarizes each reason once with a count and the first names. Not thread-safe. */
 public final class SkippedFiles {
     /** Reasons that differ only in numbers are grouped together. */
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+");
 
     private static final Pattern NUMBERS_AND_QUOTES = Pattern.compile("[0-9]+|\"[^\"]*\"");
+
+    /** Keeps a message to a few lines. */
+    private static final int MAX_NAMES = 10;
 
     private record Cause(String why, List<Path> files) {}
 
@@ -25,6 +33,17 @@ public final class SkippedFiles {
         causes.computeIfAbsent(NUMBERS.matcher(reason).replaceAll("0"), kind -> new Cause(reason, new ArrayList<>()))
                 .files()
                 .add(file);
+    }
+
+    /** Removes the files that pass a test, so that the caller can use them or give another reason. Sorts them by path. */
+    public List<Path> take(Predicate<Path> test) {
+        Set<Path> taken = new HashSet<>();
+        for (Cause cause : causes.values()) {
+            cause.files().stream().filter(test).forEach(taken::add);
+            cause.files().removeIf(taken::contains);
+        }
+        causes.values().removeIf(cause -> cause.files().isEmpty());
+        return taken.stream().sorted().toList();
     }
 
     /** Notes a part of a file that is not read, such as {@code skipped sheet "Notes"}. */
@@ -50,9 +69,23 @@ public final class SkippedFiles {
     }
 
     private static String summarize(String reason, List<Path> files) {
-        return files.size() == 1
-                ? DisplayName.of(files.get(0)) + " was skipped: " + reason
-                : String.format(
-                        "%,d files were skipped, such as %s: %s", files.size(), DisplayName.of(files.get(0)), reason);
+        String first = DisplayName.of(files.get(0));
+        if (files.size() == 1) {
+            return first + " was skipped: " + reason;
+        }
+        String others = files.stream()
+                .skip(1)
+                .sorted()
+                .limit(MAX_NAMES - 1)
+                .map(file -> DisplayName.of(file.getFileName()))
+                .collect(Collectors.joining(", "));
+        return String.format(
+                Locale.ROOT,
+                "%,d files were skipped, such as %s: %s (also %s%s)",
+                files.size(),
+                first,
+                reason,
+                others,
+                files.size() > MAX_NAMES ? " and more" : "");
     }
 }

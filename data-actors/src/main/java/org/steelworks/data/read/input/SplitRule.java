@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.data.read.RawFile;
 import org.steelworks.data.read.record.Split;
 
 /**
@@ -19,7 +20,8 @@ final class SplitRule {
     private static final Pattern SHARD = Pattern.compile("data/(\\w+(?:\\.\\w+)*)-[0-9]{5}-of-[0-9]{5}[^/]*");
 
     private static final Pattern FORMAT =
-            Pattern.compile("(?i)\\.(parquet|arrow|feather|json|csv|tsv|xls)[lxm]?(\\.tar)?(\\.(gz|zst|bz2|xz|zip))?$");
+            Pattern.compile("(?i)\\.(parquet|arrow|feather|(?:nd)?json|csv|tsv|xls)[lxm]?(\\.tar)?"
+                    + RawFile.OPTIONAL_COMPRESSION + "$");
 
     /** The order in which {@code datasets} prefers formats that are equally frequent, and then the formats that it lacks. */
     private static final List<String> PREFERRED_FORMATS =
@@ -39,7 +41,7 @@ final class SplitRule {
 
     private static String format(Path file) {
         Matcher suffix = FORMAT.matcher(file.toString());
-        return suffix.find() ? suffix.group(1).toLowerCase(Locale.ROOT) : "";
+        return suffix.find() ? suffix.group(1).toLowerCase(Locale.ROOT).replace("ndjson", "json") : "";
     }
 
     /** The name that the copies of a file in several formats share. */

@@ -30,6 +30,6 @@ public record InputFile(
      * the offsets.
      */
     boolean isSplittable() {
-        return encoding == Encoding.UTF_8 && container.isSplittable(source);
+        return encoding == Encoding.UTF_8 && container.isSplittable(source, path);
     }
 }

@@ -31,6 +31,12 @@ public record ShardHeader(TokenType type, long elements) {
         }
     }
 
+    /** Whether these first bytes of a file may be those of a shard, even of one that was cut off. */
+    public static boolean isStartOfShard(ByteBuffer start) {
+        int length = Math.min(start.remaining(), MAGIC.length);
+        return start.slice(start.position(), length).equals(ByteBuffer.wrap(MAGIC, 0, length));
+    }
+
     /** The header as bytes, ready to be written. */
     public ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);

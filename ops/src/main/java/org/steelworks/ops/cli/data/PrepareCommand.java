@@ -13,9 +13,8 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.clean.flow.DroppedText;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.PrepareSpec;
-import org.steelworks.data.read.format.RawFormat;
+import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.record.ReadingRules;
-import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.DataArguments;
@@ -88,23 +87,8 @@ public final class PrepareCommand implements Callable<Integer> {
             description = "Trace a random sample of N documents. The same inputs give the same sample.")
     private Integer traceSample;
 
-    @Option(
-            names = "--format",
-            paramLabel = "FORMAT",
-            completionCandidates = FormatNames.class,
-            description = "Format of all inputs: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}, detected from"
-                    + " each file's content).")
-    private String format = RawFormat.AUTO.key();
-
-    @Option(
-            names = "--text-field",
-            paramLabel = "KEY",
-            description = "Key or column that holds a record's text (default: ${DEFAULT-VALUE}). Use dots for nested"
-                    + " keys. With a comma-separated list, the first key that a record has is used.")
-    private String textField = TextField.TEXT.name();
-
     @Mixin
-    private TextOptions textOptions;
+    private InputOptions inputOptions;
 
     @Option(names = "--set", paramLabel = "a.b=c", description = "Override a key of RECIPE; may be repeated.")
     private List<String> overrides = new ArrayList<>();
@@ -177,7 +161,7 @@ public final class PrepareCommand implements Callable<Integer> {
                     skipped,
                     folder,
                     tracedDocuments,
-                    textOptions.withDefaults(recipeTextFiles));
+                    inputOptions.withDefaults(recipeTextFiles));
         }
     }
 
@@ -188,7 +172,7 @@ public final class PrepareCommand implements Callable<Integer> {
             List<String> skipped,
             Path folder,
             int tracedDocuments,
-            TextFileOptions files)
+            CorpusOptions options)
             throws IOException {
         CleaningRecipe cleaningRecipe = CleaningRecipe.of(operatorRecipe).without(skipped);
         if (!cleaningRecipe.unusedKeys().isEmpty()) {
@@ -200,9 +184,9 @@ public final class PrepareCommand implements Callable<Integer> {
         PrepareSpec prepareSpec = PrepareSpec.of(
                         InputNames.sets(
                                 S3Arguments.local(spec, DataArguments.local(spec, inputs, DataPart.Kind.TEXT, folder)),
-                                RawFormat.of(format),
-                                new TextField(textField),
-                                files,
+                                options.format(),
+                                options.field(),
+                                options.textFiles(),
                                 cleaningRecipe),
                         folder,
                         threads)

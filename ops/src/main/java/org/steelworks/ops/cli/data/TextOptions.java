@@ -4,13 +4,13 @@ import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.text.encoding.Encoding;
 import picocli.CommandLine.Option;
 
-/** The options of {@code prepare} and {@code convert} for text files whose format is detected from their content. */
+/** The options for text files whose format is detected from their content. */
 public final class TextOptions {
     @Option(
             names = "--document",
             paramLabel = "file|paragraph|line",
-            description = "What counts as one document in a text file (default: file). A file longer than the recipe"
-                    + " allows is split between paragraphs.")
+            description = "What counts as one document in a text file (default: file). A line <|endoftext|> always"
+                    + " ends one. A file longer than the recipe allows is split between paragraphs.")
     private String document;
 
     @Option(

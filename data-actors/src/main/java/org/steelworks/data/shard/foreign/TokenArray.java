@@ -1,0 +1,118 @@
+package org.steelworks.data.shard.foreign;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.steelworks.core.io.Disk;
+import org.steelworks.data.read.input.DisplayName;
+
+/**
+ * The token ids in a binary file, as one sequence.
+ *
+ * @param offset the position of the first id, in bytes
+ * @param count the number of ids
+ * @param rows the number of rows of a matrix that is stored column by column, or 1 if the ids are stored in order
+ */
+public record TokenArray(
+        Path path, TokenFormat format, IdType type, ByteOrder order, long offset, long count, long rows) {
+
+    /** Little-endian ids that are stored in order. */
+    TokenArray(Path path, TokenFormat format, IdType type, long offset, long count) {
+        this(path, format, type, ByteOrder.LITTLE_ENDIAN, offset, count, 1);
+    }
+
+    /**
+     * Reads the header or the index of a file, and checks it against the file's size.
+     *
+     * @param givenType the type of a file without a header
+     * @throws InvalidTokens if the file cannot be converted
+     */
+    public static TokenArray open(TokenFile file, Optional<IdType> givenType) throws IOException {
+        TokenArray array =
+                switch (file.format()) {
+                    case MEGATRON -> MegatronIndex.read(file.path());
+                    case LLM_C -> LlmcHeader.read(file.path());
+                    case NUMPY -> NumpyHeader.read(file.path());
+                    case HEADERLESS -> HeaderlessIds.read(file.path(), givenType);
+                    case COLUMN, LITDATA, MDS -> throw new InvalidTokens(file.advice(file.path()));
+                };
+        if (givenType.isPresent() && givenType.get().bytes() != array.type().bytes()) {
+            throw new InvalidTokens(DisplayName.of(file.path()) + ": stores its ids as "
+                    + array.type().key() + ", but --token-type says "
+                    + givenType.get().key() + "; omit the option, which is for files without a header");
+        }
+        return array;
+    }
+
+    /** Checks that the ids fill the rest of the file. */
+    TokenArray requireSize() throws IOException {
+        long bytes = Files.size(path);
+        if (count < 0 || count > (Long.MAX_VALUE - offset) / type.bytes()) {
+            throw new InvalidTokens(DisplayName.of(path) + ": its header promises " + count
+                    + " tokens, which cannot be; the file is damaged: copy or write it again");
+        }
+        if (bytes != byteAt(count)) {
+            throw InvalidTokens.wrongSize(
+                    path, bytes, byteAt(count), "its header promises " + count + " tokens of " + type.key());
+        }
+        return this;
+    }
+
+    /** The number of the file's bytes that hold the header and this many ids. */
+    public long byteAt(long tokens) {
+        return offset + tokens * type.bytes();
+    }
+
+    /** The inverse of {@link #byteAt}. It is 0 inside the header. */
+    public long tokenAt(long bytes) {
+        return Math.max(0, bytes - offset) / type.bytes();
+    }
+
+    /**
+     * Reads consecutive ids. Thread-safe.
+     *
+     * @throws InvalidTokens if an id is outside the vocabulary
+     */
+    public int[] read(long from, int length, int vocabularySize) throws IOException {
+        int[] ids = new int[length];
+        long columns = count / rows;
+        // Each pass reads the ids that are adjacent in the file: all of them, or those of one column.
+        long stride = rows == 1 ? 1 : columns;
+        try (FileChannel channel = FileChannel.open(path)) {
+            for (int first = 0; first < Math.min(stride, length); first++) {
+                long stored = (from + first) % columns * rows + (from + first) / columns;
+                int adjacent = (int) ((length - first + stride - 1) / stride);
+                ByteBuffer bytes = ByteBuffer.allocate(adjacent * type.bytes()).order(order);
+                if (!Disk.read(channel, bytes, byteAt(stored))) {
+                    throw InvalidTokens.wrongSize(path, channel.size(), byteAt(count), "it had " + count + " tokens");
+                }
+                int step = (int) Math.min(stride, length);
+                for (int i = 0; i < adjacent; i++) {
+                    long id = type.get(bytes, i);
+                    if (id < 0 || id >= vocabularySize) {
+                        throw unknownId(id, from + first + i * stride, byteAt(stored + i), vocabularySize);
+                    }
+                    ids[first + i * step] = (int) id;
+                }
+            }
+        }
+        return ids;
+    }
+
+    private InvalidTokens unknownId(long id, long token, long position, int vocabularySize) {
+        return new InvalidTokens(DisplayName.of(path) + ", token " + token + " (byte " + position + "): "
+                + InvalidTokens.unknownId(
+                        type == IdType.UINT64 ? Long.toUnsignedString(id) : Long.toString(id), vocabularySize)
+                + (format == TokenFormat.HEADERLESS ? ", and check --token-type " + type.key() : ""));
+    }
+
+    /** The files that the ids and their documents are read from. */
+    public List<Path> files() {
+        return format == TokenFormat.MEGATRON ? List.of(path, MegatronIndex.of(path)) : List.of(path);
+    }
+}

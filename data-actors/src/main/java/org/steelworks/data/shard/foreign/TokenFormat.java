@@ -1,0 +1,112 @@
+package org.steelworks.data.shard.foreign;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.steelworks.data.read.RawFile;
+import org.steelworks.data.shard.format.ShardHeader;
+
+/** The formats in which other tools store tokens. */
+public enum TokenFormat {
+    MEGATRON("Megatron's token ids"),
+    LLM_C("llm.c's token ids"),
+    NUMPY("a NumPy array"),
+    HEADERLESS("token ids without a header, it seems"),
+    COLUMN("a column of token ids"),
+    LITDATA("a litdata data set"),
+    MDS("an MDS data set");
+
+    static final String INDEX = "index.json";
+
+    private static final int PROBE_BYTES = 4096;
+    private static final Pattern NAME_IN_FOLDER = Pattern.compile("(?is).*\\.(bin|npy|idx|mds(\\.\\w+)?)");
+    private static final Pattern HEADERLESS_NAME =
+            Pattern.compile("(?is).*\\.(bin|npy|ds|dat|tok|tokens|ids|u(int)?(16|32)|memmap|mmap)");
+    /** Compressed files, tables, documents, UTF-16 text, and the archives and pickles of PyTorch. */
+    private static final Pattern OTHER_SIGNATURE = Pattern.compile(
+            "PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|\\xff\\xfe|\\xfe\\xff|GGUF|\\x80\\x02\\x8a\\x0a");
+
+    private static final Pattern CONTROL_BYTE = Pattern.compile("[\\x00-\\x08\\x0e-\\x19]");
+    private static final Pattern LITDATA_INDEX = Pattern.compile("\"chunks\"\\s*:\\s*\\[");
+    private static final Pattern MDS_INDEX =
+            Pattern.compile("(?s)\"shards\"\\s*:\\s*\\[.*(mds[\".]|\"column_(encodings|names)\")");
+
+    private final String content;
+
+    TokenFormat(String content) {
+        this.content = content;
+    }
+
+    /** What a file of this format holds, for messages. */
+    public String content() {
+        return content;
+    }
+
+    /** Whether {@code steel pack} converts this format. */
+    public boolean isSupported() {
+        return this != LITDATA && this != MDS;
+    }
+
+    /** Whether a folder's file with this name may be a binary token file, or a part of one. */
+    static boolean isNamedAsTokens(Path file) {
+        return NAME_IN_FOLDER.matcher(file.getFileName().toString()).matches();
+    }
+
+    /**
+     * Recognizes a binary token file by its first bytes and the files beside it. Packed shards are not among them.
+     *
+     * @param typeGiven whether the user has said that files without a header hold token ids
+     */
+    static Optional<TokenFormat> ofBinary(Path file, boolean typeGiven) throws IOException {
+        String name = file.getFileName().toString();
+        ByteBuffer header = start(file, PROBE_BYTES);
+        String start = StandardCharsets.ISO_8859_1.decode(header.duplicate()).toString();
+        if (ShardHeader.isStartOfShard(header)) {
+            return Optional.empty();
+        }
+        if (start.startsWith(NumpyHeader.MAGIC)) {
+            return Optional.of(NUMPY);
+        }
+        if (LlmcHeader.isStartOfFile(header)) {
+            return Optional.of(LLM_C);
+        }
+        if (MegatronIndex.isStartOfIndex(start) || (name.endsWith(".bin") && Files.exists(MegatronIndex.of(file)))) {
+            return Optional.of(MEGATRON);
+        }
+        Optional<TokenFormat> indexed =
+                isNamedAsTokens(file) || name.equals(INDEX) ? ofIndex(file.resolveSibling(INDEX)) : Optional.empty();
+        if (indexed.isPresent() || name.endsWith(".mds")) {
+            return indexed.or(() -> Optional.of(MDS));
+        }
+        boolean isOther = OTHER_SIGNATURE.matcher(start).lookingAt()
+                || RawFile.isCompressed(RawFile.nameWithCompression(name, file));
+        boolean namedAsIds = HEADERLESS_NAME.matcher(name).matches();
+        boolean binary = CONTROL_BYTE.matcher(start).find();
+        boolean holdsIds = typeGiven ? namedAsIds || binary : namedAsIds && binary;
+        return holdsIds && !isOther ? Optional.of(HEADERLESS) : Optional.empty();
+    }
+
+    /** Recognizes the {@code index.json} of litdata or of MDS. */
+    static Optional<TokenFormat> ofIndex(Path index) throws IOException {
+        if (!Files.isRegularFile(index) || !Files.isReadable(index)) {
+            return Optional.empty();
+        }
+        CharSequence start = StandardCharsets.ISO_8859_1.decode(start(index, PROBE_BYTES));
+        return LITDATA_INDEX.matcher(start).find()
+                ? Optional.of(LITDATA)
+                : MDS_INDEX.matcher(start).find() ? Optional.of(MDS) : Optional.empty();
+    }
+
+    /** Returns up to this many bytes from the start of a file, in little-endian order. */
+    static ByteBuffer start(Path file, int bytes) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return ByteBuffer.wrap(in.readNBytes(bytes)).order(ByteOrder.LITTLE_ENDIAN);
+        }
+    }
+}
