@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.steelworks.data.shard.foreign.InvalidTokens;
 
 /**
  * Reads tokenized batches from a list of files, in order. A thread pool prefetches a bounded number of batches. Not
@@ -13,11 +14,11 @@ final class BatchReader implements Closeable {
     private final List<InputFiles.Input> files;
     private final InputPosition startPosition;
     private final RowEncoder encoder;
-    private final OrderedTasks<FileTasks> formatDetections;
+    private final OrderedTasks<BatchTasks> formatDetections;
     private final OrderedTasks<PackBatch> batches;
     private int nextToDetect;
     private int nextToReturn;
-    private FileTasks current;
+    private BatchTasks current;
     /** A prefetch error, which is thrown only after the earlier batches have been returned. */
     private IOException failure;
 
@@ -70,7 +71,7 @@ final class BatchReader implements Closeable {
         while (nextToDetect < files.size() && !formatDetections.isFull()) {
             InputPosition start =
                     nextToDetect == startPosition.file() ? startPosition : InputPosition.startOf(nextToDetect);
-            formatDetections.submit(() -> new FileTasks(files.get(start.file()), start, encoder));
+            formatDetections.submit(() -> BatchTasks.of(files.get(start.file()), start, encoder));
             nextToDetect++;
         }
         current = formatDetections.isEmpty() ? null : formatDetections.take();
@@ -78,6 +79,9 @@ final class BatchReader implements Closeable {
     }
 
     private IOException readError(IOException e) {
+        if (e instanceof InvalidTokens) {
+            return e;
+        }
         return new IOException(
                 files.get(nextToReturn).path() + ": cannot be read (" + e.getMessage()
                         + "); repair or remove it, then pack again",

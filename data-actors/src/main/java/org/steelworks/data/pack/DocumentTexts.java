@@ -5,14 +5,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.CorpusOptions;
+import org.steelworks.data.read.input.DetectedEncodings;
 import org.steelworks.data.read.input.FormatDetector;
+import org.steelworks.data.read.input.SkippedFiles;
 
 /** Reads the same documents as packing does, without tokenizing them. Not thread-safe. */
 public final class DocumentTexts {
     private final InputFiles files;
     private final List<Reject> firstRejects = new ArrayList<>();
+    private final SkippedFiles unreadFiles = new SkippedFiles();
+    private final DetectedEncodings encodings = new DetectedEncodings();
     private long rejected;
 
     private DocumentTexts(InputFiles files) {
@@ -29,29 +35,53 @@ public final class DocumentTexts {
      *
      * @throws java.nio.file.NoSuchFileException if a path does not exist or contains no text
      */
+    public static DocumentTexts in(List<Path> paths, CorpusOptions options) throws IOException {
+        return new DocumentTexts(InputFiles.ofText(paths, options));
+    }
+
+    /** Finds the input files, to read them with the default options. */
     public static DocumentTexts in(List<Path> paths) throws IOException {
         return new DocumentTexts(InputFiles.find(paths, false));
     }
 
+    /** Lets the caller read some files in its own way. */
+    public interface OwnReader {
+        /** Returns whether it has read the file. */
+        boolean read(Path file) throws IOException;
+    }
+
     /** Passes each document to the consumer, in an order that does not depend on the files' location. */
     public void forEach(Consumer<String> texts, Progress progress) throws IOException {
+        forEach(file -> false, texts, progress);
+    }
+
+    /** Passes the documents of the files that {@code own} does not read to the consumer. */
+    public void forEach(OwnReader own, Consumer<String> texts, Progress progress) throws IOException {
         long total = files.bytes();
         long bytesDone = 0;
         for (InputFiles.Input file : files.files()) {
             long fileStartBytes = bytesDone;
+            bytesDone += file.bytes();
+            if (own.read(file.path())) {
+                continue;
+            }
             try {
-                PackInput.open(file, FieldRule.TEXT)
-                        .forEach(
-                                row -> handleRow(row, texts),
-                                read -> progress.read(Math.min(fileStartBytes + read, total), total));
+                PackInput input = PackInput.open(file, FieldRule.TEXT);
+                input.notes().forEach(note -> unreadFiles.addPartialSkip(file.path(), note));
+                if (file.options().textFiles().encoding() == null) {
+                    encodings.add(file.name(), input.detection().encoding());
+                }
+                input.forEach(
+                        row -> handleRow(row, texts),
+                        read -> progress.read(Math.min(fileStartBytes + read, total), total));
             } catch (FormatDetector.UnsupportedFile e) {
-                reject(new Reject(file.name(), 0, "the file was not read: " + e.getMessage(), ""));
+                reject(new Reject(file.name(), 0, RejectLog.UNREAD_FILE + e.getMessage(), ""));
+                unreadFiles.add(file.path(), e.getMessage());
             } catch (IOException e) {
                 throw new IOException(
                         file.path() + ": cannot be read (" + e.getMessage() + "); repair or remove it, then try again",
                         e);
             }
-            bytesDone += file.bytes();
             progress.read(bytesDone, total);
         }
     }
@@ -69,6 +99,13 @@ public final class DocumentTexts {
         if (firstRejects.size() < PackReport.MAX_REPORTED_REJECTS) {
             firstRejects.add(reject);
         }
+    }
+
+    /** Names the files that were skipped so far, and those that were not UTF-8. */
+    public List<String> notes() {
+        return Stream.of(files.notes(), unreadFiles.summarize(), encodings.summarize())
+                .flatMap(List::stream)
+                .toList();
     }
 
     /** The number of rows and files without usable text. */

@@ -1,6 +1,5 @@
 package org.steelworks.data.pack;
 
-import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -20,11 +19,11 @@ import org.steelworks.data.read.record.RecordSource;
 import org.steelworks.text.encoding.Encoding;
 
 /**
- * Splits one file into tasks that each produce a {@link PackBatch}. For uncompressed UTF-8 line files, HTML pages and
+ * The tasks of a file of text or records. For uncompressed UTF-8 line files, HTML pages and
  * office documents, the task does the reading. Other files are split into records on the caller's thread. Not
  * thread-safe.
  */
-final class FileTasks implements Closeable {
+final class FileTasks implements BatchTasks {
     static final int BATCH_BYTES = 1 << 17;
     private static final int BATCH_RECORDS = 2048;
     private static final int SEARCH_BYTES = 4096;
@@ -36,6 +35,9 @@ final class FileTasks implements Closeable {
     private PackInput input;
 
     private String unreadableReason;
+    /** Null unless the file has a column of token ids. */
+    private IdRowEncoder idRows;
+
     private long offset;
     private long recordsToSkip;
     private FileChannel channel;
@@ -52,17 +54,22 @@ final class FileTasks implements Closeable {
             input = encoder.usesSteelLlmRules()
                     ? new PackInput(
                             file, new FormatDetector.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
-                    : PackInput.open(file, encoder.rules().fields());
+                    : PackInput.openTextOrIds(file, encoder.rules().fields());
+            if (input.column().isPresent()) {
+                idRows = IdRowEncoder.of(input, encoder.tokenizer(), encoder.eos());
+            }
         } catch (FormatDetector.UnsupportedFile e) {
-            unreadableReason = "the file was not read: " + e.getMessage();
+            unreadableReason = RejectLog.UNREAD_FILE + e.getMessage();
         }
     }
 
-    boolean hasNext() {
+    @Override
+    public boolean hasNext() {
         return !ended;
     }
 
-    Callable<PackBatch> next() throws IOException {
+    @Override
+    public Callable<PackBatch> next() throws IOException {
         long skip = recordsToSkip;
         recordsToSkip = 0;
         if (input == null) {
@@ -113,7 +120,7 @@ final class FileTasks implements Closeable {
                 .setInputStream(RawFile.open(file.path(), start))
                 .setMaxCount(end - start)
                 .get())) {
-            List<PackBatch.Row> rows = encoder.encode(input, readRemaining(lines, skip), start == 0);
+            List<PackBatch.Row> rows = encode(readRemaining(lines, skip), start == 0);
             return end == FILE_END
                     ? finalBatch(rows, blankLines(lines))
                     : new PackBatch(rows, lines.lines(), blankLines(lines), end, PackBatch.Boundary.RANGE);
@@ -122,7 +129,7 @@ final class FileTasks implements Closeable {
 
     private PackBatch readDocument(long skip) throws IOException {
         try (RecordSource parts = input.records().records()) {
-            return finalBatch(encoder.encode(input, readRemaining(parts, skip), true), blankLines(parts));
+            return finalBatch(encode(readRemaining(parts, skip), true), blankLines(parts));
         }
     }
 
@@ -138,18 +145,26 @@ final class FileTasks implements Closeable {
             if (line == null) {
                 ended = true;
                 long blank = blankLines(stream.records());
-                return () -> finalBatch(encoder.encode(input, records, true), blank);
+                return () -> finalBatch(encode(records, true), blank);
             }
             records.add(line);
             bytes += line.bytes().length;
         }
         long end = stream.bytesRead().getAsLong();
-        return () -> new PackBatch(encoder.encode(input, records, true), 0, 0, end, PackBatch.Boundary.NONE);
+        return () -> new PackBatch(encode(records, true), 0, 0, end, PackBatch.Boundary.NONE);
+    }
+
+    private List<PackBatch.Row> encode(List<RawLine> records, boolean fromStart) {
+        return idRows == null
+                ? encoder.encode(input, records, fromStart)
+                : records.stream().map(idRows::encode).toList();
     }
 
     private OpenRecords compressedLines() throws IOException {
         RawFile.CountingStream counted = RawFile.open(file.path(), 0);
-        return new OpenRecords(lines(RawFile.decompressed(file.name(), counted)), counted::count);
+        return new OpenRecords(
+                lines(RawFile.decompressed(RawFile.nameWithCompression(file.name(), file.path()), counted)),
+                counted::count);
     }
 
     private RecordSource lines(InputStream in) {
@@ -175,7 +190,8 @@ final class FileTasks implements Closeable {
 
     private RawLine read(RecordSource source) throws IOException {
         long blank = source.blankLines();
-        RawLine line = PackInput.next(source);
+        // Damage in a file of token ids becomes a refused row, which names its position.
+        RawLine line = idRows == null ? PackInput.next(source) : source.next();
         // A blank line is reported as a problem, but Steel-LLM parses it like any other row.
         return encoder.usesSteelLlmRules() && source.blankLines() > blank
                 ? new RawLine(line.number(), line.index(), line.bytes(), "", false)
@@ -190,7 +206,6 @@ final class FileTasks implements Closeable {
         return new PackBatch(rows, 0, blankLines, file.bytes(), PackBatch.Boundary.FILE);
     }
 
-    /** Closes the file. Tasks already returned by {@link #next} remain valid. */
     @Override
     public void close() throws IOException {
         if (channel != null) {

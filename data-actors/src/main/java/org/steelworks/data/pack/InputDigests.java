@@ -2,10 +2,13 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.data.read.input.SeparatedText;
+import org.steelworks.data.shard.foreign.TokenArray;
 
 /**
  * Detects changed inputs when packing resumes. For each input file, it stores a cumulative digest of the names, sizes
@@ -23,9 +26,13 @@ final class InputDigests {
         for (PackPlan.Partition partition : plan.partitions()) {
             List<String> processDigests = new ArrayList<>();
             for (InputFiles.Input file : partition.files()) {
-                digest = Sha256.of(digest
-                        + new TreeMap<>(Files.readAttributes(file.path(), "unix:size,lastModifiedTime,ctime"))
-                        + file.name());
+                StringBuilder stamp = new StringBuilder(digest);
+                for (Path path : file.array().map(TokenArray::files).orElse(List.of(file.path()))) {
+                    stamp.append(new TreeMap<>(Files.readAttributes(path, "unix:size,lastModifiedTime,ctime")));
+                }
+                // Earlier releases read separator lines as text, so their shards of such a file cannot be continued.
+                boolean separated = SeparatedText.isNamedAsTextAndSeparated(file.name(), file.path());
+                digest = Sha256.of(stamp + file.name() + (separated ? " separated" : ""));
                 processDigests.add(digest);
             }
             digest = Sha256.of(digest);

@@ -5,7 +5,7 @@ package org.steelworks.data.pack;
  *
  * @param file the index among the process's files
  * @param offset the first byte of a range of lines, or 0 if the file can only be read from its start
- * @param lines the number of lines before that byte
+ * @param lines the number of lines, or of a token file's documents, that begin before that byte
  * @param records the number of records between that byte and this position
  */
 record InputPosition(int file, long offset, long lines, long records) {

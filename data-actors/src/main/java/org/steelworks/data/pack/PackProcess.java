@@ -4,9 +4,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardWriter;
+import org.steelworks.data.shard.foreign.InvalidTokens;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.RemainderRule;
 
@@ -56,7 +58,7 @@ final class PackProcess {
         }
         for (InputFiles.Input file :
                 partition.files().subList(position.file(), partition.files().size())) {
-            shared.quarantine().add(new Reject(file.name(), 0, "the file was not read: " + stopReason, ""));
+            shared.quarantine().add(new Reject(file.name(), 0, RejectLog.UNREAD_FILE + stopReason, ""));
             shared.tally().fileDone(file);
         }
         RemainderRule.Decision decision = packer.finish(shared.plan().remainder(), isStopped());
@@ -88,6 +90,13 @@ final class PackProcess {
 
     private void addRow(InputFiles.Input file, PackBatch.Row row) throws IOException {
         long line = position.lines() + row.number();
+        if (row instanceof PackBatch.Refused refused) {
+            throw new InvalidTokens(DisplayName.of(file.path()) + ", row " + line + ": " + refused.reason());
+        }
+        if (row instanceof PackBatch.Omitted omitted) {
+            shared.tally().addConversion(omitted.conversion());
+            return;
+        }
         if (row instanceof PackBatch.Rejected rejected) {
             shared.quarantine().add(new Reject(file.name(), line, rejected.reason(), rejected.excerpt()));
             if (rejected.abortsProcess()) {
@@ -112,16 +121,18 @@ final class PackProcess {
         long sealedCountBefore = packer.sealed();
         for (PackBatch.Document document : group) {
             try {
-                sources.add(
-                        new ProvenanceFile.Source(file.name(), document.number()),
-                        packer.tokens(),
-                        document.ids().length,
-                        document.delimited());
+                ProvenanceFile.Source source = new ProvenanceFile.Source(file.name(), document.number());
+                if (document.starts() == 0) {
+                    sources.extend(source, packer.tokens(), document.ids().length);
+                } else {
+                    sources.add(source, packer.tokens(), document.ids().length, document.delimited());
+                }
             } catch (IOException e) {
                 throw writer.writeError(e);
             }
             packer.append(document.ids());
-            shared.tally().addDocument(document.ids().length);
+            shared.tally().addDocuments(document.starts(), document.ids().length);
+            shared.tally().addConversion(document.conversion());
         }
         group.clear();
         if (packer.sealed() > sealedCountBefore) {

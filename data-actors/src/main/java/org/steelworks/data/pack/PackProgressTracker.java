@@ -1,5 +1,6 @@
 package org.steelworks.data.pack;
 
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Counts a packing job's progress and reports it to the listener. Not thread-safe. */
@@ -12,8 +13,17 @@ final class PackProgressTracker {
     private long blankLines;
     private long shards;
 
-    /** @param bytesDone the total size of the fully read files */
-    record Counts(long bytesDone, long documents, long tokens, long blankLines) {}
+    private ConversionCounts conversion;
+
+    /**
+     * @param bytesDone the total size of the fully read files
+     * @param conversion absent from the journals of earlier releases
+     */
+    record Counts(long bytesDone, long documents, long tokens, long blankLines, ConversionCounts conversion) {
+        Counts {
+            conversion = Objects.requireNonNullElse(conversion, ConversionCounts.NONE);
+        }
+    }
 
     /** Continues from earlier counts. */
     PackProgressTracker(long bytesTotal, Consumer<PackProgress> listener, Counts from, long shards) {
@@ -23,12 +33,17 @@ final class PackProgressTracker {
         this.documents = from.documents();
         this.tokens = from.tokens();
         this.blankLines = from.blankLines();
+        this.conversion = from.conversion();
         this.shards = shards;
     }
 
-    void addDocument(int tokenCount) {
-        documents++;
+    void addDocuments(int count, int tokenCount) {
+        documents += count;
         tokens += tokenCount;
+    }
+
+    void addConversion(ConversionCounts counts) {
+        conversion = conversion.plus(counts);
     }
 
     void blankLines(long count) {
@@ -50,6 +65,6 @@ final class PackProgressTracker {
     }
 
     Counts counts() {
-        return new Counts(bytesDone, documents, tokens, blankLines);
+        return new Counts(bytesDone, documents, tokens, blankLines, conversion);
     }
 }

@@ -6,19 +6,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.io.Disk;
 import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
+import org.steelworks.data.shard.foreign.IndexPairing;
+import org.steelworks.data.shard.foreign.InvalidTokens;
 import org.steelworks.data.shard.format.Packer;
 import org.steelworks.data.shard.format.TokenType;
 import org.steelworks.text.tokens.InvalidTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
- * Tokenizes text and packs it into a folder of shards with an index. The result depends only on the inputs and rules,
+ * Packs tokenized text, or token ids that other tools wrote, into a folder of shards with an index. The result depends only on the inputs and rules,
  * not on the number of threads. An interrupted run leaves no index, and the next run resumes after the last finished
  * shard.
  */
@@ -67,7 +70,7 @@ public final class PackRun {
      */
     public static PackReport run(PackSpec spec, Consumer<PackProgress> listener, Consumer<String> notices)
             throws IOException {
-        InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
+        InputFiles inputs = InputFiles.of(spec);
         try (Tokenizer tokenizer = Tokenizer.open(spec.tokenizer())) {
             return new PackRun(spec, tokenizer, inputs, notices).pack(listener);
         } catch (UncheckedIOException e) {
@@ -77,13 +80,18 @@ public final class PackRun {
 
     /** Returns a digest of the input files' names, sizes and times. */
     public static String inputStamp(PackSpec spec) throws IOException {
-        InputFiles inputs = InputFiles.find(spec.inputs(), spec.rules() instanceof PackRules.Original);
+        InputFiles inputs = InputFiles.of(spec);
         return new InputDigests(PackPlan.of(inputs.files(), spec.rules())).all();
     }
 
     private PackReport pack(Consumer<PackProgress> listener) throws IOException {
         String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
-                .toString());
+                + String.join(" ", spec.inputArguments()));
+        for (InputFiles.Input file : inputs.files()) {
+            if (file.array().isPresent()) {
+                IndexPairing.check(file.array().get(), eosTokenId(), tokenizer.vocabularySize());
+            }
+        }
         InputDigests stamps = new InputDigests(plan);
         ShardFolder folder = ShardFolder.open(spec.out(), spec.tokenizer());
         try (PackJournal journal = new PackJournal(folder, optionsDigest, stamps)) {
@@ -131,7 +139,8 @@ public final class PackRun {
     private void keepFinishedShards(ShardFolder folder, PackJournal journal, Exception failure) {
         try {
             journal.flush();
-            if (journal.isEmpty()) {
+            // Refused ids were usually made by another tokenizer, so the shards before them are worthless too.
+            if (journal.isEmpty() || failure instanceof InvalidTokens) {
                 journal.close();
                 folder.cleanUp();
             } else if (!journal.shards().isEmpty()) {
@@ -165,7 +174,8 @@ public final class PackRun {
                                 ? ""
                                 : ", the first: "
                                         + quarantine.firstRejects().get(0).describe())
-                        + "; --in takes files with one JSON object a line that has a \"text\"");
+                        + "; --in takes files with one JSON object a line that has a \"text\""
+                        + inputs.notes().stream().map(note -> "\n" + note).collect(Collectors.joining()));
             }
             return report(journal, tally.counts(), quarantine);
         }
@@ -211,6 +221,8 @@ public final class PackRun {
                 counts.documents(),
                 journal.shards());
         List<String> notes = new ArrayList<>(inputs.notes());
+        notes.addAll(quarantine.notes());
+        notes.addAll(counts.conversion().notes(eosTokenId()));
         notes.addAll(journal.remainderNotes());
         return new PackReport(
                 index,

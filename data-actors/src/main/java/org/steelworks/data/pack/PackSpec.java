@@ -2,12 +2,17 @@ package org.steelworks.data.pack;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.CorpusOptions;
+import org.steelworks.data.shard.foreign.IdType;
 
 /**
  * The configuration of a packing job.
  *
- * @param inputs JSONL files (plain, {@code .gz} or {@code .zst}), and folders that are read recursively
+ * @param inputs text files or token files, and folders that are read recursively
  * @param tokenizer the tokenizer's folder
  * @param out the output folder, which must not contain shards yet
  * @param blockLength the number of tokens per block: the sequence length plus one
@@ -16,6 +21,8 @@ import java.util.OptionalInt;
  * @param rules how rows become documents and how bad rows are handled
  * @param parallelism the number of threads that parse and tokenize, which does not affect the result
  * @param padId the padding token, or empty for the tokenizer's own
+ * @param options how text files are read
+ * @param tokenType the type of the ids in token files without a header
  */
 public record PackSpec(
         List<Path> inputs,
@@ -25,7 +32,9 @@ public record PackSpec(
         int blocksPerShard,
         PackRules rules,
         int parallelism,
-        OptionalInt padId) {
+        OptionalInt padId,
+        CorpusOptions options,
+        Optional<IdType> tokenType) {
     /** Chooses the shard size automatically. */
     public static final int AUTO_SIZE = 0;
 
@@ -60,6 +69,57 @@ public record PackSpec(
             PackRules rules,
             int parallelism) {
         this(inputs, tokenizer, out, blockLength, blocksPerShard, rules, parallelism, OptionalInt.empty());
+    }
+
+    /** Reads the inputs with the default options. */
+    public PackSpec(
+            List<Path> inputs,
+            Path tokenizer,
+            Path out,
+            int blockLength,
+            int blocksPerShard,
+            PackRules rules,
+            int parallelism,
+            OptionalInt padId) {
+        this(
+                inputs,
+                tokenizer,
+                out,
+                blockLength,
+                blocksPerShard,
+                rules,
+                parallelism,
+                padId,
+                CorpusOptions.DEFAULT,
+                Optional.empty());
+    }
+
+    /** The command-line options for reading the inputs that differ from their defaults. */
+    public List<String> inputArguments() {
+        return Stream.concat(options.arguments().stream(), tokenType.map(type -> "--token-type " + type.key()).stream())
+                .toList();
+    }
+
+    /** Steel-LLM's rules and data sets fix how the inputs are read. */
+    void requireNoInputOptions() {
+        if (!inputArguments().isEmpty()) {
+            throw new IllegalArgumentException(inputArguments().get(0) + " does not work with "
+                    + (rules instanceof PackRules.Original ? "--compat" : "this --set")
+                    + ", which reads Steel-LLM's JSON lines: omit one of them");
+        }
+    }
+
+    /** Refuses an option that applies to none of the inputs. */
+    void requireOptionsFit(boolean hasBinaryTokens, boolean hasOtherFiles) {
+        if (tokenType.isPresent() && !hasBinaryTokens) {
+            throw new IllegalArgumentException("--token-type is for uncompressed files of token ids without a header,"
+                    + " but --in has none: omit the option, or name such a file");
+        }
+        if (!hasOtherFiles && (!options.arguments().isEmpty() || rules.fields() != FieldRule.TEXT)) {
+            throw new IllegalArgumentException(
+                    options.arguments().stream().findFirst().orElse("--set")
+                            + " is for text, but --in has only binary token files: omit the option");
+        }
     }
 
     /** Tokens of a full shard. */

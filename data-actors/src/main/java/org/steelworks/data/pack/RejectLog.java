@@ -14,13 +14,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.document.Reject;
+import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.unit.Quarantine;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardWriter;
 
 /** Writes all rejected rows to {@code quarantine.jsonl}, and keeps the first ones in memory. */
 final class RejectLog implements AutoCloseable {
+    /** Precedes the reason why a whole file was skipped. */
+    static final String UNREAD_FILE = "the file was not read: ";
 
+    private final SkippedFiles unreadFiles = new SkippedFiles();
     private final Path file;
     private final List<Reject> firstRejects = new ArrayList<>();
     private OutputStream writer;
@@ -36,9 +40,8 @@ final class RejectLog implements AutoCloseable {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE);
                     BufferedReader lines = Files.newBufferedReader(file)) {
                 channel.truncate(bytes);
-                for (String line :
-                        lines.lines().limit(PackReport.MAX_REPORTED_REJECTS).toList()) {
-                    firstRejects.add(JSON.readValue(line, Reject.class));
+                for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                    remember(JSON.readValue(line, Reject.class));
                 }
             }
         }
@@ -46,9 +49,7 @@ final class RejectLog implements AutoCloseable {
 
     void add(Reject reject) throws IOException {
         count++;
-        if (firstRejects.size() < PackReport.MAX_REPORTED_REJECTS) {
-            firstRejects.add(reject);
-        }
+        remember(reject);
         byte[] line = (Quarantine.line(reject) + "\n").getBytes(StandardCharsets.UTF_8);
         bytes += line.length;
         try {
@@ -60,6 +61,20 @@ final class RejectLog implements AutoCloseable {
         } catch (IOException e) {
             throw ShardWriter.fileWriteError(file, e);
         }
+    }
+
+    private void remember(Reject reject) {
+        if (firstRejects.size() < PackReport.MAX_REPORTED_REJECTS) {
+            firstRejects.add(reject);
+        }
+        if (reject.line() == 0 && reject.reason().startsWith(UNREAD_FILE)) {
+            unreadFiles.add(Path.of(reject.source()), reject.reason().substring(UNREAD_FILE.length()));
+        }
+    }
+
+    /** Names the files that were not read at all. */
+    List<String> notes() {
+        return unreadFiles.summarize();
     }
 
     void flush() throws IOException {

@@ -17,6 +17,6 @@ record ResumePoint(
         PackProgressTracker.Counts counts,
         long rejected,
         long quarantineBytes) {
-    static final ResumePoint START =
-            new ResumePoint(0, InputPosition.startOf(0), 0, new PackProgressTracker.Counts(0, 0, 0, 0), 0, 0);
+    static final ResumePoint START = new ResumePoint(
+            0, InputPosition.startOf(0), 0, new PackProgressTracker.Counts(0, 0, 0, 0, ConversionCounts.NONE), 0, 0);
 }

@@ -27,6 +27,10 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         RawParser parser = input.parser();
         List<PackBatch.Row> rows = new ArrayList<>(records.size());
         for (RawLine line : records) {
+            if (input.isSeparator(line)) {
+                rows.add(new PackBatch.Omitted(line.number(), ConversionCounts.NONE));
+                continue;
+            }
             // The parser accepts a byte order mark in line 1, which must be the file's first line.
             RawLine numbered = fromStart
                     ? line

@@ -2,15 +2,21 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.shard.foreign.InputSelection;
 import org.steelworks.data.shard.foreign.TokenFile;
 import org.steelworks.data.shard.foreign.TokenFormat;
+import org.steelworks.data.shard.format.ShardHeader;
 
 /** Tells users what to do with another tool's tokens where packed shards are expected. */
 public final class ForeignTokens {
@@ -26,6 +32,17 @@ public final class ForeignTokens {
             if (!Files.exists(fileOrFolder) || hasOwnIndex(fileOrFolder)) {
                 return Optional.empty();
             }
+            List<Path> candidates = Files.isDirectory(fileOrFolder) ? binFiles(fileOrFolder) : List.of();
+            List<Path> others = new ArrayList<>();
+            for (Path candidate : candidates) {
+                if (!isShard(candidate)) {
+                    others.add(candidate);
+                }
+            }
+            if (others.size() < candidates.size()) {
+                // Beside shards, only the files that training would open as shards matter.
+                return others.stream().flatMap(other -> advice(other).stream()).findFirst();
+            }
             Optional<TokenFile> file = InputSelection.anyTokens(fileOrFolder);
             if (file.isEmpty()) {
                 return Optional.empty();
@@ -35,9 +52,25 @@ public final class ForeignTokens {
                     && (file.get().format() == TokenFormat.HEADERLESS || !hasText(fileOrFolder));
             return Optional.of(
                     file.get().advice(packsFolder ? fileOrFolder : file.get().path()));
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             // Whoever opens the shards reports the error.
             return Optional.empty();
+        }
+    }
+
+    private static List<Path> binFiles(Path folder) throws IOException {
+        Path real = folder.toRealPath();
+        try (Stream<Path> files = Files.walk(real, 2)) {
+            return files.filter(file -> file.toString().endsWith(".bin") && Files.isRegularFile(file))
+                    .map(file -> folder.resolve(real.relativize(file)))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    private static boolean isShard(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return ShardHeader.isStartOfShard(ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES)));
         }
     }
 

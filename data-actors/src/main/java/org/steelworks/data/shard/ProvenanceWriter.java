@@ -95,6 +95,18 @@ public final class ProvenanceWriter implements Closeable {
         }
     }
 
+    /** Adds more tokens of the last document. Another source begins a document that is not delimited. */
+    public void extend(ProvenanceFile.Source source, long position, long tokens) throws IOException {
+        boolean hasEntry = entryRecordCount > 0
+                && source.file().equals(file)
+                && source.record() == entryFirstRecord + entryRecordCount - 1;
+        long start = hasEntry ? Math.max(position, (shard + 1) * shardTokens) : position;
+        canExtendEntry = false;
+        if (start < position + tokens) {
+            add(source, start, position + tokens - start, false);
+        }
+    }
+
     private void begin(long shardIndex) throws IOException {
         close();
         out = new BufferedWriter(new OutputStreamWriter(

@@ -1,7 +1,6 @@
 package org.steelworks.data.tokenizer;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -49,10 +48,10 @@ public final class TokenRates {
      * Encodes about the first five million characters of each writing system. The result is sorted by character count,
      * largest first.
      */
-    public static List<Rate> of(List<Tokenizer> tokenizers, List<Path> in, DocumentTexts.Progress progress)
+    public static List<Rate> of(List<Tokenizer> tokenizers, DocumentTexts texts, DocumentTexts.Progress progress)
             throws IOException {
         TokenRates rates = new TokenRates(tokenizers);
-        DocumentTexts.in(in).forEach(rates::add, progress);
+        texts.forEach(rates::add, progress);
         return rates.list();
     }
 

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.pack.DocumentTexts;
+import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.text.bpe.ByteLevelBpe;
 import org.steelworks.text.merges.BpeMergeLearner;
 import org.steelworks.text.merges.LearnedMerges;
@@ -27,7 +28,12 @@ public final class TokenizerTraining {
      * @param size the maximum vocabulary size, including special tokens
      * @param minFrequency the minimum frequency for merging a pair
      */
-    public record Spec(List<Path> in, Path out, int size, long minFrequency, int threads) {
+    public record Spec(List<Path> in, Path out, int size, long minFrequency, int threads, CorpusOptions options) {
+        /** Reads the inputs with the default options. */
+        public Spec(List<Path> in, Path out, int size, long minFrequency, int threads) {
+            this(in, out, size, minFrequency, threads, CorpusOptions.DEFAULT);
+        }
+
         public Spec {
             in = List.copyOf(in);
             int minSize = BYTE_TOKENS + TokenizerWriter.specialTokenCount();
@@ -55,8 +61,10 @@ public final class TokenizerTraining {
      *
      * @param counted the number of documents whose words were counted, which memory may limit
      * @param tokens the vocabulary size, including special tokens
+     * @param notes which files were skipped, and why
      */
-    public record Outcome(long documents, long counted, int tokens, long rejected, List<Reject> firstRejects) {
+    public record Outcome(
+            long documents, long counted, int tokens, long rejected, List<Reject> firstRejects, List<String> notes) {
         public Outcome {
             firstRejects = List.copyOf(firstRejects);
         }
@@ -73,7 +81,7 @@ public final class TokenizerTraining {
             throw new FileAlreadyExistsException(
                     spec.out() + ": there is a tokenizer already; name another folder, or delete it first");
         }
-        DocumentTexts texts = DocumentTexts.in(spec.in());
+        DocumentTexts texts = DocumentTexts.in(spec.in(), spec.options());
         long heapLimitedWordBytes = Runtime.getRuntime().maxMemory() / MEMORY_PER_BYTE;
         WordCounts words = new WordCounts(Math.min(MAX_WORD_BYTES, heapLimitedWordBytes));
         try (ParallelWordCounter counting = new ParallelWordCounter(words, spec.threads())) {
@@ -96,6 +104,7 @@ public final class TokenizerTraining {
                 words.sampledDocuments(),
                 merges.tokens().size() + TokenizerWriter.specialTokenCount(),
                 texts.rejected(),
-                texts.firstRejects());
+                texts.firstRejects(),
+                texts.notes());
     }
 }

@@ -193,6 +193,18 @@ class PackResumeTest {
         assertThat(report.blankLines()).isOne();
     }
 
+    @Test
+    void shouldResumeFromAJournalWithoutTheCountsOfConvertedIds() throws IOException {
+        write("a", "jsonl");
+        long shards = interruptAfter(2);
+        Path journal = folder.resolve("out/.packing/journal");
+        String lines = Files.readString(journal);
+        assertThat(lines).contains("\"conversion\"");
+        Files.writeString(journal, lines.replaceAll(",\"conversion\":\\{[^}]*}", ""));
+
+        assertResumes("after " + shards + " finished shards");
+    }
+
     /** 10,000 rows of 99 letters plus EOS make one million two-byte tokens (2 MB). */
     @Test
     void shouldWarnOnLowDiskSpaceAndFailIfFarTooLow() throws IOException {

@@ -158,7 +158,7 @@ class PackRunTest {
         }
         Files.writeString(inputDir.resolve("quarantine.jsonl"), "{\"text\":\"q\"}\n");
         Files.writeString(inputDir.resolve("events.jsonl"), "{\"type\":\"ended\"}\n");
-        Files.writeString(inputDir.resolve("notes.txt"), "n");
+        Files.writeString(inputDir.resolve("notes.xyz"), "n");
         List<PackProgress> progressUpdates = new ArrayList<>();
 
         PackReport report = PackRun.run(spec("out", 6, 1), progressUpdates::add);
@@ -167,7 +167,8 @@ class PackRunTest {
         assertThat(tokenIds("out", 6)).containsExactly('a', eos, 'b', eos, 'c', eos);
         assertThat(report.notes())
                 .anyMatch(note -> note.contains("quarantine.jsonl was skipped"))
-                .anyMatch(note -> note.contains("events.jsonl was skipped"));
+                .anyMatch(note -> note.contains("events.jsonl was skipped"))
+                .anyMatch(note -> note.contains("notes.xyz was skipped"));
         PackProgress last = progressUpdates.get(progressUpdates.size() - 1);
         assertThat(last.bytesRead()).isEqualTo(last.bytesTotal()).isPositive();
     }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 import org.steelworks.data.read.RawFile;
@@ -82,7 +83,10 @@ final class ContentName {
         if (TEXT_NAME.matcher(name).matches()) {
             return !field.equals(TextField.TEXT) && hasHeader(text, field.columns()::contains) ? ".csv" : "";
         }
-        if (KNOWN.accepts(name)) {
+        // Small token ids look like UTF-16, so a file of an unknown name needs a byte order mark to count as that.
+        boolean hasMark = start.length > 1 && (start[0] & 0xFE) == 0xFE && (start[1] & 0xFE) == 0xFE;
+        boolean hasZero = IntStream.range(0, start.length).anyMatch(i -> start[i] == 0);
+        if (KNOWN.accepts(name) || (hasZero && !hasMark)) {
             return "";
         }
         if (HTML.matcher(text).lookingAt()) {

@@ -68,7 +68,7 @@ public final class CorpusFiles {
                     default -> false;
                 };
         if (isReport) {
-            return Optional.of("steel prepare writes it next to its documents");
+            return Optional.of("steel prepare writes " + name + " next to its documents");
         }
         if (TOKENIZER_FILES.contains(name) && isBeside(file, "tokenizer.json", "tokenizer_config.json")) {
             return Optional.of("it belongs to a tokenizer or a model");

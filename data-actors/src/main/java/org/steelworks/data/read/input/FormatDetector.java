@@ -44,7 +44,7 @@ public record FormatDetector(
     public static final class UnsupportedFile extends Exception {
         private static final long serialVersionUID = 1L;
 
-        UnsupportedFile(String message) {
+        public UnsupportedFile(String message) {
             super(message);
         }
     }

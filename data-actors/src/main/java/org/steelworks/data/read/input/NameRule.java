@@ -67,6 +67,9 @@ public record NameRule(List<String> suffixes, boolean matchAnywhere) {
         if (matchAnywhere) {
             return "contain " + String.join(", ", suffixes);
         }
+        if (suffixes.stream().noneMatch(suffix -> suffix.endsWith(".xz"))) {
+            return "end in " + String.join(", ", suffixes);
+        }
         List<String> uncompressed = suffixes.stream()
                 .filter(suffix -> COMPRESSION_SUFFIXES.stream()
                         .noneMatch(compression -> !compression.isEmpty() && suffix.endsWith(compression)))

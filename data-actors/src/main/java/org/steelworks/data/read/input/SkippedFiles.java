@@ -35,6 +35,11 @@ public final class SkippedFiles {
                 .add(file);
     }
 
+    public void addAll(SkippedFiles other) {
+        other.causes.values().forEach(cause -> cause.files().forEach(file -> add(file, cause.why())));
+        other.partialSkips.values().forEach(part -> part.files().forEach(file -> addPartialSkip(file, part.why())));
+    }
+
     /** Removes the files that pass a test, so that the caller can use them or give another reason. Sorts them by path. */
     public List<Path> take(Predicate<Path> test) {
         Set<Path> taken = new HashSet<>();

@@ -97,10 +97,12 @@ public record InputSelection(List<Path> texts, List<TokenFile> tokens) {
                 skipped.add(path, "it belongs to " + indexed.get().content() + ", which is not supported");
                 continue;
             }
-            TokenFile.ofBinary(path, typeGiven)
-                    .ifPresentOrElse(
-                            file -> files.put(file.path(), file),
-                            () -> skipped.add(path, "it is a packed shard already, or holds no token ids"));
+            Optional<TokenFile> file = TokenFile.ofBinary(path, typeGiven);
+            if (file.isEmpty() || (file.get().format() == TokenFormat.NUMPY && NumpyHeader.hasOtherType(path))) {
+                skipped.add(path, "it is a packed shard already, or holds no token ids");
+            } else {
+                files.put(file.get().path(), file.get());
+            }
         }
         return CorpusFiles.withoutHeldOutNames(root, List.copyOf(files.keySet()), skipped).stream()
                 .map(files::get)

@@ -81,6 +81,13 @@ final class NumpyHeader {
         }
     }
 
+    /** Whether the header gives a type that is no integer, as for embeddings. */
+    static boolean hasOtherType(Path file) throws IOException {
+        Matcher type = TYPE.matcher(StandardCharsets.ISO_8859_1.decode(TokenFormat.start(file, MAX_BYTES)));
+        return type.find()
+                && (type.group(1) == null || !INTEGER.matcher(type.group(1)).matches());
+    }
+
     private static InvalidTokens damaged(Path file, int position, String problem) {
         return new InvalidTokens(
                 DisplayName.of(file) + ", byte " + position + ": " + problem + "; copy or write it again");

@@ -28,9 +28,9 @@ public enum TokenFormat {
     private static final Pattern NAME_IN_FOLDER = Pattern.compile("(?is).*\\.(bin|npy|idx|mds(\\.\\w+)?)");
     private static final Pattern HEADERLESS_NAME =
             Pattern.compile("(?is).*\\.(bin|npy|ds|dat|tok|tokens|ids|u(int)?(16|32)|memmap|mmap)");
-    /** Compressed files, tables, documents, UTF-16 text, and the archives and pickles of PyTorch. */
-    private static final Pattern OTHER_SIGNATURE = Pattern.compile(
-            "PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|\\xff\\xfe|\\xfe\\xff|GGUF|\\x80\\x02\\x8a\\x0a");
+    /** Tables, documents, models, and the archives and pickles of PyTorch. */
+    private static final Pattern OTHER_SIGNATURE =
+            Pattern.compile("PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|GGUF|\\x80\\x02\\x8a\\x0a");
 
     private static final Pattern CONTROL_BYTE = Pattern.compile("[\\x00-\\x08\\x0e-\\x19]");
     private static final Pattern LITDATA_INDEX = Pattern.compile("\"chunks\"\\s*:\\s*\\[");
@@ -86,6 +86,8 @@ public enum TokenFormat {
         }
         boolean isOther = OTHER_SIGNATURE.matcher(start).lookingAt()
                 || RawFile.isCompressed(RawFile.nameWithCompression(name, file));
+        // A byte order mark is also a valid id.
+        isOther |= !isNamedAsTokens(file) && (start.startsWith("\u00ff\u00fe") || start.startsWith("\u00fe\u00ff"));
         boolean namedAsIds = HEADERLESS_NAME.matcher(name).matches();
         boolean binary = CONTROL_BYTE.matcher(start).find();
         boolean holdsIds = typeGiven ? namedAsIds || binary : namedAsIds && binary;

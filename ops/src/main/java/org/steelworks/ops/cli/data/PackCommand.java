@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.io.Disk;
@@ -26,6 +27,7 @@ import org.steelworks.data.pack.SourceSet;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardInspect;
+import org.steelworks.data.shard.foreign.IdType;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
@@ -36,6 +38,7 @@ import org.steelworks.ops.cli.recipe.EndTokenRule;
 import org.steelworks.ops.remote.s3.S3Output;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -45,7 +48,8 @@ import picocli.CommandLine.Spec;
 /** {@code steel pack}: tokenizes documents and packs them into training shards. */
 @Command(
         name = "pack",
-        description = "Tokenize documents and pack them into shards (token files) for pretraining.",
+        description = "Tokenize documents and pack them into shards (token files) for pretraining, or convert the token"
+                + " files of other tools.",
         mixinStandardHelpOptions = true,
         footer = {"", "steel pack inspect F shows the contents of a shard."})
 public final class PackCommand implements Callable<Integer> {
@@ -62,7 +66,9 @@ public final class PackCommand implements Callable<Integer> {
             arity = "1..*",
             paramLabel = "PATH",
             converter = DataArguments.PathOrUrl.class,
-            description = "JSONL files, or folders of them, local or as s3:// URLs." + DataArguments.HELP)
+            description =
+                    "Files and folders of text, or of token ids (Megatron, llm.c, nanoGPT, .npy, a column input_ids),"
+                            + " local or as s3:// URLs." + DataArguments.HELP)
     private List<Path> in = new ArrayList<>();
 
     @Option(
@@ -90,6 +96,15 @@ public final class PackCommand implements Callable<Integer> {
             paramLabel = "K",
             description = "Blocks per shard (default: 16384, or fewer if all text fits into one shard).")
     private int blocksPerShard = PackSpec.AUTO_SIZE;
+
+    @Mixin
+    private InputOptions inputOptions;
+
+    @Option(
+            names = "--token-type",
+            paramLabel = "uint16|uint32",
+            description = "Type of the ids in token files without a header, such as nanoGPT's and OLMo's.")
+    private String tokenType;
 
     @Option(names = "--compat", description = "Reproduce Steel-LLM's packing: its order, remainder handling and bugs.")
     private boolean compat;
@@ -152,7 +167,7 @@ public final class PackCommand implements Callable<Integer> {
                             compat,
                             set,
                             processes)
-                    .toString();
+                    + String.join(" ", packSpec.inputArguments());
             Path reportFile = Path.of(output.path() + ".report");
             if (output.claimFolder(commandKey)) {
                 spec.commandLine()
@@ -177,7 +192,17 @@ public final class PackCommand implements Callable<Integer> {
         PackRules rules = compat
                 ? new PackRules.Original(SourceSet.of(set), processes, STEEL_LLM_GROUP_ROWS)
                 : new PackRules.Corrected(fields);
-        return new PackSpec(S3Arguments.local(spec, in), tokenizer, folder, block, blocksPerShard, rules, threads);
+        return new PackSpec(
+                S3Arguments.local(spec, in),
+                tokenizer,
+                folder,
+                block,
+                blocksPerShard,
+                rules,
+                threads,
+                OptionalInt.empty(),
+                inputOptions.read(),
+                Optional.ofNullable(tokenType).map(IdType::ofOption));
     }
 
     private PackReport pack(PackSpec packSpec) throws IOException {

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.hub.DataPart;
+import org.steelworks.data.pack.DocumentTexts;
 import org.steelworks.data.tokenizer.TokenRates;
 import org.steelworks.data.tokenizer.TokenizerTraining;
 import org.steelworks.ops.cli.console.DataArguments;
@@ -18,6 +19,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.text.tokens.Tokenizer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -57,6 +59,7 @@ public final class TokenizerCommand implements Runnable {
                             description = "Files and folders of text, as for steel pack, preferably preprocessed."
                                     + DataArguments.HELP)
                     List<Path> in,
+            @Mixin InputOptions inputOptions,
             @Option(
                             names = "--vocab-size",
                             required = true,
@@ -87,11 +90,13 @@ public final class TokenizerCommand implements Runnable {
                     out,
                     vocabSize,
                     minFrequency,
-                    threadCount));
+                    threadCount,
+                    inputOptions.read()));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
         PrintWriter err = spec.commandLine().getErr();
+        outcome.notes().forEach(err::println);
         if (outcome.rejected() > 0) {
             err.println(outcome.rejected() + " rows or files have no text that can be read; the first: "
                     + outcome.firstRejects().get(0).describe());
@@ -171,6 +176,7 @@ public final class TokenizerCommand implements Runnable {
                             description =
                                     "Text to measure on: files and folders, as for steel pack." + DataArguments.HELP)
                     List<Path> in,
+            @Mixin InputOptions inputOptions,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
         List<Path> folders = comparisonFolder == null ? List.of(folder) : List.of(folder, comparisonFolder);
@@ -179,12 +185,13 @@ public final class TokenizerCommand implements Runnable {
             for (Path tokenizerDir : folders) {
                 loadedTokenizers.add(Tokenizer.open(tokenizerDir));
             }
-            List<TokenRates.Rate> rates = in == null
-                    ? List.of()
-                    : TokenRates.of(
-                            loadedTokenizers,
-                            DataArguments.local(spec, in, DataPart.Kind.TEXT, null),
-                            (bytes, total) -> progress.show(bytes, total, ""));
+            List<TokenRates.Rate> rates = List.of();
+            if (in != null) {
+                DocumentTexts texts =
+                        DocumentTexts.in(DataArguments.local(spec, in, DataPart.Kind.TEXT, null), inputOptions.read());
+                rates = TokenRates.of(loadedTokenizers, texts, (bytes, total) -> progress.show(bytes, total, ""));
+                texts.notes().forEach(progress::println);
+            }
             progress.close();
             if (json) {
                 spec.commandLine()

@@ -24,12 +24,15 @@ import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.Thinking;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.DataLayout;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.read.unit.TextFileOptions;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.SubmitCommand;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.data.FormatOptions;
 import org.steelworks.ops.cli.model.ColumnOptions;
 import org.steelworks.ops.cli.model.ThinkingOption;
 import org.steelworks.ops.cli.train.DeviceChoice;
@@ -111,6 +114,9 @@ public final class FinetuneCommand implements Callable<Integer> {
             paramLabel = "COLUMN",
             description = "Continue pretraining on the documents in this column, and ignore the other columns.")
     private String textField;
+
+    @Mixin
+    private FormatOptions formatOptions;
 
     @Option(
             names = "--dry-run",
@@ -243,7 +249,10 @@ public final class FinetuneCommand implements Callable<Integer> {
                 rewardCommand(),
                 full ? FinetuneRule.Method.FULL : method,
                 minutes,
-                settings);
+                settings,
+                formatOptions
+                        .withDefaults(TextFileOptions.DEFAULT)
+                        .withField(textField == null ? TextField.TEXT : new TextField(textField)));
     }
 
     /**

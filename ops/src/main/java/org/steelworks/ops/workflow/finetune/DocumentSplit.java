@@ -28,6 +28,7 @@ import org.steelworks.data.pack.PackRules;
 import org.steelworks.data.pack.PackRun;
 import org.steelworks.data.pack.PackSpec;
 import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.workflow.quickstart.HeldOutText;
 import org.steelworks.text.chat.ChatMessage;
@@ -56,15 +57,26 @@ record DocumentSplit(Path folder, long droppedCount) {
 
     record Shards(ShardIndex train, ShardIndex heldOut) {}
 
-    /** @param validation the user's held-out documents, or empty to hold out passages of the training text */
+    /** Reads the documents with the default options. */
     static DocumentSplit write(DataLayout layout, List<Path> validation, Path folder) throws IOException {
+        return write(new DocumentReader(CorpusOptions.DEFAULT, note -> {}), layout, validation, folder);
+    }
+
+    /** @param validation the user's held-out documents, or empty to hold out passages of the training text */
+    static DocumentSplit write(DocumentReader reader, DataLayout layout, List<Path> validation, Path folder)
+            throws IOException {
         Path documentsFile = folder.resolve("documents.tmp");
         Set<UUID> seen = new HashSet<>();
         // The held-out documents come first, so that their copies in the training text count as duplicates.
         long dropped = validation.isEmpty()
                 ? 0
-                : copyValidation(layout, validation, seen, folder.resolve(ExampleSplit.HELD_OUT));
-        dropped += copy(layout, seen, documentsFile);
+                : copyValidation(reader, layout, validation, seen, folder.resolve(ExampleSplit.HELD_OUT));
+        dropped += copy(reader, layout, seen, documentsFile);
+        if (Files.size(documentsFile) == 0 && dropped > 0 && validation.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the data has no examples, and none of its text can be read, for the reason"
+                            + " above: name the text with --text-field, or its format with --format or --encoding");
+        }
         if (Files.size(documentsFile) < MIN_CORPUS_BYTES) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
@@ -84,14 +96,15 @@ record DocumentSplit(Path folder, long droppedCount) {
         return new DocumentSplit(folder, dropped);
     }
 
-    private static long copyValidation(DataLayout training, List<Path> validation, Set<UUID> seen, Path to)
+    private static long copyValidation(
+            DocumentReader reader, DataLayout training, List<Path> validation, Set<UUID> seen, Path to)
             throws IOException {
         List<Path> files = DataLayout.validationFiles(validation);
         // A table is read by the training data's column, whatever its own few rows suggest.
         boolean sameColumn = !training.fields().isEmpty() && training.hasColumnsIn(files.get(0));
-        DataLayout layout = DataLayout.of(
+        DataLayout layout = reader.detect(
                 files, sameColumn ? DataLayout.documentsIn(training.fields().get(FieldRole.PROMPT)) : Map.of(), false);
-        long dropped = layout.content() == DataLayout.Content.DOCUMENTS ? copy(layout, seen, to) : 0;
+        long dropped = layout.content() == DataLayout.Content.DOCUMENTS ? copy(reader, layout, seen, to) : 0;
         if (seen.isEmpty()) {
             throw new IllegalArgumentException(
                     "--data is plain text, but --validation has no documents: give held-out text, or omit --validation");
@@ -100,10 +113,10 @@ record DocumentSplit(Path folder, long droppedCount) {
     }
 
     /** Copies the documents that were not seen before, and returns the number of those that it left out. */
-    private static long copy(DataLayout layout, Set<UUID> seen, Path to) throws IOException {
+    private static long copy(DocumentReader reader, DataLayout layout, Set<UUID> seen, Path to) throws IOException {
         AtomicLong duplicates = new AtomicLong();
         try (Writer out = Files.newBufferedWriter(to)) {
-            long withoutText = layout.forEachDocument(text -> {
+            long withoutText = reader.forEach(layout, text -> {
                 if (!seen.add(UUID.nameUUIDFromBytes(text.strip().getBytes(StandardCharsets.UTF_8)))) {
                     duplicates.incrementAndGet();
                     return;

@@ -65,6 +65,7 @@ final class Planner {
     private final boolean local;
     private final boolean deviceRequested;
     private final DraftReader reader;
+    private final DocumentReader documents;
     private final Consumer<String> log;
     private final DoubleSupplier clock;
     private RecipeDraft draft = new RecipeDraft();
@@ -106,13 +107,14 @@ final class Planner {
                 Stream.concat(request.settings().stream(), workerSettings.stream())
                         .toList());
         this.log = console::println;
+        this.documents = new DocumentReader(request.reading(), log);
     }
 
     /** Shows how the data would be read. It needs the model's tokenizer, but not its weights. */
     void preview() throws IOException {
         DataLayout layout = detectLayout();
         if (kind == RunKind.PRETRAIN) {
-            DocumentSplit split = DocumentSplit.write(layout, validation(), folder.split());
+            DocumentSplit split = DocumentSplit.write(documents, layout, validation(), folder.split());
             log.accept("Data:   plain text, so continued pretraining");
             FirstExample.ofDocuments(split).forEach(log);
         } else {
@@ -126,7 +128,7 @@ final class Planner {
     private DataLayout detectLayout() throws IOException {
         List<Path> data = console.localData(request.data(), DataPart.Kind.TRAIN, folder.split());
         DataLayout layout =
-                DataLayout.of(data, request.columns(), !request.reward().isEmpty());
+                documents.detect(data, request.columns(), !request.reward().isEmpty());
         layout.roles().lines().forEach(log);
         kind = kind(layout.content());
         draft = draft.with("kind", kind.key()).withText("model.init", request.model());
@@ -134,7 +136,9 @@ final class Planner {
     }
 
     private List<Path> validation() throws IOException {
-        return console.localData(request.validation(), DataPart.Kind.VALIDATION, folder.split());
+        List<Path> paths = console.localData(request.validation(), DataPart.Kind.VALIDATION, folder.split());
+        documents.refuseTokens(paths);
+        return paths;
     }
 
     /** Writes the data and the recipe. */
@@ -226,7 +230,7 @@ final class Planner {
             throw new IllegalArgumentException(
                     "--thinking needs questions or conversations, but the data is plain text: omit --thinking");
         }
-        DocumentSplit split = DocumentSplit.write(layout, validation, folder.split());
+        DocumentSplit split = DocumentSplit.write(documents, layout, validation, folder.split());
         Path modelDir = console.localModel(Path.of(request.model()), HubPart.TOKENIZER);
         String init = request.model();
         String config =

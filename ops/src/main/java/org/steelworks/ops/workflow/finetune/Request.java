@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.steelworks.core.spec.FieldRole;
+import org.steelworks.data.read.input.CorpusOptions;
+import org.steelworks.data.read.record.TextField;
 
 /**
  * The user's options for {@code steel finetune}.
@@ -17,6 +19,7 @@ import org.steelworks.core.spec.FieldRole;
  * @param columns the columns that the user named
  * @param reward the name of a built-in function, or a program with its arguments; empty without GRPO
  * @param settings recipe overrides, each {@code key=value}
+ * @param reading how documents are read
  */
 public record Request(
         String model,
@@ -26,8 +29,22 @@ public record Request(
         List<String> reward,
         FinetuneRule.Method method,
         double minutes,
-        List<String> settings) {
+        List<String> settings,
+        CorpusOptions reading) {
     public static final String THINKING_OVERRIDE_PREFIX = "data.thinking=";
+
+    /** Reads documents with the default options. */
+    public Request(
+            String model,
+            List<Path> data,
+            List<Path> validation,
+            Map<FieldRole, String> columns,
+            List<String> reward,
+            FinetuneRule.Method method,
+            double minutes,
+            List<String> settings) {
+        this(model, data, validation, columns, reward, method, minutes, settings, CorpusOptions.DEFAULT);
+    }
 
     double seconds() {
         return 60 * minutes;
@@ -55,6 +72,8 @@ public record Request(
     /** Returns a canonical string that is equal for requests that produce the same run. */
     String identity() {
         return List.of(model, data, new TreeMap<>(columns), reward, method, minutes, settings)
-                + (validation.isEmpty() ? "" : " validation " + validation);
+                + (validation.isEmpty() ? "" : " validation " + validation)
+                // The columns have the text field already.
+                + String.join(" ", reading.withField(TextField.TEXT).arguments());
     }
 }

@@ -1,0 +1,66 @@
+package org.steelworks.data.pack;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Counts what a packing job did to inputs that were token ids already.
+ *
+ * @param tokens the ids that were taken over
+ * @param ends the end tokens among them, of which several in a row may count as one
+ * @param endsAdded the documents that got an end token
+ * @param padding the padding ids that were removed
+ * @param emptyDocuments the documents without ids
+ * @param blockRows the rows that are blocks of a token stream instead of documents
+ * @param maskedRows the rows whose labels exclude some of their tokens from the loss
+ */
+record ConversionCounts(
+        long tokens, long ends, long endsAdded, long padding, long emptyDocuments, long blockRows, long maskedRows) {
+    static final ConversionCounts NONE = new ConversionCounts(0, 0, 0, 0, 0, 0, 0);
+    static final ConversionCounts EMPTY_DOCUMENT = new ConversionCounts(0, 0, 0, 0, 1, 0, 0);
+
+    static ConversionCounts of(long tokens, boolean hasEnd, boolean endAdded) {
+        return new ConversionCounts(tokens, hasEnd ? 1 : 0, endAdded ? 1 : 0, 0, 0, 0, 0);
+    }
+
+    ConversionCounts plus(ConversionCounts other) {
+        return new ConversionCounts(
+                tokens + other.tokens,
+                ends + other.ends,
+                endsAdded + other.endsAdded,
+                padding + other.padding,
+                emptyDocuments + other.emptyDocuments,
+                blockRows + other.blockRows,
+                maskedRows + other.maskedRows);
+    }
+
+    /** Describes the conversion, one sentence for each count that is not 0. */
+    List<String> notes(int eos) {
+        String end = "the end token (id " + eos + ")";
+        return Stream.of(
+                        note(tokens, "%,d token ids were taken as they are"),
+                        note(endsAdded, "added " + end + " to %,d documents that lacked it"),
+                        note(padding, "removed %,d padding tokens from the rows"),
+                        note(emptyDocuments, "left out %,d documents without token ids"),
+                        note(
+                                blockRows,
+                                "%,d rows of equal length have " + end + " inside, so they were joined as they are"),
+                        note(
+                                maskedRows,
+                                "warning: the labels of %,d rows exclude tokens from the loss, but pretraining learns"
+                                        + " all tokens; to learn only answers, give their text to steel finetune"),
+                        note(
+                                ends + endsAdded == 0 ? tokens : 0,
+                                "warning: " + end + " is not among the %,d ids, so the model will not learn to stop;"
+                                        + " check that --tokenizer made the ids, and that its eos_token ends their"
+                                        + " documents"))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static Optional<String> note(long count, String format) {
+        return count == 0 ? Optional.empty() : Optional.of(String.format(Locale.ROOT, format, count));
+    }
+}

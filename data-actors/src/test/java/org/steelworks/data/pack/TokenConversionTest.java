@@ -1,0 +1,430 @@
+package org.steelworks.data.pack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Random;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.io.Disk;
+import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.CorpusOptions;
+import org.steelworks.data.read.record.TextField;
+import org.steelworks.data.shard.ProvenanceFile;
+import org.steelworks.data.shard.ShardFile;
+import org.steelworks.data.shard.ShardIndex;
+import org.steelworks.data.shard.foreign.IdType;
+import org.steelworks.data.shard.foreign.InvalidTokens;
+import org.steelworks.data.shard.format.ShardHeader;
+import org.steelworks.text.tokens.TinyTokenizer;
+
+/** The files in {@code tokens} come from their formats' own writers, through {@code tools/make_token_cases.py}. */
+class TokenConversionTest {
+    private static final int END = TinyTokenizer.EOS;
+    private static final int PAD = TinyTokenizer.PAD;
+    private static final int[] STREAM = {10, 11, 12, END, 20, 258, 30, 31, 32, 33, 34, END};
+    private static final int[] DOCUMENTS = {10, 11, 12, END, 20, 258, END, 30, 31, 32, 33, 34, END};
+
+    @TempDir
+    private Path folder;
+
+    private Path tokenizer;
+    private Path in;
+    private Path out;
+    private int block = 4;
+    private int blocksPerShard = 1;
+    private Optional<IdType> type = Optional.empty();
+    private CorpusOptions options = CorpusOptions.DEFAULT;
+    private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
+
+    @BeforeEach
+    void setUp() throws IOException {
+        tokenizer = TinyTokenizer.write(folder.resolve("tok"));
+        in = Files.createDirectory(folder.resolve("in"));
+        out = folder.resolve("out");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "megatron-uint16.bin",
+                "megatron-int16.bin",
+                "megatron-int32.bin",
+                "megatron-int64.bin",
+                "megatron-modes.bin",
+                "megatron-sentences.bin",
+                "ids.parquet",
+                "ids-uint16.parquet",
+                "ids.feather",
+                "ids-padded.parquet",
+                "ids-padded.arrow",
+                "ids-padded.jsonl"
+            })
+    void shouldAddTheEndTokenToMarkedDocumentsThatLackIt(String name) throws IOException {
+        PackReport report = pack(copy(name, name));
+
+        assertThat(ids()).containsExactly(DOCUMENTS);
+        assertThat(report.documents()).isEqualTo(3);
+        assertThat(report.notes())
+                .contains("added the end token (id 261) to 1 documents that lacked it")
+                .noneMatch(note -> note.startsWith("warning"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "llmc-gpt-2.bin,",
+        "llmc-llama-3.bin,",
+        "numpy-uint16.npy,",
+        "numpy-int32.npy,",
+        "numpy-uint64.npy,",
+        "numpy-big-endian.npy,",
+        "numpy-rows.npy,",
+        "numpy-columns.npy,",
+        "numpy-version2.npy,",
+        "numpy-version3.npy,",
+        "nanogpt.bin,UINT16",
+        "olmo.npy,UINT32"
+    })
+    void shouldKeepAStreamOfIdsAsItIs(String name, IdType given) throws IOException {
+        type = Optional.ofNullable(given);
+
+        PackReport report = pack(copy(name, name));
+
+        assertThat(ids()).containsExactly(STREAM);
+        assertThat(report.documents()).isEqualTo(2);
+    }
+
+    @Test
+    void shouldDescribeConvertedShardsAsThoseOfTheSameText() throws IOException {
+        ShardIndex converted = pack(write("ids.jsonl", "{\"input_ids\": [97, 98]}\n{\"input_ids\": [99, 261]}\n"))
+                .index();
+        assertThat(out.resolve("tokenizer/vocab.json")).exists();
+        out = folder.resolve("text");
+
+        assertThat(pack(write("text.jsonl", "{\"text\": \"ab\"}\n{\"text\": \"c\"}\n"))
+                        .index())
+                .isEqualTo(converted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "a.idx", "a.bin a.idx", "."})
+    void shouldReadAMegatronPairOnceHoweverItIsNamed(String names) throws IOException {
+        copy("megatron-int32.bin", "a.bin");
+
+        pack(Stream.of(names.split(" ")).map(in::resolve).toArray(Path[]::new));
+
+        assertThat(ids()).containsExactly(DOCUMENTS);
+    }
+
+    @Test
+    void shouldJoinAFoldersTrainingFilesAndNameTheOthers() throws IOException {
+        copy("llmc-gpt-2.bin", "web_train_1.bin");
+        copy("numpy-rows.npy", "web_train_2.npy");
+        copy("llmc-gpt-2.bin", "web_val_0.bin");
+        copy("numpy-float.npy", "embeddings.npy");
+        write("README.md", "Tokens of the mill's letters.");
+        write("meta.json", "{\"vocab_size\": 262}");
+
+        PackReport report = pack(in);
+
+        assertThat(ids())
+                .containsExactly(IntStream.concat(IntStream.of(STREAM), IntStream.of(STREAM))
+                        .toArray());
+        assertThat(String.join("\n", report.notes()))
+                .contains(
+                        "web_val_0.bin was skipped: it is in the validation",
+                        "embeddings.npy",
+                        "README.md",
+                        "meta.json");
+    }
+
+    @Test
+    void shouldPreferAFoldersTextToItsTokensUnlessATypeIsGiven() throws IOException {
+        write("input.txt", "ab");
+        copy("nanogpt.bin", "train.bin");
+
+        assertThat(pack(in).notes()).anyMatch(note -> note.contains("train.bin was skipped: it holds token ids"));
+        assertThat(ids()).containsExactly('a', 'b', END);
+
+        out = folder.resolve("tokens");
+        type = Optional.of(IdType.UINT16);
+        assertThat(pack(in).notes()).anyMatch(note -> note.contains("input.txt was skipped"));
+        assertThat(ids()).containsExactly(STREAM);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            {"input_ids":[259,259,1,2],"attention_mask":[0,0,1,1]} | 1 2 261 | removed 2 padding
+            {"input_ids":[1,261,261],"attention_mask":[true,true,false]} | 1 261 | removed 1 padding
+            {"input_ids":[1,2,3,4]}~{"input_ids":[5,261,259,259]} | 1 2 3 4 261 5 261 | removed 2 padding
+            {"input_ids":[1,261,2,3]}~{"input_ids":[4,5,6,7]}~{"input_ids":[8]} | 1 261 2 3 4 5 6 7 8 | 3 rows of equal
+            {"input_ids":[1,2,3],"labels":[-100,2,3]} | 1 2 3 261 | warning: the labels of 1 rows
+            {"input_ids":[[1,2]],"labels":["spam"]}~{"input_ids":[]} | 1 2 261 | left out 1 documents
+            [{"token_ids":[1,2]},{"token_ids":[3]}] | 1 2 261 3 261 | to 2 documents
+            {"text":"a","input_ids":[1,2]} | 97 261 | shard
+            """)
+    void shouldReadTheRowsOfAColumn(String rows, String expected, String note) throws IOException {
+        PackReport report = pack(write("rows.jsonl", rows.replace('~', '\n')));
+
+        assertThat(ids())
+                .containsExactly(Stream.of(expected.split(" "))
+                        .mapToInt(Integer::parseInt)
+                        .toArray());
+        assertThat(report.notes()).anyMatch(line -> line.contains(note));
+    }
+
+    @Test
+    void shouldReadTheIdsThatTheTextFieldNames() throws IOException {
+        options = options.withField(new TextField("pieces"));
+
+        pack(write("rows.csv", "text,pieces\nab,\"[1, 2]\"\ncd,\"[3, 4, 5]\"\n"));
+
+        assertThat(ids()).containsExactly(1, 2, END, 3, 4, 5, END);
+    }
+
+    @Test
+    void shouldWarnIfAStreamHasNoEndToken() throws IOException {
+        type = Optional.of(IdType.UINT16);
+
+        PackReport report = pack(writeIds("a.bin", new int[] {1, 2, PAD, 3}));
+
+        assertThat(report.notes()).anyMatch(note -> note.startsWith("warning: the end token (id 261) is not among"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            megatron-uint16.bin | | 4 | ends at byte 20, after 2 whole documents
+            llmc-llama-3.bin | | 4 | ends at byte 1068, but its header promises 12 tokens
+            llmc-gpt-2.bin | | 100 | ends at byte 948, but llm.c's header
+            numpy-rows.npy | | 8 | ends at byte 216, but its header promises 12 tokens
+            numpy-rows.npy | | 150 | byte 74: the file is truncated inside its header
+            nanogpt.bin | UINT16 | 1 | ends at byte 23, in the middle of token 11
+            ids-padded.jsonl | | 20 | row 3: the record is truncated
+            nanogpt.bin | | 0 | add --token-type uint16 or --token-type uint32
+            nanogpt.bin | UINT32 | 0 | token 0 (byte 0): the id 720906 is outside
+            olmo.npy | UINT16 | 0 | give --token-type uint32
+            llmc-llama-3.bin | UINT16 | 0 | stores its ids as uint32, but --token-type says uint16
+            numpy-float.npy | | 0 | values of the type <f4
+            numpy-negative.npy | | 0 | token 1 (byte 130): the id -100 is outside
+            megatron-float32.bin | | 0 | byte 17: type code 7 is no integer type
+            """)
+    void shouldRefuseAnUnusableFileWithItsPosition(String name, IdType given, int cutBytes, String cause)
+            throws IOException {
+        type = Optional.ofNullable(given);
+        Path file = copy(name, name);
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length - cutBytes));
+
+        assertRefused(file, name.substring(0, name.lastIndexOf('.')), cause);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            megatron-uint16.idx | ends at byte 74, after 3 whole documents
+            megatron-other.idx | ends document 1 at byte 10
+            """)
+    void shouldRefuseTheIndexOfAnotherFile(String index, String position) throws IOException {
+        Path file = copy("megatron-one.bin", "a.bin");
+        copy(index, "a.idx");
+
+        assertRefused(file, "a.bin", "a.idx", position, "belongs to another .bin file");
+    }
+
+    @Test
+    void shouldLeaveNoShardsBeforeAnIdOutsideTheVocabulary() throws IOException {
+        block = 1000;
+        blocksPerShard = 20;
+        int[] ids = new int[3 * TokenArrayTasks.BATCH_TOKENS];
+        ids[150_000] = TinyTokenizer.SIZE;
+        type = Optional.of(IdType.UINT16);
+        assertRefused(writeIds("a.bin", ids), "a.bin, token 150000 (byte 300000): the id 262", "262 tokens");
+
+        type = Optional.empty();
+        String rows = "{\"input_ids\": [1, 2, 3]}\n".repeat(20_000) + "{\"input_ids\": [1, 262]}\n";
+        assertRefused(write("b.jsonl", rows), "b.jsonl, row 20001: at position 1 of input_ids, the id 262");
+    }
+
+    @Test
+    void shouldRefuseOptionsThatDoNotApply() throws IOException {
+        Path tokens = copy("numpy-rows.npy", "a.npy");
+        options = options.withField(new TextField("body"));
+        assertThatThrownBy(() -> pack(tokens)).hasMessageStartingWith("--text-field body is for text");
+
+        options = CorpusOptions.DEFAULT;
+        type = Optional.of(IdType.UINT16);
+        assertThatThrownBy(() -> pack(write("a.txt", "ab"))).hasMessageStartingWith("--token-type is for");
+
+        rules = new PackRules.Original(SourceSet.SKY, 1, 1);
+        assertThatThrownBy(() -> pack(tokens)).hasMessageContaining("--token-type uint16 does not work with --compat");
+        type = Optional.empty();
+        assertThatThrownBy(() -> pack(tokens)).hasMessageContaining("--compat packs only text");
+    }
+
+    /** The documents are empty, short, or longer than a batch and a shard. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldResumeAtEveryShardAndTraceEveryBlock(boolean indexed) throws IOException {
+        long seed = Long.getLong("steel.seed", 1);
+        Random random = new Random(seed);
+        List<int[]> documents = new ArrayList<>();
+        for (int i = 0; i < 5000; i++) {
+            int length = i % 2400 == 100 ? 70_000 : indexed ? random.nextInt(20) : 2 + random.nextInt(20);
+            int[] document = random.ints(length, 0, 256).toArray();
+            if (length > 0 && (!indexed || random.nextBoolean())) {
+                document[length - 1] = END;
+            }
+            documents.add(document);
+        }
+        Path file =
+                writeIds("a.bin", documents.stream().flatMapToInt(IntStream::of).toArray());
+        if (indexed) {
+            writeIndex(documents);
+        }
+        type = Optional.of(IdType.UINT16);
+        block = 500;
+        blocksPerShard = 60;
+        PackReport whole = pack(file);
+        assertTraced(documents, whole, "seed " + seed);
+
+        out = folder.resolve("interrupted");
+        List<String> notices = new ArrayList<>();
+        for (int shards = 1; shards < whole.index().shards().size() - 1; shards += 2) {
+            int limit = shards;
+            Consumer<PackProgress> interrupt = progress -> {
+                if (progress.shards() >= limit) {
+                    throw new CancellationException();
+                }
+            };
+            assertThatThrownBy(() -> PackRun.run(spec(file), interrupt)).isInstanceOf(CancellationException.class);
+        }
+        assertThat(PackRun.run(spec(file), progress -> {}, notices::add))
+                .as("seed " + seed)
+                .isEqualTo(whole);
+        assertThat(notices).singleElement().asString().contains("resuming the interrupted packing");
+        assertTraced(documents, whole, "resumed, seed " + seed);
+    }
+
+    private void assertTraced(List<int[]> documents, PackReport report, String description) throws IOException {
+        IntStream.Builder expected = IntStream.builder();
+        List<Long> recordByToken = new ArrayList<>();
+        for (int i = 0; i < documents.size(); i++) {
+            int[] document = documents.get(i);
+            IntStream.of(document).forEach(expected);
+            boolean lacksEnd = document.length > 0 && document[document.length - 1] != END;
+            if (lacksEnd) {
+                expected.add(END);
+            }
+            recordByToken.addAll(Collections.nCopies(document.length + (lacksEnd ? 1 : 0), i + 1L));
+        }
+        assertThat(ids()).as(description).isEqualTo(expected.build().toArray());
+        assertThat(report.documents())
+                .isEqualTo(documents.stream().filter(ids -> ids.length > 0).count());
+        int token = 0;
+        for (ShardIndex.Shard entry : report.index().shards()) {
+            try (ShardFile shard = ShardFile.open(out.resolve(entry.file()), block)) {
+                for (int b = 0; b < shard.blocks() && token < recordByToken.size(); b++, token += block) {
+                    assertThat(ProvenanceFile.sources(shard, b).stream()
+                                    .map(ProvenanceFile.Source::record)
+                                    .toList())
+                            .as("%s, token %d", description, token)
+                            .isEqualTo(
+                                    recordByToken.subList(token, Math.min(token + block, recordByToken.size())).stream()
+                                            .distinct()
+                                            .toList());
+                }
+            }
+        }
+    }
+
+    private void assertRefused(Path file, String... causes) throws IOException {
+        assertThatThrownBy(() -> pack(file)).isInstanceOf(InvalidTokens.class).hasMessageContainingAll(causes);
+        assertThat(Files.exists(out) ? Disk.list(out) : List.of()).isEmpty();
+    }
+
+    private PackSpec spec(Path... inputs) {
+        return new PackSpec(
+                List.of(inputs), tokenizer, out, block, blocksPerShard, rules, 2, OptionalInt.empty(), options, type);
+    }
+
+    private PackReport pack(Path... inputs) throws IOException {
+        return PackRun.run(spec(inputs), progress -> {});
+    }
+
+    /** Copies a resource, and the index of a Megatron file with it. */
+    private Path copy(String resource, String name) throws IOException {
+        if (resource.startsWith("megatron") && resource.endsWith(".bin")) {
+            copy(resource.replace(".bin", ".idx"), name.replace(".bin", ".idx"));
+        }
+        try (InputStream content = getClass().getResourceAsStream("/tokens/" + resource)) {
+            return Files.write(in.resolve(name), content.readAllBytes());
+        }
+    }
+
+    private Path write(String name, String text) throws IOException {
+        return Files.writeString(in.resolve(name), text);
+    }
+
+    private Path writeIds(String name, int[] ids) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(2 * ids.length).order(ByteOrder.LITTLE_ENDIAN);
+        IntStream.of(ids).forEach(id -> bytes.putShort((short) id));
+        return Files.write(in.resolve(name), bytes.array());
+    }
+
+    private void writeIndex(List<int[]> documents) throws IOException {
+        int count = documents.size();
+        ByteBuffer bytes = ByteBuffer.allocate(42 + 20 * count).order(ByteOrder.LITTLE_ENDIAN);
+        bytes.put("MMIDIDX\0\0".getBytes(StandardCharsets.US_ASCII)).putLong(1).put((byte) 8);
+        bytes.putLong(count).putLong(count + 1L);
+        documents.forEach(document -> bytes.putInt(document.length));
+        long position = 0;
+        for (int[] document : documents) {
+            bytes.putLong(position);
+            position += 2L * document.length;
+        }
+        IntStream.rangeClosed(0, count).forEach(bytes::putLong);
+        Files.write(in.resolve("a.idx"), bytes.array());
+    }
+
+    /** The ids of the shards, without padding. */
+    private int[] ids() throws IOException {
+        IntStream.Builder ids = IntStream.builder();
+        for (ShardIndex.Shard shard : ShardIndex.read(out).shards()) {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(out.resolve(shard.file())))
+                    .order(ByteOrder.LITTLE_ENDIAN);
+            for (int i = 0; i < shard.tokens(); i++) {
+                ids.add(bytes.getShort(ShardHeader.BYTES + 2 * i));
+            }
+        }
+        return ids.build().toArray();
+    }
+}
