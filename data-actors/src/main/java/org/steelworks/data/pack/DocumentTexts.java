@@ -67,7 +67,6 @@ public final class DocumentTexts {
             }
             try {
                 PackInput input = PackInput.open(file, FieldRule.TEXT);
-                input.notes().forEach(note -> unreadFiles.addPartialSkip(file.path(), note));
                 if (file.options().textFiles().encoding() == null) {
                     encodings.add(file.name(), input.detection().encoding());
                 }
@@ -102,8 +101,8 @@ public final class DocumentTexts {
     }
 
     /** Names the files that were skipped so far, and those that were not UTF-8. */
-    public List<String> notes() {
-        return Stream.of(files.notes(), unreadFiles.summarize(), encodings.summarize())
+    public List<String> notes() throws IOException {
+        return Stream.of(files.notes(), unreadFiles.summarize(), files.partialSkips(), encodings.summarize())
                 .flatMap(List::stream)
                 .toList();
     }

@@ -11,11 +11,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.CorpusFiles;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.data.read.input.FormatDetector;
 import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
@@ -34,6 +36,8 @@ import org.steelworks.data.shard.foreign.TokenFile;
 record InputFiles(List<Input> files, List<String> notes) {
     /** The only files that Steel-LLM's packing reads. */
     private static final NameRule STEEL_LLM_NAMES = new NameRule(List.of(".jsonl", ".jsonl.gz", ".jsonl.zst"), false);
+
+    private static final Pattern SHEET_NAME = Pattern.compile("(?i)\\.(csv|tsv|xls[xm])");
 
     /**
      * One file.
@@ -163,6 +167,24 @@ record InputFiles(List<Input> files, List<String> notes) {
                     .thenComparing(input -> input.path().toString(), InputFiles::byCodePoint));
             return new InputFiles(List.copyOf(inputs), skipped.summarize());
         }
+    }
+
+    /** Names the title rows and the sheets that the readers of CSV files and workbooks leave out. */
+    List<String> partialSkips() throws IOException {
+        SkippedFiles skipped = new SkippedFiles();
+        for (Input file : files) {
+            if (file.array().isEmpty()
+                    && (file.named() || SHEET_NAME.matcher(file.name()).find())) {
+                try {
+                    PackInput.openTextOrIds(file, FieldRule.TEXT)
+                            .notes()
+                            .forEach(note -> skipped.addPartialSkip(file.path(), note));
+                } catch (FormatDetector.UnsupportedFile e) {
+                    // The quarantine has the whole file.
+                }
+            }
+        }
+        return skipped.summarize();
     }
 
     long bytes() {

@@ -211,7 +211,7 @@ public final class PackRun {
     }
 
     private PackReport report(PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
-            throws InvalidTokenizer {
+            throws IOException {
         ShardIndex index = new ShardIndex(
                 spec.blockLength(),
                 tokenizer.digest(),
@@ -222,6 +222,9 @@ public final class PackRun {
                 journal.shards());
         List<String> notes = new ArrayList<>(inputs.notes());
         notes.addAll(quarantine.notes());
+        if (!encoder.usesSteelLlmRules()) {
+            notes.addAll(inputs.partialSkips());
+        }
         notes.addAll(counts.conversion().notes(eosTokenId()));
         notes.addAll(journal.remainderNotes());
         return new PackReport(

@@ -156,6 +156,14 @@ class InputFilesTest {
     }
 
     @Test
+    void shouldNameTheSkippedTitleOfATable() throws Exception {
+        Path file = write("rows.csv", null, "Mill survey,\nid,text\n" + texts("a", "1,#\n"));
+
+        assertThat(assertAllRead(DOCUMENTS, file))
+                .allSatisfy(run -> assertThat(run.err()).contains("above the header"));
+    }
+
+    @Test
     void shouldFineTuneOnExamplesThatLieBesideIds() throws Exception {
         write(
                 "rows.csv",
