@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.NodeTokens;
 import org.steelworks.ops.platform.machine.CudaDevices;
-import org.steelworks.ops.platform.machine.NodeTokens;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** A child process that runs {@link EvalMain} and exits with this process. Writing to it may block briefly. */

@@ -15,7 +15,7 @@ import java.util.Set;
 import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
-import org.steelworks.ops.platform.machine.NodeTokens;
+import org.steelworks.core.io.NodeTokens;
 
 /**
  * The environment variables of {@code huggingface_hub}, with the same meanings. A variable is validated only when it is

@@ -15,9 +15,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.io.NodeTokens;
 import org.steelworks.core.reward.RewardFailed;
-import org.steelworks.ops.platform.machine.NodeTokens;
-import org.steelworks.ops.remote.s3.S3Credentials;
+import org.steelworks.core.s3.S3Credentials;
 
 /**
  * Runs a user's reward program, which reads one JSON line and prints one number. It may exit after each reply or keep

@@ -1,4 +1,4 @@
-package org.steelworks.ops.platform.machine;
+package org.steelworks.core.io;
 
 import java.util.Map;
 

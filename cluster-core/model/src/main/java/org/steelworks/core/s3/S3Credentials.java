@@ -1,4 +1,4 @@
-package org.steelworks.ops.remote.s3;
+package org.steelworks.core.s3;
 
 import java.nio.file.Path;
 import java.util.List;
