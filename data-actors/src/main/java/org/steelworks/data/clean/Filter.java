@@ -13,6 +13,16 @@ public non-sealed interface Filter extends Operator {
         return range().evaluate(measure(text));
     }
 
+    /** The decision for a text that was {@code unmapped} before the recipe's mappers ran. Most filters ignore that. */
+    default Verdict evaluate(String text, String unmapped) {
+        return evaluate(text);
+    }
+
+    /** Whether the report and the trace may ask this filter about a text that an earlier filter has dropped. */
+    default boolean measuresDropped() {
+        return true;
+    }
+
     /**
      * Like {@link #evaluate}, but updates no counters. Used to collect statistics for a text that another filter has
      * dropped.

@@ -157,10 +157,11 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
                     text = mapped;
                 }
             } else if (operator instanceof Filter filter) {
-                Verdict verdict = filter.evaluate(text);
+                Verdict verdict = filter.evaluate(text, document.text());
                 observer.evaluated(i, document, text, verdict);
                 stats.put(verdict.statistic(), verdict.value());
                 labels.putAll(verdict.labels());
+                labels.putAll(verdict.details());
                 if (!verdict.keep()) {
                     if (allStatistics) {
                         addRemainingStats(text, i + 1, stats, labels);
@@ -176,7 +177,7 @@ public record OperatorRecipe(String name, List<Operator> operators, List<ModelFi
 
     private void addRemainingStats(String text, int from, Map<String, Double> stats, Map<String, String> labels) {
         for (int i = from; i < operators.size() && !(operators.get(i) instanceof Mapper); i++) {
-            if (operators.get(i) instanceof Filter filter) {
+            if (operators.get(i) instanceof Filter filter && filter.measuresDropped()) {
                 Verdict verdict = filter.evaluateUncounted(text);
                 stats.put(verdict.statistic(), verdict.value());
                 labels.putAll(verdict.labels());

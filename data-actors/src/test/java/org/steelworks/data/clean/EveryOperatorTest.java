@@ -97,7 +97,9 @@ final class EveryOperatorTest {
             entry("whitespace_normalization_mapper", "\u200Ba"));
 
     static Stream<OperatorEntry> entries() {
-        return OperatorRegistry.standard().entries().stream();
+        // ProgramFilterTest covers the one operator whose results are not ours.
+        return OperatorRegistry.standard().entries().stream()
+                .filter(entry -> !entry.name().equals("program_filter"));
     }
 
     private static List<Operator> operators(OperatorEntry entry) {

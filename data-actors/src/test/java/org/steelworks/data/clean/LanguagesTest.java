@@ -79,6 +79,7 @@ final class LanguagesTest {
                 "老師說「東京に行きます」，這句話的意思是要去東京。 | 老师说「東京に行きます」，这句话的意思是要去东京。",
                 "這部韓劇裡常聽到안녕하세요，那是問候的話。 | 这部韩剧里常听到안녕하세요，那是问候的话。",
                 "我們用 Gradle 和 Kotlin Multiplatform 來開發這個軟體。 | 我们用 Gradle 和 Kotlin Multiplatform 来开发这个软体。",
+                "發現 config.yaml 與 settings.gradle 內容重複 | 发现 config.yaml 与 settings.gradle 内容重复",
                 "<div class=\"article-body main-column\"><p>圖書館開放時間與借閱規則</p></div> | 图书馆开放时间与借阅规则",
                 "電車は時間どおりに来ましたが、席はありません。我們的電車準時到了。 | 電車は時間どおりに来ましたが、席はありません。我们的电车准时到了。",
             })

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.data.clean.recipe.Decontamination;
 import org.steelworks.data.clean.recipe.OperatorRecipeException;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
 import org.steelworks.data.clean.recipe.RecipeText;
@@ -117,5 +118,16 @@ final class WordListFiltersTest {
         assertThatThrownBy(() -> read("stopwords_filter: {stopwords_dir: ., " + parameters + "}"))
                 .isInstanceOf(OperatorRecipeException.class)
                 .hasMessageContaining(message);
+    }
+
+    @Test
+    void shouldNotNeedTheListOfASkippedFilter() {
+        RecipeText text = new RecipeText(
+                folder.resolve("mine.yaml").toString(),
+                "process: [{stopwords_filter: {stopwords_dir: .}}, {text_length_filter: }]",
+                List.of("stopwords_filter"),
+                Decontamination.NONE,
+                false);
+        assertThat(text.read().recipe().operators()).extracting(Operator::name).containsExactly("text_length_filter");
     }
 }

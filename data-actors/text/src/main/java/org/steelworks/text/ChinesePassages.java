@@ -70,9 +70,15 @@ public final class ChinesePassages {
         long foreign = all.foreign() + all.japaneseForms();
         // Two Chinese signs outweigh a foreign one. A quotation says less about the text, so it weighs a quarter.
         boolean outweighed = 2 * all.chinese() >= 4 * (foreign - quotedForeign) + quotedForeign;
-        boolean mainScript = all.characters() >= all.otherLetters()
-                || (hasChineseWording(all) && all.characters() * MAX_LETTERS_PER_CHARACTER >= all.otherLetters());
-        return mainScript && (outweighed || foreign * CHARACTERS_PER_STRAY_SIGN < all.characters());
+        return isMainScript(all) && (outweighed || foreign * CHARACTERS_PER_STRAY_SIGN < all.characters());
+    }
+
+    /** Tells Chinese with commands and product names from another language that cites names in Chinese characters. */
+    private static boolean isMainScript(LanguageSigns signs) {
+        return signs.characters() >= signs.otherLetters()
+                || (signs.characters() >= MIN_SENTENCE_CHARACTERS
+                        && signs.chinese() + signs.traditional() >= 2
+                        && signs.characters() * MAX_LETTERS_PER_CHARACTER >= signs.otherLetters());
     }
 
     private static boolean isClearlyForeign(LanguageSigns signs) {
@@ -81,11 +87,8 @@ public final class ChinesePassages {
     }
 
     private static boolean isClearlyChinese(LanguageSigns signs) {
-        return signs.foreign() + signs.japaneseForms() == 0 && hasChineseWording(signs);
-    }
-
-    private static boolean hasChineseWording(LanguageSigns signs) {
-        return signs.chinese() >= 2
+        return signs.foreign() + signs.japaneseForms() == 0
+                && signs.chinese() >= 2
                 && signs.characters() >= MIN_SENTENCE_CHARACTERS
                 && signs.chinese() * CHARACTERS_PER_STRAY_SIGN >= signs.characters();
     }

@@ -90,7 +90,7 @@ record ClozeRow(ClozeBenchmark benchmark, BenchmarkRows.Row row) {
     }
 
     /** Parses a list or object that a CSV or spreadsheet cell stores as text. Returns other values unchanged. */
-    private static JsonNode parseNested(JsonNode value) {
+    static JsonNode parseNested(JsonNode value) {
         JsonNode parsed = value.isTextual() ? CellLiteral.parse(value.textValue()) : null;
         return parsed == null ? value : parsed;
     }

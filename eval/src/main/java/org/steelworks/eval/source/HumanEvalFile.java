@@ -11,8 +11,7 @@ import org.steelworks.eval.task.CodeProblem;
 /** Reads HumanEval, whose rows contain a function signature, a reference solution and a test. */
 public final class HumanEvalFile {
     private static final String NAME = "HumanEval.jsonl";
-    private static final List<String> FIELDS =
-            List.of("task_id", "prompt", "entry_point", "canonical_solution", "test");
+    static final List<String> FIELDS = List.of("task_id", "prompt", "entry_point", "canonical_solution", "test");
 
     private HumanEvalFile() {}
 

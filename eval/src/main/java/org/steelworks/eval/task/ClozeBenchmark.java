@@ -72,7 +72,8 @@ public enum ClozeBenchmark {
                 sentence.substring(0, blankIndex), options, PythonText.strip(sentence.substring(blankIndex + 1)), gold);
     }
 
-    private static String withoutMarkup(String text) {
+    /** Removes WikiHow's marks, such as {@code [header]}, from a text of HellaSwag. */
+    public static String withoutMarkup(String text) {
         return BRACKETS.matcher(PythonText.strip(text).replace(" [title]", ". "))
                 .replaceAll("")
                 .replace("  ", " ");

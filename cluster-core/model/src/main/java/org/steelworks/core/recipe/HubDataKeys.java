@@ -22,7 +22,8 @@ import org.steelworks.core.spec.RunKind;
 final class HubDataKeys {
     private static final String EVAL_DATA = "eval.data";
     private static final String VALIDATION = "data.validation";
-    private static final List<String> KEYS = List.of("data.train", VALIDATION, "prepare.in", EVAL_DATA);
+    private static final String BENCHMARKS = "prepare.decontaminate";
+    private static final List<String> KEYS = List.of("data.train", VALIDATION, "prepare.in", BENCHMARKS, EVAL_DATA);
 
     private HubDataKeys() {}
 
@@ -112,6 +113,9 @@ final class HubDataKeys {
                     values.list("eval.tasks", String.class),
                     split.equals("usual") ? "" : split,
                     values.getLong("eval.few_shot") > 0);
+        }
+        if (key.equals(BENCHMARKS)) {
+            return DataPart.of(Kind.ALL);
         }
         if (!values.kind().isFineTuning()) {
             return DataPart.of(values.kind() == RunKind.PREPARE ? Kind.TEXT : Kind.SHARDS);

@@ -32,7 +32,7 @@ final class JobKeys {
     static void declarePrepareKeys() {
         key(
                 "prepare.in",
-                new PathTypes.Paths(),
+                new PathTypes.Paths(false),
                 mandatory(),
                 PREPARE,
                 "Files, folders, and s3:// or hf:// URLs to clean, in order.");
@@ -43,6 +43,12 @@ final class JobKeys {
                 PREPARE,
                 "Cleaning operators: the name of a built-in recipe, or a recipe file.");
         key("prepare.skip_operators", new ListTypes.Strings(), builtIn(List.of()), PREPARE, "Operators to leave out.");
+        key(
+                "prepare.decontaminate",
+                new PathTypes.Paths(true),
+                builtIn(List.of()),
+                PREPARE,
+                "Benchmark files, folders, and s3:// or hf:// URLs. Documents that contain one of their questions are dropped.");
         key(
                 "prepare.out",
                 PATH_OR_NULL,

@@ -19,6 +19,7 @@ final class JobSpecs {
                 values.text("prepare.recipe"),
                 ((List<?>) values.get("prepare.skip_operators"))
                         .stream().map(String.class::cast).toList(),
+                values.list("prepare.decontaminate", String.class),
                 values.text("prepare.out"),
                 values.text("prepare.document"),
                 values.text("prepare.encoding"),

@@ -8,14 +8,13 @@ import static org.steelworks.core.recipe.ValueType.schemaOfType;
 import static org.steelworks.core.recipe.ValueType.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.core.io.CommandWords;
 import org.steelworks.core.recipe.ListTypes.Strings;
 import org.steelworks.core.recipe.YamlValue.Location;
 import org.steelworks.core.recipe.YamlValue.Scalar;
@@ -98,7 +97,7 @@ final class PathTypes {
     }
 
     /** A list of paths, or a single one; never empty. */
-    record Paths() implements ValueType {
+    record Paths(boolean mayBeEmpty) implements ValueType {
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
             List<YamlValue> values = value instanceof YamlValue.Sequence items ? items.values() : List.of(value);
@@ -106,7 +105,7 @@ final class PathTypes {
             for (YamlValue element : values) {
                 paths.add(PathType.resolve(scalar(element), element.location(), folder));
             }
-            if (paths.isEmpty()) {
+            if (paths.isEmpty() && !mayBeEmpty) {
                 throw new InvalidValueException(value.location(), "is an empty list");
             }
             return paths;
@@ -126,7 +125,7 @@ final class PathTypes {
         public ObjectNode schema() {
             return anyOf(
                     schemaOfType("string"),
-                    schemaOfType("array").put("minItems", 1).set("items", schemaOfType("string")));
+                    schemaOfType("array").put("minItems", mayBeEmpty ? 0 : 1).set("items", schemaOfType("string")));
         }
     }
 
@@ -141,17 +140,12 @@ final class PathTypes {
             List<String> arguments = new ArrayList<>();
             for (Object argument : (List<?>) ARGUMENTS_TYPE.read(value, folder)) {
                 String text = (String) argument;
-                arguments.add(isFile(text, folder) ? PathType.resolve(text, value.location(), folder) : text);
+                arguments.add(
+                        CommandWords.file(text, folder).isPresent()
+                                ? PathType.resolve(text, value.location(), folder)
+                                : text);
             }
             return arguments;
-        }
-
-        private static boolean isFile(String text, Path folder) {
-            try {
-                return !text.isBlank() && Files.isRegularFile(folder.resolve(text));
-            } catch (InvalidPathException e) {
-                return false;
-            }
         }
 
         @Override

@@ -77,7 +77,8 @@ final class RecipeKeys {
             "fork.weights",
             "eval.device",
             "eval.precision",
-            "prepare.skip_operators");
+            "prepare.skip_operators",
+            "prepare.decontaminate");
 
     /** The key that lists a pipeline's stages. */
     static final String STAGES = "stages";

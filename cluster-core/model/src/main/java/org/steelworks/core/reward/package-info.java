@@ -1,2 +1,2 @@
-/** The interface of reward functions, which score generated answers during reinforcement learning. */
+/** Reward functions, which score generated answers, and the users' programs that score answers or documents. */
 package org.steelworks.core.reward;

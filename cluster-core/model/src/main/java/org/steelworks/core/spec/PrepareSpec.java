@@ -8,6 +8,7 @@ import java.util.List;
  * @param inputs files and folders, in output order
  * @param operators one of {@link #BUILT_IN}, or the path of an operator recipe
  * @param skippedOperators the names of that recipe's operators to skip
+ * @param benchmarks the files and folders whose questions no document may contain
  * @param out the output folder, or null if the command line gives it
  * @param document how text files are split into documents, one of {@link #DOCUMENTS}
  * @param encoding the encoding of all text files, one of {@link #ENCODINGS}
@@ -18,6 +19,7 @@ public record PrepareSpec(
         List<String> inputs,
         String operators,
         List<String> skippedOperators,
+        List<String> benchmarks,
         String out,
         String document,
         String encoding,
@@ -77,6 +79,7 @@ public record PrepareSpec(
     public PrepareSpec {
         inputs = List.copyOf(inputs);
         skippedOperators = List.copyOf(skippedOperators);
+        benchmarks = List.copyOf(benchmarks);
         if (inputs.isEmpty()) {
             throw new IllegalArgumentException("prepare.in is empty, it must name at least one file or folder");
         }

@@ -256,6 +256,9 @@ public final class SpecDigest {
         if (!p.skippedOperators().isEmpty()) {
             p.skippedOperators().forEach(out.putArray("skip_operators")::add);
         }
+        for (String benchmark : p.benchmarks()) {
+            out.withArray("decontaminate").add(contentDigest("prepare.decontaminate", benchmark, digestByPath));
+        }
         return out;
     }
 

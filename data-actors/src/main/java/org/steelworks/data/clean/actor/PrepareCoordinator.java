@@ -44,7 +44,7 @@ import org.steelworks.data.read.unit.UnitTracker;
  * Coordinates one preprocessing job. It assigns the units to this process or to the available data nodes and records
  * their completion. It then assigns the tasks of the duplicate search, stage by stage, and publishes the result.
  *
- * <p>A unit gets up to {@value #MAX_ATTEMPTS} attempts. An attempt does not count if the node left, refused it or was busy.
+ * <p>A unit gets up to {@value #MAX_ATTEMPTS} attempts. An attempt does not count if the node left, refused it or was busy. An operator that cannot work ends the run at once.
  *
  * <p>A failed run ends once no unit is running in this process. Remote nodes abort their units themselves. Their late
  * writes are harmless, because the files are named after abandoned attempts.
@@ -266,6 +266,11 @@ final class PrepareCoordinator extends AbstractBehavior<PrepareCoordinator.Comma
         String host = tracker.node(report.attempt());
         if (report instanceof UnitReport.Done end) {
             return onDone(end, unit.getAsInt());
+        }
+        if (report instanceof UnitReport.Failed failed && failed.fatal()) {
+            tracker.requeue(failed.attempt());
+            removeAttempt(failed.attempt());
+            return fail(failed.reason() + ". No document was dropped for it; remove the cause, then start again", null);
         }
         if (report instanceof UnitReport.Failed failed) {
             return onFailed(failed.attempt(), unit.getAsInt(), host, failed.reason());

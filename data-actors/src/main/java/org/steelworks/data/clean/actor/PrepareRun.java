@@ -22,6 +22,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.flow.OutputInUse;
 import org.steelworks.data.clean.flow.PrepareFailure;
 import org.steelworks.data.clean.flow.PreparePlan;
@@ -78,7 +79,10 @@ public final class PrepareRun {
             UnitStore store,
             LongSupplier nanoClock) {
         ExecutorService executor = CleaningThreads.start(spec.parallelism());
-        PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, executor::shutdown);
+        PrepareRun run = new PrepareRun(PrepareSteps.IN_PROCESS, () -> {
+            executor.shutdownNow();
+            spec.sets().forEach(set -> set.recipe().operators().forEach(Operator::release));
+        });
         run.start(spec, system, listener, store, new UnitPlacement.InProcess(executor, nanoClock));
         return run;
     }

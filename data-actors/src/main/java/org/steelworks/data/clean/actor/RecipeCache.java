@@ -36,13 +36,18 @@ final class RecipeCache {
                 return new CheckResult(null, rejectionReason.get());
             }
             RecipeFile recipe = getOrLoad(order.rules().recipe());
+            if (!recipe.digest().equals(order.rules().recipeDigest())) {
+                // A file may have been added to a folder of word lists or benchmarks since the recipe was loaded.
+                evict(order.rules().recipe());
+                recipe = getOrLoad(order.rules().recipe());
+            }
             return recipe.digest().equals(order.rules().recipeDigest())
                     ? new CheckResult(recipe.recipe(), null)
                     : new CheckResult(
                             null,
                             "model files of the recipe "
                                     + order.rules().recipe().file()
-                                    + " differ on that node; all data nodes need the same models at the same path");
+                                    + " differ on that node; all data nodes need the same models, lists, programs and benchmarks at the same path");
         } catch (IOException | RuntimeException e) {
             return new CheckResult(null, FailureText.of(e));
         }
@@ -62,6 +67,10 @@ final class RecipeCache {
             recipes.put(text, cached);
         }
         return cached;
+    }
+
+    private synchronized void evict(RecipeText text) {
+        recipes.remove(text);
     }
 
     synchronized void clear() {

@@ -7,6 +7,7 @@ import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.steelworks.data.clean.OperatorFailure;
 import org.steelworks.data.clean.flow.FailureText;
 import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.Unit;
@@ -61,7 +62,8 @@ final class UnitActor extends AbstractBehavior<UnitActor.Command> {
 
     private Behavior<Command> onFailed(Failed failed) {
         getContext().getLog().debug("attempt {} failed", attempt, FailureText.cause(failed.cause()));
-        reportTo.tell(new UnitReport.Failed(attempt, FailureText.of(failed.cause())));
+        reportTo.tell(new UnitReport.Failed(
+                attempt, FailureText.of(failed.cause()), OperatorFailure.isCauseOf(failed.cause())));
         return Behaviors.stopped();
     }
 }

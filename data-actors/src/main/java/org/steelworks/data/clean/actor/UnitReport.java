@@ -16,8 +16,12 @@ sealed interface UnitReport extends WireMessage {
     /** The unit's output files are complete. */
     record Done(String attempt, UnitTally tally) implements UnitReport {}
 
-    /** Processing failed with the error message {@code reason}. */
-    record Failed(String attempt, String reason) implements UnitReport {}
+    /** Processing failed with the error message {@code reason}. If it is {@code fatal}, the unit gets no further attempt. */
+    record Failed(String attempt, String reason, boolean fatal) implements UnitReport {
+        Failed(String attempt, String reason) {
+            this(attempt, reason, false);
+        }
+    }
 
     /** The node could not process the unit. This does not count as a failed attempt. */
     record Returned(String attempt, Why why, String reason) implements UnitReport {}

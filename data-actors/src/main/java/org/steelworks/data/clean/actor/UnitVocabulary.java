@@ -4,6 +4,7 @@ import java.util.List;
 import org.steelworks.core.kryo.KryoVocabulary;
 import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.duplicates.SearchTask;
+import org.steelworks.data.clean.recipe.Decontamination;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
@@ -42,6 +43,7 @@ public final class UnitVocabulary implements KryoVocabulary {
                 Encoding.class,
                 SearchTask.class,
                 SearchStage.class,
-                SearchStage.Step.class);
+                SearchStage.Step.class,
+                Decontamination.class);
     }
 }

@@ -1,10 +1,14 @@
 package org.steelworks.data.clean.actor;
 
 import java.io.IOException;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.steelworks.data.clean.Operator;
+import org.steelworks.data.clean.OperatorFailure;
+import org.steelworks.data.clean.flow.FailureText;
 import org.steelworks.data.clean.flow.PrepareFlow;
 import org.steelworks.data.read.unit.DurableStore;
 import org.steelworks.data.read.unit.UnitTally;
@@ -18,11 +22,13 @@ public final class UnitWork {
     private final int threads;
 
     /**
-     * Either the statistics of the finished unit, or the reason why this node cannot process it. The other field is
-     * null.
+     * The statistics of the finished unit, the reason why this node cannot process it, or the message of an {@link OperatorFailure}. The other fields are null.
      */
-    public record Result(UnitTally tally, String rejectionReason) {
+    public record Result(UnitTally tally, String rejectionReason, String operatorFailure) {
         UnitReport report(String attempt) {
+            if (operatorFailure != null) {
+                return new UnitReport.Failed(attempt, operatorFailure, true);
+            }
             return rejectionReason == null
                     ? new UnitReport.Done(attempt, tally)
                     : new UnitReport.Returned(attempt, UnitReport.Why.UNFIT, rejectionReason);
@@ -49,11 +55,11 @@ public final class UnitWork {
     public Result run(ActorSystem<?> system, LongConsumer bytesRead) throws IOException {
         RecipeCache.CheckResult check = RECIPES.check(order);
         if (check.rejectionReason() != null) {
-            return new Result(null, check.rejectionReason());
+            return new Result(null, check.rejectionReason(), null);
         }
         if (order.search() != null) {
             order.searchWork(check.recipe(), 1).run();
-            return new Result(UnitTally.NONE, null);
+            return new Result(UnitTally.NONE, null, null);
         }
         ExecutorService executor = CleaningThreads.start(threads);
         try {
@@ -71,7 +77,14 @@ public final class UnitWork {
                             bytes -> bytesRead.accept(totalBytesRead.addAndGet(bytes)))
                     .toCompletableFuture()
                     .join();
-            return new Result(tally, null);
+            return new Result(tally, null, null);
+        } catch (CompletionException e) {
+            if (!OperatorFailure.isCauseOf(e)) {
+                throw e;
+            }
+            executor.shutdownNow();
+            check.recipe().operators().forEach(Operator::release);
+            return new Result(null, null, FailureText.of(e));
         } finally {
             executor.shutdown();
         }

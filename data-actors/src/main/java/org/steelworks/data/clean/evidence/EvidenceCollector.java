@@ -89,7 +89,10 @@ public final class EvidenceCollector implements OperatorRecipe.Observer {
     private List<String> droppedBy(int firstFilter, Document document, String text) {
         List<String> names = new ArrayList<>(List.of(operators.get(firstFilter).name()));
         for (Operator later : operators.subList(firstFilter + 1, operators.size())) {
-            if (later instanceof Filter filter && !names.contains(filter.name()) && !keeps(filter, document, text)) {
+            if (later instanceof Filter filter
+                    && filter.measuresDropped()
+                    && !names.contains(filter.name())
+                    && !keeps(filter, document, text)) {
                 names.add(filter.name());
             }
         }

@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.data.clean.OperatorFailure;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.duplicates.Signatures;
 import org.steelworks.data.clean.evidence.EvidenceCollector;
@@ -93,6 +94,11 @@ final class BatchCleaner {
         boolean traced = traces && sample.isCandidate(hash);
         try {
             outcome = builder.measured.recipe().run(document, builder.evidence, traced);
+        } catch (OperatorFailure e) {
+            throw new OperatorFailure(
+                    e.getMessage() + ". The document is in " + DisplayName.of(source) + ", and starts with \""
+                            + DroppedText.oneLineExcerpt(document.text()) + "\"",
+                    e);
         } catch (RuntimeException | StackOverflowError e) {
             // One document must not abort a long job, so quarantine it with its location and the cause.
             builder.quarantine(line, "an operator failed on the text: " + e, false);

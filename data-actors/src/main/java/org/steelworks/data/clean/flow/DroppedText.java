@@ -103,7 +103,7 @@ public record DroppedText(long keptBytes, List<Cause> causes) {
         return String.format(Locale.ROOT, "%s, document %,d", DisplayName.of(source), index + 1);
     }
 
-    private static String oneLineExcerpt(String text) {
+    static String oneLineExcerpt(String text) {
         String oneLineExcerpt = INVISIBLE.matcher(text).replaceAll(" ").strip();
         return oneLineExcerpt.codePointCount(0, oneLineExcerpt.length()) <= EXCERPT_LENGTH
                 ? oneLineExcerpt

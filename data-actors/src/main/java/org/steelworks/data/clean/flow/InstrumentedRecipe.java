@@ -133,9 +133,19 @@ final class InstrumentedRecipe {
         }
 
         @Override
+        public boolean measuresDropped() {
+            return filter.measuresDropped();
+        }
+
+        @Override
         public Verdict evaluate(String text) {
+            return evaluate(text, text);
+        }
+
+        @Override
+        public Verdict evaluate(String text, String unmapped) {
             long startNs = meter.start();
-            Verdict verdict = filter.evaluate(text);
+            Verdict verdict = filter.evaluate(text, unmapped);
             meter.count(verdict.keep(), false, startNs);
             return verdict;
         }

@@ -9,10 +9,13 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
+import org.steelworks.data.clean.contamination.DecontaminationFilter;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.read.unit.InputFile;
 import org.steelworks.data.read.unit.Unit;
@@ -63,7 +66,26 @@ public record PreparePlan(
             earlier.add(digest);
             digest = digest(OUTPUT_VERSION, set -> set.recipeDigest() + " separated", spec, scan.files());
         }
-        return new PreparePlan(spec, units, digest, earlier, scan.notes(), SizeWarnings.peakBytes(spec, units));
+        PreparePlan plan =
+                new PreparePlan(spec, units, digest, earlier, scan.notes(), SizeWarnings.peakBytes(spec, units));
+        return plan.decontamination().map(plan::withCommonQuestions).orElse(plan);
+    }
+
+    /** The filter that looks for benchmarks' questions. If there is one, all input sets have the same recipe. */
+    Optional<DecontaminationFilter> decontamination() {
+        return DecontaminationFilter.in(spec.sets().get(0).recipe());
+    }
+
+    /** Tells the filter which of its questions are everyday phrases in this corpus, and adds its notes. */
+    private PreparePlan withCommonQuestions(DecontaminationFilter filter) {
+        List<String> common = filter.commonIn(CorpusSample.of(this));
+        DecontaminationFilter informed = common.isEmpty() ? filter : filter.withCommon(common);
+        PreparePlan changed = withOperators(spec.sets().get(0).recipe().operators().stream()
+                .map(operator -> operator instanceof DecontaminationFilter ? informed : operator)
+                .toList());
+        List<String> allNotes =
+                Stream.concat(notes.stream(), informed.notes().stream()).toList();
+        return new PreparePlan(changed.spec, units, digest, earlierDigests, allNotes, peakBytes);
     }
 
     /**

@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.flow;
 
 import java.util.List;
+import org.steelworks.data.clean.contamination.BenchmarkHits;
 import org.steelworks.data.clean.evidence.DuplicatePair;
 import org.steelworks.data.read.unit.UnitTally;
 
@@ -15,6 +16,7 @@ import org.steelworks.data.read.unit.UnitTally;
  * @param notes notes for the user, one sentence each
  * @param quarantine the quarantine causes, most frequent first
  * @param text the amounts of text kept and dropped
+ * @param benchmarks the hits of each benchmark whose questions were looked for, by name
  */
 public record PrepareReport(
         String plan,
@@ -23,7 +25,8 @@ public record PrepareReport(
         List<Output> outputs,
         List<String> notes,
         List<Cause> quarantine,
-        DroppedText text) {
+        DroppedText text,
+        List<BenchmarkHits> benchmarks) {
     public PrepareReport {
         sets = List.copyOf(sets);
         outputs = List.copyOf(outputs);
@@ -31,6 +34,7 @@ public record PrepareReport(
         // Absent in reports of earlier releases, which must stay readable.
         quarantine = quarantine == null ? List.of() : List.copyOf(quarantine);
         text = text == null ? DroppedText.NONE : text;
+        benchmarks = benchmarks == null ? List.of() : List.copyOf(benchmarks);
     }
 
     /**

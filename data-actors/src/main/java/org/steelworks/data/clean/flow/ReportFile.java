@@ -126,6 +126,7 @@ public final class ReportFile {
                 }
             }
         }
+        root.set("benchmarks", JSON.valueToTree(report.benchmarks()));
         root.set("outputs", JSON.valueToTree(report.outputs()));
         root.set("notes", JSON.valueToTree(report.notes()));
         root.set("quarantine", JSON.valueToTree(report.quarantine()));

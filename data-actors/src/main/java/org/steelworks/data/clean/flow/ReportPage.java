@@ -13,6 +13,7 @@ import org.steelworks.data.clean.Filter;
 import org.steelworks.data.clean.Operator;
 import org.steelworks.data.clean.OperatorRecipe;
 import org.steelworks.data.clean.StatisticRange;
+import org.steelworks.data.clean.contamination.BenchmarkHits;
 import org.steelworks.data.clean.evidence.BoundaryExample;
 import org.steelworks.data.clean.evidence.DropExample;
 import org.steelworks.data.clean.evidence.DuplicatePair;
@@ -35,7 +36,11 @@ final class ReportPage {
      *
      * @param notes notes on the input files, one sentence each
      */
-    record Totals(UnitTally total, List<PrepareReport.Cause> quarantine, List<String> notes) {}
+    record Totals(
+            UnitTally total,
+            List<PrepareReport.Cause> quarantine,
+            List<String> notes,
+            List<BenchmarkHits> benchmarks) {}
 
     private ReportPage() {}
 
@@ -52,6 +57,7 @@ final class ReportPage {
         page.add(style());
         page.add("</style><h1>Cleaning report</h1>");
         writeSummary(totals.total(), parts);
+        writeBenchmarks(totals.benchmarks());
         writeInputProblems(totals);
         if (parts.size() > 1) {
             page.add("<div class=wide><table><tr><th>input<th class=n>documents<th class=n>kept");
@@ -101,6 +107,18 @@ final class ReportPage {
 
     private static String formatPercent(long part, long whole) {
         return String.format(Locale.ROOT, "%.1f %%", 100.0 * part / whole);
+    }
+
+    private void writeBenchmarks(List<BenchmarkHits> benchmarks) {
+        if (benchmarks.isEmpty()) {
+            return;
+        }
+        page.add("<h2>Benchmarks</h2><div class=wide><table><tr><th>benchmark<th class=n>questions"
+                + "<th class=n>too short or common<th class=n>documents dropped");
+        benchmarks.forEach(hits -> page.add(
+                "<tr><td>%s<td class=n>%,d<td class=n>%,d<td class=n>%,d",
+                Html.escaped(hits.name()), hits.questions(), hits.ignored(), hits.documents()));
+        page.add("</table></div>");
     }
 
     private void writeInputProblems(Totals totals) {

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.steelworks.data.clean.ModelFile;
+import org.steelworks.data.clean.contamination.BenchmarkHits;
 import org.steelworks.data.clean.evidence.Evidence;
 import org.steelworks.data.read.format.BaikeReader;
 import org.steelworks.data.read.unit.Unit;
@@ -123,7 +124,29 @@ public final class ResultPublisher {
         outputs.addAll(summary.files);
         DroppedText text = DroppedText.of(keptBytes, summary.reports, summary.evidence, duplicateBytes);
         return new PrepareReport(
-                plan.digest(), summary.reports, summary.total, outputs, notes(summary.total), summary.quarantine, text);
+                plan.digest(),
+                summary.reports,
+                summary.total,
+                outputs,
+                notes(summary.total),
+                summary.quarantine,
+                text,
+                benchmarkHits(summary.evidence));
+    }
+
+    private List<BenchmarkHits> benchmarkHits(List<Evidence> evidence) {
+        return plan.decontamination()
+                .map(filter -> {
+                    int operator =
+                            plan.spec().sets().get(0).recipe().operators().indexOf(filter);
+                    Map<String, Long> documents = new HashMap<>();
+                    evidence.forEach(set -> set.operators()
+                            .get(operator)
+                            .labels()
+                            .forEach((name, count) -> documents.merge(name, count, Long::sum)));
+                    return filter.hits(documents);
+                })
+                .orElse(List.of());
     }
 
     private List<String> notes(UnitTally total) {
@@ -166,7 +189,8 @@ public final class ResultPublisher {
         }
         UnitTally total = total(finalTallies);
         List<PrepareReport.Cause> quarantine = QuarantineCauses.of(plan, folder);
-        String html = ReportPage.of(parts, new ReportPage.Totals(total, quarantine, notes(total)));
+        String html = ReportPage.of(
+                parts, new ReportPage.Totals(total, quarantine, notes(total), benchmarkHits(evidence.get())));
         outputs.add(files.write("report.html", out -> out.write(html.getBytes(StandardCharsets.UTF_8))));
         return new Summary(reports, total, quarantine, evidence.get(), outputs);
     }

@@ -23,16 +23,20 @@ final class Arguments {
 
     private final ModelFolders folders;
     private final Consumer<Path> onModelUsed;
+    private final boolean confined;
 
     /**
      * @param folders the search path for model files
      * @param onModelUsed receives every model file that is used
+     * @param confined whether programs run without the node's credentials
      */
     Arguments(
             List<OperatorParameter> parameters,
             Map<String, Object> explicitValues,
             ModelFolders folders,
-            Consumer<Path> onModelUsed) {
+            Consumer<Path> onModelUsed,
+            boolean confined) {
+        this.confined = confined;
         this.folders = folders;
         this.onModelUsed = onModelUsed;
         parameters.forEach(p -> values.put(p.name(), explicitValues.getOrDefault(p.name(), p.defaultValue())));
@@ -66,6 +70,15 @@ final class Arguments {
         List<Path> files = folders.findWordLists(kind, getString(kind + FOLDER_SUFFIX));
         files.forEach(onModelUsed);
         return files;
+    }
+
+    /** Returns the command line to execute. The files that it names count as model files. */
+    List<String> command() {
+        return folders.resolveCommand(names(Programs.COMMAND), onModelUsed);
+    }
+
+    boolean confined() {
+        return confined;
     }
 
     /** Returns the special characters, according to the parameter {@code careful}. */

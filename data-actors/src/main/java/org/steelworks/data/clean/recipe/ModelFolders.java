@@ -7,8 +7,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.io.CommandWords;
 
 /**
  * The search path for model files that a recipe does not name explicitly. The order is:
@@ -74,6 +77,17 @@ final class ModelFolders {
                 + "; no list is bundled or downloaded, so put " + kind + ".json there, with content such as "
                 + WORD_LIST_EXAMPLE + ", or name its folder with " + kind + Arguments.FOLDER_SUFFIX
                 + " (relative to the recipe's folder)");
+    }
+
+    /** Gives absolute paths to the words that name a file, as in a reward's command, and passes those files on. */
+    List<String> resolveCommand(List<String> words, Consumer<Path> onFile) {
+        List<String> resolved = new ArrayList<>();
+        for (String word : words) {
+            Optional<Path> file = CommandWords.file(word, recipeFolder);
+            file.ifPresent(onFile);
+            resolved.add(file.map(Path::toString).orElse(word));
+        }
+        return resolved;
     }
 
     private static List<Path> wordListsIn(Path folder, String kind) {

@@ -58,9 +58,11 @@ public final class OperatorEntry {
      *
      * @param folder the base for relative paths
      * @param onModelUsed receives every model file that the operator uses
+     * @param confined whether programs run without the node's credentials
      * @throws IllegalArgumentException if a value is not supported
      */
-    Operator create(Map<String, Object> values, Path folder, Consumer<Path> onModelUsed) {
-        return factory.apply(new Arguments(parameters, values, new ModelFolders(folder, System.getenv()), onModelUsed));
+    Operator create(Map<String, Object> values, Path folder, Consumer<Path> onModelUsed, boolean confined) {
+        return factory.apply(
+                new Arguments(parameters, values, new ModelFolders(folder, System.getenv()), onModelUsed, confined));
     }
 }

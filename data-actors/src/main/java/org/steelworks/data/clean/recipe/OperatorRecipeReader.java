@@ -8,11 +8,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.steelworks.core.recipe.NearestName;
+import org.steelworks.core.recipe.RecipeResource;
 import org.steelworks.core.recipe.YamlText;
 import org.steelworks.core.recipe.YamlValue;
 import org.steelworks.data.clean.Operator;
@@ -88,13 +91,17 @@ public final class OperatorRecipeReader {
          * @throws OperatorRecipeException if the recipe has no such operator
          */
         public RecipeFile without(List<String> skipped) {
+            return without(skipped, Set.of());
+        }
+
+        private RecipeFile without(List<String> skipped, Set<String> unavailable) {
             if (skipped.isEmpty()) {
                 return this;
             }
             List<String> names =
                     recipe.operators().stream().map(Operator::name).distinct().toList();
             for (String name : skipped) {
-                if (!names.contains(name)) {
+                if (!names.contains(name) && !unavailable.contains(name)) {
                     throw new OperatorRecipeException(
                             recipe.name(),
                             0,
@@ -144,6 +151,20 @@ public final class OperatorRecipeReader {
      * @throws OperatorRecipeException if the recipe is invalid
      */
     public RecipeFile read(String file, String yaml) {
+        return read(new RecipeText(file, yaml));
+    }
+
+    /** Like {@link #read(String, String)}, with the benchmarks added and the skipped operators left out. */
+    RecipeFile read(RecipeText text) {
+        Set<String> unavailable = new HashSet<>();
+        RecipeFile whole = text.decontamination().addTo(operatorsOf(text, unavailable));
+        return whole.without(text.skipped(), unavailable);
+    }
+
+    /** @param unavailable receives the skipped operators that cannot be created, for example for lack of a file */
+    private RecipeFile operatorsOf(RecipeText text, Set<String> unavailable) {
+        String file = text.file();
+        String yaml = text.yaml();
         YamlValue root = parse(file, yaml);
         if (!(root instanceof YamlValue.Mapping)) {
             throw new OperatorRecipeException(
@@ -161,7 +182,7 @@ public final class OperatorRecipeReader {
             throw new OperatorRecipeException(file, 0, "key \"process\" is missing; it lists the operators in order");
         }
         ModelStamps stamps = new ModelStamps();
-        List<Operator> operators = operators(file, process, stamps);
+        List<Operator> operators = operators(text, process, stamps, unavailable);
         try {
             List<LoadedModelFile> models = stamps.read();
             return new RecipeFile(
@@ -180,24 +201,47 @@ public final class OperatorRecipeReader {
      * @throws OperatorRecipeException if the text has no list of operators
      */
     public static List<Path> namedModels(String file, String yaml) {
-        if (!(process(parse(file, yaml)) instanceof YamlValue.Sequence process)) {
-            throw new OperatorRecipeException(file, 0, "key \"process\" must list the operators in order");
-        }
         List<Path> models = new ArrayList<>();
-        for (YamlValue item : process.values()) {
-            for (Entry operator : entries(item)) {
-                for (Entry parameter : entries(operator.value())) {
-                    if ((parameter.key().endsWith(Arguments.MODEL_SUFFIX)
-                                    || parameter.key().endsWith(Arguments.FOLDER_SUFFIX))
-                            && parameter.value() instanceof YamlValue.Scalar scalar
-                            && scalar.value() instanceof String path
-                            && !path.isEmpty()) {
-                        models.add(folder(file).resolve(path).normalize());
-                    }
-                }
+        for (Entry parameter : parameters(file, yaml)) {
+            if ((parameter.key().endsWith(Arguments.MODEL_SUFFIX)
+                            || parameter.key().endsWith(Arguments.FOLDER_SUFFIX))
+                    && parameter.value() instanceof YamlValue.Scalar scalar
+                    && scalar.value() instanceof String path
+                    && !path.isEmpty()) {
+                models.add(folder(file).resolve(path).normalize());
             }
         }
         return models;
+    }
+
+    /**
+     * Returns the command lines that a recipe's operators would run.
+     *
+     * @param key the key of the job's recipe that names this one
+     * @throws OperatorRecipeException if the text has no list of operators
+     */
+    public static List<RecipeResource.Program> namedPrograms(String key, String file, String yaml) {
+        List<RecipeResource.Program> programs = new ArrayList<>();
+        for (Entry parameter : parameters(file, yaml)) {
+            if (parameter.key().equals(Programs.COMMAND)) {
+                checkKind(file, parameter, ValueKind.COMMAND);
+                List<String> words = texts((YamlValue.Sequence) parameter.value());
+                programs.add(new RecipeResource.Program(
+                        key, words, new ModelFolders(folder(file), Map.of()).resolveCommand(words, path -> {})));
+            }
+        }
+        return programs;
+    }
+
+    /** Returns the parameters of all operators. */
+    private static List<Entry> parameters(String file, String yaml) {
+        if (!(process(parse(file, yaml)) instanceof YamlValue.Sequence process)) {
+            throw new OperatorRecipeException(file, 0, "key \"process\" must list the operators in order");
+        }
+        return process.values().stream()
+                .flatMap(item -> entries(item).stream())
+                .flatMap(operator -> entries(operator.value()).stream())
+                .toList();
     }
 
     private static List<String> earlierDigests(String name, String yaml) {
@@ -269,7 +313,8 @@ public final class OperatorRecipeReader {
         return first instanceof YamlValue.Scalar scalar && "text".equals(scalar.value());
     }
 
-    private List<Operator> operators(String file, YamlValue process, ModelStamps models) {
+    private List<Operator> operators(RecipeText text, YamlValue process, ModelStamps models, Set<String> unavailable) {
+        String file = text.file();
         if (!(process instanceof YamlValue.Sequence list)) {
             throw new OperatorRecipeException(
                     file, process.line(), "process must be a list of operators, found " + describe(process));
@@ -279,12 +324,20 @@ public final class OperatorRecipeReader {
         }
         List<Operator> operators = new ArrayList<>();
         for (YamlValue item : list.values()) {
-            operators.add(operator(file, item, models));
+            try {
+                operators.add(operator(file, item, models, text.confined()));
+            } catch (OperatorRecipeException e) {
+                List<Entry> named = entries(item);
+                if (named.size() != 1 || !text.skipped().contains(named.get(0).key())) {
+                    throw e;
+                }
+                unavailable.add(named.get(0).key());
+            }
         }
         return operators;
     }
 
-    private Operator operator(String file, YamlValue item, ModelStamps models) {
+    private Operator operator(String file, YamlValue item, ModelStamps models, boolean confined) {
         if (!(item instanceof YamlValue.Mapping mapping) || mapping.fields().size() != 1) {
             String found = item instanceof YamlValue.Mapping fields
                     ? fields.fields().size() + " keys; indent parameters deeper than the operator"
@@ -296,7 +349,8 @@ public final class OperatorRecipeReader {
         OperatorEntry definition = registry.find(yamlEntry.key())
                 .orElseThrow(() -> unknownNameError(file, yamlEntry, "operator", registry.names()));
         try {
-            return definition.create(arguments(file, definition, yamlEntry.value()), folder(file), models::add);
+            return definition.create(
+                    arguments(file, definition, yamlEntry.value()), folder(file), models::add, confined);
         } catch (IllegalArgumentException e) {
             throw new OperatorRecipeException(file, yamlEntry.line(), yamlEntry.key() + ": " + e.getMessage());
         }
@@ -328,11 +382,13 @@ public final class OperatorRecipeReader {
     }
 
     private static Object value(YamlValue node) {
-        return node instanceof YamlValue.Sequence sequence
-                ? sequence.values().stream()
-                        .map(item -> ((YamlValue.Scalar) item).text())
-                        .toList()
-                : ((YamlValue.Scalar) node).value();
+        return node instanceof YamlValue.Sequence sequence ? texts(sequence) : ((YamlValue.Scalar) node).value();
+    }
+
+    private static List<String> texts(YamlValue.Sequence scalars) {
+        return scalars.values().stream()
+                .map(item -> ((YamlValue.Scalar) item).text())
+                .toList();
     }
 
     private static void checkKind(String file, Entry entry, ValueKind kind) {

@@ -78,6 +78,7 @@ public final class OperatorRegistry {
                         OperatorRegistry::characterRepetition),
                 PerplexityModels.entry(),
                 LanguageIdModels.entry(),
+                Programs.entry(),
                 new OperatorEntry(
                         TextLengthFilter.NAME,
                         List.of(

@@ -15,6 +15,7 @@ import org.steelworks.core.kryo.WireMessage;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.clean.duplicates.SearchStage;
 import org.steelworks.data.clean.duplicates.SearchTask;
+import org.steelworks.data.clean.recipe.Decontamination;
 import org.steelworks.data.clean.recipe.RecipeText;
 import org.steelworks.data.read.Container;
 import org.steelworks.data.read.format.RawFormat;
@@ -76,7 +77,12 @@ class UnitSerializationTest {
                         "a",
                         "/out/.prepare-0",
                         new UnitOrder.Rules(
-                                new RecipeText("/r.yaml", "process:\n", List.of("text_length_filter")),
+                                new RecipeText(
+                                        "/r.yaml",
+                                        "process:\n",
+                                        List.of("text_length_filter"),
+                                        new Decontamination(List.of("/mmlu"), List.of("whatisit")),
+                                        true),
                                 "0a",
                                 "texts",
                                 "text",

@@ -48,7 +48,8 @@ class ReportPageTest {
                 new PrepareReport.Cause("key \"<x>\" is missing", 2, 7, "a&b.jsonl", "<script>alert(1)</script>");
         UnitTally total = new UnitTally(2, 2, 0, 0, 0, 2, Map.of(), Map.of("input", 2L), List.of());
 
-        String page = ReportPage.of(List.of(), new ReportPage.Totals(total, List.of(cause), List.of("<i>note</i>")));
+        String page = ReportPage.of(
+                List.of(), new ReportPage.Totals(total, List.of(cause), List.of("<i>note</i>"), List.of()));
 
         assertThat(page)
                 .contains("<b>0 of 0</b> documents were kept")

@@ -40,10 +40,11 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
     private static final int HEAP_BYTES_PER_UNIT = 1792;
 
     /** Blocks until the job is planned. */
-    static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec spec, Path dir) throws IOException {
+    static ChildSteps of(JobTasks tasks, org.steelworks.core.spec.PrepareSpec spec, Path dir, boolean confined)
+            throws IOException {
         List<Unit> units = new ArrayList<>();
         long maxUnits = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_UNIT;
-        PlanTask.Result result = tasks.run(new PlanTask(spec, dir, maxUnits), unit -> units.add((Unit) unit));
+        PlanTask.Result result = tasks.run(new PlanTask(spec, dir, maxUnits, confined), unit -> units.add((Unit) unit));
         return new ChildSteps(tasks, result.plan().withUnits(units), result.recipe());
     }
 
@@ -81,7 +82,7 @@ record ChildSteps(JobTasks tasks, PreparePlan planned, RecipeText recipe) implem
 
     private static PrepareReport totals(PrepareReport report) {
         return new PrepareReport(
-                report.plan(), List.of(), report.total(), List.of(), List.of(), List.of(), report.text());
+                report.plan(), List.of(), report.total(), List.of(), List.of(), List.of(), report.text(), List.of());
     }
 
     private static PreparePlan withOperators(PreparePlan plan, RecipeText recipe) {

@@ -9,8 +9,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.steelworks.data.clean.OperatorRecipe;
+import org.steelworks.data.clean.recipe.Decontamination;
 import org.steelworks.data.clean.recipe.OperatorRecipeReader;
-import org.steelworks.data.clean.recipe.OperatorRegistry;
 import org.steelworks.data.clean.recipe.RecipeText;
 
 /**
@@ -32,25 +32,39 @@ public record CleaningRecipe(
         unusedKeys = List.copyOf(unusedKeys);
     }
 
+    /** Reads a whole recipe for a local command. */
+    public static CleaningRecipe of(String nameOrFile) throws IOException {
+        return of(nameOrFile, List.of(), List.of(), false);
+    }
+
     /**
      * Reads a recipe.
      *
      * @param nameOrFile a bundled recipe's name, or a file in Data-Juicer's format
-     * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe is invalid
+     * @param skipped the operators to leave out
+     * @param benchmarks the files and folders whose questions no document may contain
+     * @param confined whether programs run without the node's credentials
+     * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe or a benchmark is invalid
      * @throws IOException if the file cannot be read
      */
-    public static CleaningRecipe of(String nameOrFile) throws IOException {
-        if (OperatorRecipeReader.bundledNames().contains(nameOrFile)) {
-            // paths in a bundled recipe are relative to the working directory
-            RecipeText text = new RecipeText(absolute(Path.of(nameOrFile + ".yaml")), bundledText(nameOrFile));
-            OperatorRecipeReader.RecipeFile bundled =
-                    new OperatorRecipeReader(OperatorRegistry.standard()).bundledFile(nameOrFile);
-            return new CleaningRecipe(bundled.recipe(), text, bundled.digest(), bundled.earlierDigests(), List.of());
-        }
-        Path file = Path.of(nameOrFile);
-        RecipeText text = new RecipeText(absolute(file), text(file));
+    public static CleaningRecipe of(String nameOrFile, List<String> skipped, List<Path> benchmarks, boolean confined)
+            throws IOException {
+        boolean bundled = OperatorRecipeReader.bundledNames().contains(nameOrFile);
+        // paths in a bundled recipe are relative to the working directory
+        Path file = Path.of(bundled ? nameOrFile + ".yaml" : nameOrFile);
+        RecipeText text = new RecipeText(
+                absolute(file),
+                bundled ? bundledText(nameOrFile) : text(file),
+                skipped,
+                Decontamination.of(benchmarks),
+                confined);
         OperatorRecipeReader.RecipeFile parsed = text.read();
-        return new CleaningRecipe(parsed.recipe(), text, parsed.digest(), parsed.earlierDigests(), parsed.unusedKeys());
+        return new CleaningRecipe(
+                parsed.recipe(),
+                text,
+                parsed.digest(),
+                parsed.earlierDigests(),
+                bundled ? List.of() : parsed.unusedKeys());
     }
 
     /**
@@ -63,7 +77,7 @@ public record CleaningRecipe(
                 new OperatorRecipeReader.RecipeFile(operators, unusedKeys, digest, earlierDigests).without(skipped);
         return new CleaningRecipe(
                 remaining.recipe(),
-                new RecipeText(text.file(), text.yaml(), skipped),
+                new RecipeText(text.file(), text.yaml(), skipped, text.decontamination(), text.confined()),
                 remaining.digest(),
                 remaining.earlierDigests(),
                 unusedKeys);

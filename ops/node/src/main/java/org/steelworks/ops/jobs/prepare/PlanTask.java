@@ -24,8 +24,9 @@ import org.steelworks.ops.remote.s3.S3Input;
  *
  * @param dir the job's folder
  * @param maxUnits the maximum number of units that fit in the node's heap
+ * @param confined whether the job's programs run without the node's credentials
  */
-record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long maxUnits)
+record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long maxUnits, boolean confined)
         implements ChildTask<PlanTask.Result> {
     /** The default is one document per paragraph, because queued and partly finished jobs rely on it. */
     private static final TextFileOptions PARAGRAPHS = new TextFileOptions(TextFileOptions.Document.PARAGRAPH, null);
@@ -47,7 +48,12 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long ma
 
     @Override
     public Result run(TaskProgress progress) throws IOException {
-        CleaningRecipe recipe = CleaningRecipe.of(settings.operators()).without(settings.skippedOperators());
+        new FetchInputs(S3Input.fromPaths(settings.benchmarks().stream(), S3Input.Part.ALL)).run(progress);
+        CleaningRecipe recipe = CleaningRecipe.of(
+                settings.operators(),
+                settings.skippedOperators(),
+                settings.benchmarks().stream().map(Path::of).toList(),
+                confined);
         if (recipe.text().yaml().length() > RecipeReader.MAX_BYTES) {
             throw new IOException("recipe " + settings.operators() + " is longer than " + RecipeReader.MAX_BYTES
                     + " characters, too long for a message between nodes: put long lists into files of their own");
@@ -66,7 +72,9 @@ record PlanTask(org.steelworks.core.spec.PrepareSpec settings, Path dir, long ma
                             + " for the control node's heap: combine small files, split the job, or raise -Xmx in STEEL_JVM_FLAGS");
         }
         plan.units().forEach(progress::sendPartialResult);
-        return new Result(plan.withOperators(List.of()).withUnits(List.of()), recipe.text());
+        return new Result(
+                plan.withOperators(List.of()).withUnits(List.of()),
+                recipe.text().asPlanned(plan.spec().sets().get(0).recipe()));
     }
 
     private PrepareSpec spec(CleaningRecipe recipe) {

@@ -133,7 +133,7 @@ public final class PrepareJob extends AbstractBehavior<PrepareJob.Message> {
 
     private ChildSteps planSteps() throws IOException {
         Files.writeString(request.dir().resolve(RECIPE), request.recipe().resolvedYaml());
-        return ChildSteps.of(tasks, request.recipe().prepare(), request.dir());
+        return ChildSteps.of(tasks, request.recipe().prepare(), request.dir(), request.confined());
     }
 
     @Override

@@ -132,7 +132,7 @@ public final class TokenAccess {
             throw new AccessRefused(
                     Kind.FORBIDDEN,
                     program.key() + ": the token '" + tokenName + "' may not run " + words,
-                    "Use a built-in reward, or ask an administrator to add the whole command line, with absolute paths, to "
+                    "Use a built-in reward or filter, or ask an administrator to add the whole command line, with absolute paths, to "
                             + AccessSettings.REWARD_COMMANDS);
         }
     }

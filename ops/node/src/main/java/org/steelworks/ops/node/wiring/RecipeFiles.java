@@ -165,6 +165,17 @@ public final class RecipeFiles {
                 add("prepare.in", "prepare.in[" + input + "]", "there is no " + path, "Correct the path", true);
             }
         }
+        for (int benchmark = 0; benchmark < spec.benchmarks().size(); benchmark++) {
+            Path path = Path.of(spec.benchmarks().get(benchmark));
+            if (isMissing(path)) {
+                add(
+                        "prepare.decontaminate",
+                        "prepare.decontaminate[" + benchmark + "]",
+                        "there is no " + path,
+                        "Correct the path",
+                        false);
+            }
+        }
         if (!PrepareSpec.BUILT_IN.contains(spec.operators())) {
             checkExists("prepare.recipe", spec.operators());
         }

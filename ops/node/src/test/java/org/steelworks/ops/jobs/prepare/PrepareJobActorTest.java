@@ -73,6 +73,10 @@ class PrepareJobActorTest {
     }
 
     private ActorRef<RunCommand> launch(String prepare, boolean resume, long fence) {
+        return launch(prepare, resume, fence, false);
+    }
+
+    private ActorRef<RunCommand> launch(String prepare, boolean resume, long fence, boolean confined) {
         Recipe recipe = new RecipeReader(path -> {
                     throw new IllegalArgumentException("a cleaning has no model");
                 })
@@ -87,7 +91,7 @@ class PrepareJobActorTest {
                 scheduler.getRef(),
                 kit.system().ignoreRef(),
                 false,
-                false);
+                confined);
         return kit.spawn(
                 PrepareJob.launch(request, observations::add, Clock.systemUTC()), DispatcherSelector.blocking());
     }
@@ -189,6 +193,76 @@ class PrepareJobActorTest {
         await(RunUpdate.Finished.class);
 
         assertThat(Files.readAllLines(temp.resolve("job/poem.jsonl"))).hasSize(documents);
+    }
+
+    private void startHost(boolean inChildProcesses) {
+        kit.spawn(
+                UnitHost.create(
+                        1,
+                        inChildProcesses
+                                ? ChildUnits.of(TaskSettings.from(
+                                        kit.system().settings().config()))
+                                : null),
+                DispatcherSelector.blocking());
+    }
+
+    @Test
+    void shouldDecontaminateOnDataNodesAndNoticeAnAddedBenchmark() throws IOException {
+        String footer = "Did our little village newsletter help you today?";
+        String ferry = "How many goats does the ferry carry across the river?";
+        String mill = "Which miller grinds the barley of the northern farms?";
+        Files.writeString(
+                temp.resolve("texts.jsonl"),
+                "{\"text\": \"%s\"}\n".repeat(2).formatted(ferry, mill)
+                        + ("{\"text\": \"" + footer + "\"}\n").repeat(30));
+        Path suite = Files.createDirectory(temp.resolve("suite"));
+        Files.writeString(suite.resolve("boats.csv"), "question,answer\n" + ferry + ",4\n" + footer + ",Certainly\n");
+        String prepare = "{in: [texts.jsonl], recipe: short.yaml, decontaminate: suite}";
+        startHost(false);
+
+        ActorRef<RunCommand> first = launch(prepare, false, 1);
+        await(RunUpdate.Finished.class);
+        kit.stop(first, TIMEOUT);
+        assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(31);
+
+        Files.writeString(suite.resolve("mills.csv"), "question,answer\n" + mill + ",Ada\n");
+        launch(prepare, true, 2);
+        await(RunUpdate.Finished.class);
+
+        assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(30);
+        JsonNode benchmarks =
+                JSON.readTree(temp.resolve("job/report.json").toFile()).get("benchmarks");
+        assertThat(benchmarks.findValuesAsText("name")).containsExactly("boats", "mills");
+        assertThat(benchmarks.findValuesAsText("documents")).containsExactly("1", "1");
+    }
+
+    /** {@code ConfinedJobSystemTest} covers a token in the node's environment. */
+    @Test
+    void shouldHideTheNodesTokenFileFromTheFilterOfAConfinedJob() throws IOException {
+        Files.writeString(
+                temp.resolve("score.sh"), "while read line; do [ \"$HF_TOKEN_PATH\" != /dev/null ]; echo $?; done");
+        Files.writeString(
+                temp.resolve("mine.yaml"), "process: [{program_filter: {command: [sh, score.sh], min_score: 1}}]");
+        startHost(false);
+
+        launch("{in: [texts.jsonl], recipe: mine.yaml}", false, 1, true);
+        await(RunUpdate.Finished.class);
+
+        assertThat(Files.readAllLines(temp.resolve("job/texts.jsonl"))).hasSize(2);
+    }
+
+    @Test
+    void shouldFailAtOnceIfTheFilterProgramDies() throws IOException {
+        Files.writeString(temp.resolve("score.sh"), "read line; echo 1; read line; echo out of memory >&2; exit 3");
+        Files.writeString(
+                temp.resolve("mine.yaml"), "process: [{program_filter: {command: [sh, score.sh], min_score: 1}}]");
+        startHost(true);
+
+        launch("{in: [texts.jsonl], recipe: mine.yaml}", false, 1);
+
+        assertThat(await(RunUpdate.Failed.class).reason()).contains("exit code 3", "out of memory", "texts.jsonl");
+        assertThat(eventTypes()).doesNotContain("unit_failed");
+        assertThat(temp.resolve("job/texts.jsonl")).doesNotExist();
     }
 
     @Test

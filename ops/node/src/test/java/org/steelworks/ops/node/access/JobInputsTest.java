@@ -50,6 +50,8 @@ class JobInputsTest {
                         List.of("s3://corpus/open/"),
                         AccessSettings.TRACKERS,
                         List.of("https://MLflow.example/team/"),
+                        AccessSettings.REWARD_COMMANDS,
+                        List.of(List.of("sh", "/opt/filters/quality.sh")),
                         AccessSettings.HUB_MODELS,
                         List.of("acme/*")))
                 .withFallback(ConfigFactory.load());
@@ -129,6 +131,33 @@ class JobInputsTest {
                         .hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
             }
         }
+    }
+
+    @Test
+    void shouldAllowOnlyListedFilterPrograms() throws IOException {
+        String operators = "process: [{program_filter: {command: [sh, /opt/filters/quality.sh], min_score: 1}}]";
+        String stage = "{kind: prepare, prepare: {in: [texts], recipe: mine.yaml}}";
+        write("mine.yaml", operators);
+        String recipe = stage.replace("texts", readRoot + "/texts").replace("mine.yaml", readRoot + "/mine.yaml");
+        JobInputs inputs = checkAtSubmit(recipe);
+        assertThat(inputs.programs()).containsExactly(List.of("sh", "/opt/filters/quality.sh"));
+        assertThat(checkAtStart(recipe, inputs)).isEqualTo(inputs);
+
+        write("mine.yaml", operators.replace("quality", "other"));
+        assertThatThrownBy(() -> checkAtSubmit(recipe)).hasMessageContainingAll("prepare.recipe", "may not run");
+        assertThatThrownBy(() -> checkAtStart(recipe, inputs)).hasMessageContaining(UNAUTHORIZED_INPUT_MESSAGE);
+
+        // A file beside the recipe would run instead of the listed program.
+        write("mine.yaml", operators);
+        write("sh", "");
+        assertThatThrownBy(() -> checkAtSubmit(recipe)).hasMessageContaining("may not run");
+    }
+
+    @Test
+    void shouldCheckTheFolderOfWordLists() throws IOException {
+        write("mine.yaml", "process: [{stopwords_filter: {stopwords_dir: '" + outside + "'}}]");
+        assertThatThrownBy(() -> checkAtSubmit("{kind: prepare, prepare: {in: [texts], recipe: mine.yaml}}"))
+                .hasMessageContaining("may not read " + outside);
     }
 
     @Test

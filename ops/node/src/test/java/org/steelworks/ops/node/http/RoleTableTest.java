@@ -152,6 +152,7 @@ class RoleTableTest {
             new Key("dpo", "dpo.reference", AccessKind.READS_FOLDER),
             new Key("grpo", "grpo.reward.command", AccessKind.RUNS),
             new Key("prepare", "prepare.in", AccessKind.READS_FOLDER, "[%s]"),
+            new Key("prepare", "prepare.decontaminate", AccessKind.READS_FOLDER, "[%s]"),
             new Key("prepare", "prepare.recipe", AccessKind.READS_FILE),
             new Key("prepare", "prepare.out", AccessKind.WRITES),
             new Key("eval", "eval.model", AccessKind.READS_FOLDER),

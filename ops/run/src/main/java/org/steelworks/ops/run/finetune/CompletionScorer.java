@@ -13,6 +13,7 @@ import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.RewardFunction;
+import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.eval.inference.TrainedChatFormat;
@@ -45,7 +46,7 @@ public final class CompletionScorer implements RewardFunction {
         boolean usesProgram = !settings.command().isEmpty();
         this.rule = usesProgram ? null : RewardRule.named(settings.reward());
         this.program = usesProgram
-                ? new RewardProgram(settings.command(), RewardProgram.DEFAULT_TIMEOUT, settings.confined())
+                ? new RewardProgram(settings.command(), ScoringProgram.DEFAULT_TIMEOUT, settings.confined())
                 : null;
     }
 

@@ -2,6 +2,7 @@ package org.steelworks.ops.run.finetune;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.steelworks.core.reward.ScoringProgram;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.eval.task.reward.AnswerKey;
 import org.steelworks.eval.task.reward.ExactMatch;
@@ -23,7 +24,8 @@ public final class EvalRewards {
 
     /** Wraps a reward program. Its process starts on first use and runs until the returned object is closed. */
     public static ExampleReward program(List<String> command) {
-        return new Program(String.join(" ", command), new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false));
+        return new Program(
+                String.join(" ", command), new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false));
     }
 
     private record BuiltIn(String name, RewardRule rule) implements ExampleReward {

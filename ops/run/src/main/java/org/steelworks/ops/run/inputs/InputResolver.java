@@ -328,6 +328,8 @@ public final class InputResolver {
         }
         parse(key, file, text -> OperatorRecipeReader.namedModels(file.toString(), text))
                 .forEach(model -> requireReadable(key, model));
+        parse(key, file, text -> OperatorRecipeReader.namedPrograms(key, file.toString(), text))
+                .forEach(program -> add(new Input.Program(program)));
         checkIfPresent(key, file.resolveSibling("models"));
     }
 

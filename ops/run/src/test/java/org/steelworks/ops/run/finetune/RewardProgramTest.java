@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.reward.RewardFailed;
+import org.steelworks.core.reward.ScoringProgram;
 
 /** Tests typical reward programs, written as shell scripts so that they run on every machine. */
 class RewardProgramTest {
@@ -122,8 +123,8 @@ class RewardProgramTest {
     @Test
     void shouldHideTheHubTokenFileFromAConfinedProgram() {
         List<String> command = List.of("sh", "-c", "[ \"$HF_TOKEN_PATH\" = /dev/null ]; echo $?");
-        try (RewardProgram confined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, true);
-                RewardProgram unconfined = new RewardProgram(command, RewardProgram.DEFAULT_TIMEOUT, false)) {
+        try (RewardProgram confined = new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, true);
+                RewardProgram unconfined = new RewardProgram(command, ScoringProgram.DEFAULT_TIMEOUT, false)) {
             assertThat(confined.reward("{}", () -> {})).isZero();
             assertThat(unconfined.reward("{}", () -> {})).isEqualTo(1);
         }
