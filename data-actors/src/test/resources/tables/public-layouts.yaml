@@ -724,3 +724,155 @@
     dataType: pool 12 zhwords 2
     title: zhwords 20
     content: zh 800
+
+- name: SVAMP
+  task: solve a word problem whose numbers are in its body
+  kind: QUESTIONS
+  prompt: [Body, Question]
+  answers: [Answer]
+  columns:
+    ID: format chal-{counter 1}
+    Body: maths 120
+    Question: question 45
+    Equation: format ( ( {int 1 99}.0 - {int 1 99}.0 ) + {int 1 99}.0 )
+    Answer: int 1 900
+    Type: oneof Subtraction*5|Addition*2|Common-Division*2|Multiplication
+    question_concat: format {copy Body} {copy Question}
+
+- name: ASDiv
+  task: solve a word problem whose numbers are in its body
+  kind: QUESTIONS
+  prompt: [body, question]
+  answers: [answer]
+  columns:
+    $result: int 1 900
+    body: maths 110
+    question: question 45
+    solution_type: oneof Addition|Subtraction|Sum|Multiplication|Common-Division
+    answer: format {copy $result} ({word})
+    formula: format {int 1 99}+{int 1 99}={copy $result}
+
+- name: MathQA
+  task: letter of the right result
+  kind: QUESTIONS
+  prompt: [Problem, options]
+  answers: [correct]
+  columns:
+    Problem: maths 170
+    Rationale: maths 220
+    options: format a ) {int 1 99} , b ) {int 1 99} , c ) {int 1 99} , d ) {int 1 99} , e ) {int 1 99}
+    correct: oneof a|b|c|d|e
+    annotated_formula: format divide(multiply({int 1 99}, {int 1 99}), add({int 1 99}, const_1))
+    linear_formula: format multiply(n0,n{int 1 9})|add(n{int 1 9},const_{int 1 99})|divide(#0,#1)
+
+- name: DeepScaleR
+  task: result of a competition problem
+  kind: QUESTIONS
+  prompt: [problem]
+  answers: [answer, solution]
+  columns:
+    problem: maths 200
+    answer: int 1 900
+    solution: maths 600
+
+- name: FreedomIntelligence/medical-o1-reasoning-SFT
+  task: answer a medical question
+  kind: QUESTIONS
+  prompt: [Question]
+  answers: [Response]
+  columns:
+    Question: question 260
+    Complex_CoT: en 1800
+    Response: en 600
+
+- name: starmpcc/Asclepius-Synthetic-Clinical-Notes
+  task: answer a question about a clinical note
+  kind: QUESTIONS
+  prompt: [note, question]
+  answers: [answer]
+  columns:
+    patient_id: counter 0
+    note: en 1800
+    question: question 120
+    answer: en 400
+    task: oneof Paraphrasing|Summarization|Question Answering|Relation Extraction
+
+- name: PubMedQA (original JSON)
+  task: answer yes, no or maybe from an abstract
+  kind: QUESTIONS
+  prompt: [QUESTION, CONTEXTS]
+  optional: [MESHES]
+  answers: [final_decision]
+  columns:
+    QUESTION: question 90
+    CONTEXTS: [en 300, en 400, en 500]
+    LABELS: [oneof BACKGROUND|OBJECTIVE|PURPOSE, oneof METHODS|DESIGN, format RESULTS]
+    MESHES: list 5 12 words 14
+    YEAR: int 1995 2017
+    reasoning_required_pred: either 0.7 copy final_decision or oneof yes|no|maybe
+    reasoning_free_pred: either 0.85 copy final_decision or oneof yes|no|maybe
+    final_decision: oneof yes*5|no*3|maybe
+    LONG_ANSWER: en 260
+
+- name: qiaojin/PubMedQA
+  task: answer yes, no or maybe from an abstract
+  kind: QUESTIONS
+  prompt: [question, context.contexts]
+  optional: [context.meshes]
+  answers: [final_decision]
+  columns:
+    pubid: int 10000000 29000000
+    question: question 90
+    context.contexts: [en 300, en 400, en 500]
+    context.labels: [oneof BACKGROUND|OBJECTIVE|PURPOSE, oneof METHODS|DESIGN, format RESULTS]
+    context.meshes: list 5 12 words 14
+    context.reasoning_required_pred: [copy final_decision]
+    long_answer: en 260
+    final_decision: oneof yes*5|no*3|maybe
+
+- name: chinese-poetry (Tang)
+  task: write a poem for a title, or a title for a poem
+  kind: QUESTIONS
+  answers: [paragraphs, title]
+  columns:
+    author: run 12 zhwords 3
+    paragraphs: list 2 4 format {zhwords 5}，{zhwords 5}。
+    tags: missing 0.93 list 1 3 pool 12 zhwords 3
+    title: zhwords 7
+    id: uuid
+
+- name: HWU64
+  task: intent of an utterance
+  kind: QUESTIONS
+  prompt: [answer_from_anno]
+  answers: [intent]
+  columns:
+    answerid: counter 1
+    scenario: oneof alarm|audio|calendar|email|iot|lists|music|play|transport|weather
+    intent: either 0.3 format query or format {per scenario word}{oneof up|down|off}
+    answer_from_anno: words 35
+
+- name: MASSIVE
+  task: intent of an utterance
+  kind: QUESTIONS
+  prompt: [utt]
+  answers: [intent]
+  columns:
+    id: format {counter 0}
+    locale: format en-US
+    partition: oneof train*7|dev|test*2
+    scenario: oneof alarm|audio|calendar|email|iot|lists|music|play|transport|weather
+    intent: format {copy scenario}_{oneof set|query|remove}
+    utt: words 35
+    annot_utt: 'format {copy utt} [{pool 9 word} : {word}]'
+    worker_id: format {int 0 600}
+
+- name: TREC
+  task: type of a question
+  kind: QUESTIONS
+  prompt: [text]
+  answers: [coarse_label, fine_label]
+  columns:
+    text: question 50
+    coarse_label: oneof ABBR|ENTY|DESC|HUM|LOC|NUM
+    fine_label: format {copy coarse_label}:{oneof one|two|other}

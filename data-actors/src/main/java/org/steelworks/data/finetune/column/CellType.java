@@ -31,6 +31,10 @@ enum CellType {
         this.pattern = pattern == null ? null : Pattern.compile(pattern);
     }
 
+    boolean isContainer() {
+        return this == LIST || this == MESSAGES || this == STRUCTURE;
+    }
+
     static CellType of(JsonNode value) {
         if (value.isContainerNode()) {
             if (value.isArray() && !value.path(0).isContainerNode()) {

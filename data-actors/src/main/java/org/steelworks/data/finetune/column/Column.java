@@ -1,6 +1,7 @@
 package org.steelworks.data.finetune.column;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -9,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -23,6 +26,12 @@ final class Column {
 
     /** Two cells in a hundred may be mislabelled without hiding that one column follows from another. */
     private static final double DETERMINED = 0.95;
+
+    /** A pair of values counts as absent up to this share of its expected rows. */
+    private static final double MISLABELLED = 0.125;
+
+    /** Two parents that each have two classes of their own and share a third rule out a third. */
+    private static final double RULED_OUT = 0.25;
 
     private static final int QUANTILES = 10;
     private static final int COMPARED_CHARACTERS = 300;
@@ -138,6 +147,11 @@ final class Column {
         return words;
     }
 
+    /** The mean number of words in a cell, or in an element of a list. */
+    double itemWords() {
+        return itemWords;
+    }
+
     double characters() {
         return texts().mapToInt(String::length).average().orElse(0);
     }
@@ -153,6 +167,11 @@ final class Column {
     /** Whether more than this share of the cells, and more than one, is empty. */
     boolean isSparse(double share) {
         return emptyShare() > share && cells.size() - values.size() > 1;
+    }
+
+    /** The share of the cells that are empty or hold an empty list. */
+    double blankShare() {
+        return emptyShare() + (double) texts().filter("[]"::equals).count() / cells.size();
     }
 
     boolean isEmpty() {
@@ -174,6 +193,11 @@ final class Column {
 
     boolean isProse() {
         return words >= MIN_PROSE_WORDS && type != CellType.DATE && !isClass();
+    }
+
+    /** Whether the name or the final marks say that the cells are questions. */
+    boolean isQuestion() {
+        return hint == NameHint.QUESTION || mostly(this, (text, same) -> text.endsWith("?") || text.endsWith("？"));
     }
 
     /** Whether a few values recur. More rows can show more classes, but not in proportion. */
@@ -264,22 +288,65 @@ final class Column {
         return (double) (informed - blind) / (rows - blind);
     }
 
+    /**
+     * Whether this column's values rule out many of the other column's classes, as a parent class does. Pairs of values
+     * that a small sample lacks by chance do not count.
+     */
+    boolean narrows(Column other) {
+        Map<String, Integer> own = new TreeMap<>();
+        Map<String, Integer> theirs = new TreeMap<>();
+        Map<List<String>, Integer> pairs = new HashMap<>();
+        double rows = 0;
+        for (int i = 0; i < cells.size(); i++) {
+            if (cells.get(i) != null && other.cells.get(i) != null) {
+                own.merge(cells.get(i), 1, Integer::sum);
+                theirs.merge(other.cells.get(i), 1, Integer::sum);
+                pairs.merge(List.of(cells.get(i), other.cells.get(i)), 1, Integer::sum);
+                rows++;
+            }
+        }
+        // Both sums count the rows that independent columns would put on the missing pairs.
+        double missing = 0;
+        double byChance = 0;
+        for (Map.Entry<String, Integer> value : own.entrySet()) {
+            for (Map.Entry<String, Integer> otherValue : theirs.entrySet()) {
+                double expected = value.getValue() / rows * otherValue.getValue();
+                int found = pairs.getOrDefault(List.of(value.getKey(), otherValue.getKey()), 0);
+                missing += found <= MISLABELLED * expected ? expected : 0;
+                byChance += expected * StrictMath.exp(-expected);
+            }
+        }
+        return missing - byChance > Math.max(RULED_OUT * (rows - byChance), rows / 10);
+    }
+
+    /** Whether the lists have one element for each element of the other column's lists. */
+    boolean isParallelTo(Column other) {
+        return type == CellType.LIST
+                && other.type == CellType.LIST
+                && rowsWhere(other, (list, otherList) -> size(list) == size(otherList)) >= DETERMINED * values.size();
+    }
+
+    private static int size(String list) {
+        return parsed(TextNode.valueOf(list)).size();
+    }
+
     /** Whether most cells are a part of the other column's cell in the same row. */
     boolean occursIn(Column other) {
-        return 2
-                        * IntStream.range(0, cells.size())
-                                .filter(i -> cells.get(i) != null
-                                        && other.cells.get(i) != null
-                                        && other.cells
-                                                .get(i)
-                                                .contains(cells.get(i)
-                                                        .substring(
-                                                                0,
-                                                                Math.min(
-                                                                        COMPARED_CHARACTERS,
-                                                                        cells.get(i)
-                                                                                .length()))))
-                                .count()
-                > values.size();
+        return mostly(
+                other,
+                (part, whole) -> whole.contains(part.substring(0, Math.min(COMPARED_CHARACTERS, part.length()))));
+    }
+
+    /** Whether most cells pass a test together with the other column's cell in the same row. */
+    boolean mostly(Column other, BiPredicate<String, String> test) {
+        return 2 * rowsWhere(other, test) > values.size();
+    }
+
+    private long rowsWhere(Column other, BiPredicate<String, String> test) {
+        return IntStream.range(0, cells.size())
+                .filter(i -> cells.get(i) != null
+                        && other.cells.get(i) != null
+                        && test.test(cells.get(i), other.cells.get(i)))
+                .count();
     }
 }

@@ -1,7 +1,10 @@
 package org.steelworks.data.finetune.column;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +32,7 @@ public final class ColumnRoles {
     private final ColumnRule rule;
     private final Purpose purpose;
     private final Map<FieldRole, String> fields = new EnumMap<>(FieldRole.class);
+    private final Map<Column, String> objections = new HashMap<>();
     private List<Column> answer = List.of();
     private Optional<Reading> runnerUp = Optional.empty();
     private boolean documents;
@@ -70,6 +74,7 @@ public final class ColumnRoles {
             roles.keepStandard(standard);
         } else {
             roles.infer();
+            roles.keepWholeInputOut();
         }
         roles.completeAnswer();
         return roles;
@@ -111,6 +116,51 @@ public final class ColumnRoles {
                             && reading.answer().get(0).hint().namesAnswer())
                     .findFirst();
         }
+        if (!standard.containsValue(Use.ROLE) && !fields.containsKey(FieldRole.PROMPT)) {
+            addPassages(standard);
+        }
+    }
+
+    /** Adds the long texts that the standard format would leave out of the prompt. */
+    private void addPassages(Map<String, Use> standard) {
+        List<Column> questions = usedAs(standard, Use.PROMPT);
+        List<Column> used =
+                usedAs(standard, EnumSet.complementOf(EnumSet.of(Use.REWARD)).toArray(Use[]::new));
+        if (questions.stream().anyMatch(column -> column.type().isContainer() && !isInput(column))) {
+            // A template would turn a list of turns into one text.
+            return;
+        }
+        PassageRule passageRule =
+                new PassageRule(questions, usedAs(standard, Use.ANSWER, Use.KEY, Use.CHOSEN, Use.REJECTED));
+        List<Column> passages = new ArrayList<>();
+        for (Column column : content.list()) {
+            if (!used.contains(column) && PassageRule.isLongText(column)) {
+                passageRule
+                        .objection(column)
+                        .ifPresentOrElse(reason -> objections.put(column, reason), () -> passages.add(column));
+            }
+        }
+        List<Column> full = passages.stream()
+                .filter(column -> !column.isSparse(PromptRule.MAX_EMPTY_SHARE))
+                .toList();
+        if (!full.isEmpty()) {
+            // The reader adds an input by itself, and allows it to be empty.
+            List<Column> prompt = table.columns().stream()
+                    .filter(column -> full.contains(column) || (questions.contains(column) && !isInput(column)))
+                    .toList();
+            fields.putAll(new Reading(prompt, List.of(), 0).fields());
+        }
+        if (questions.stream().noneMatch(ColumnRoles::isInput)) {
+            passages.stream()
+                    .filter(column ->
+                            !full.contains(column) && !column.isNested() && PassageRule.isNamedAsMaterial(column))
+                    .findFirst()
+                    .ifPresent(column -> fields.putIfAbsent(FieldRole.INPUT, column.name()));
+        }
+    }
+
+    private static boolean isInput(Column column) {
+        return Turns.INPUT_FIELDS.stream().anyMatch(name -> FieldMap.overlap(name, column.name()));
     }
 
     private void infer() {
@@ -148,6 +198,14 @@ public final class ColumnRoles {
         } else {
             best.fields().forEach(fields::putIfAbsent);
             documents = answer.isEmpty() && purpose != Purpose.REWARD;
+        }
+    }
+
+    /** The reader would add all of an object {@code context}, even if the prompt takes only some of its members. */
+    private void keepWholeInputOut() {
+        if (table.at(new FieldMap(fields).columns().getOrDefault(FieldRole.PROMPT, List.of())).stream()
+                .anyMatch(column -> isInput(column) && column.name().contains("."))) {
+            fields.putIfAbsent(FieldRole.INPUT, "");
         }
     }
 
@@ -236,7 +294,10 @@ public final class ColumnRoles {
                 role = documents ? "text of the documents" : "prompt";
             } else if (role.isEmpty()) {
                 role = RoleReport.UNUSED + " ("
-                        + prompt.exclusion(column).orElse(documents ? "metadata" : "not a part of this task") + ")";
+                        + Optional.ofNullable(objections.get(column))
+                                .or(() -> prompt.exclusion(column))
+                                .orElse(documents ? "metadata" : "not a part of this task")
+                        + ")";
             } else if (column.type() == CellType.MESSAGES) {
                 role = "messages";
             }

@@ -16,6 +16,7 @@ final class ColumnRule {
     private static final int NAMED_ANSWER = 60;
     private static final int NAMED_CLASS = 55;
     private static final int QUALIFIED_ANSWER = 54;
+    private static final int TAGS_BESIDE_ANSWER = 53;
     private static final int CORPUS = 50;
     private static final int EXTRACTED_FIELDS = 45;
     private static final int SCORE = 44;
@@ -25,8 +26,10 @@ final class ColumnRule {
     private static final int TITLED_DOCUMENTS = 36;
     private static final int SHORTER_TEXTS = 33;
     private static final int LAST_COLUMN = 30;
+    private static final int HEADINGS = 29;
     private static final int ORIGIN_OF_SHORT_TEXT = 28;
     private static final int OTHER_COLUMN = 25;
+    private static final int RARE_TAGS = 21;
     private static final int DOCUMENTS = 20;
     private static final int METADATA = 10;
     private static final int SHORT_DOCUMENTS = 5;
@@ -35,6 +38,9 @@ final class ColumnRule {
     private static final int CLOSE = 25;
 
     private static final int DOCUMENT_WORDS = 50;
+
+    /** An empty list is a valid set of labels, but a task rarely has it in more than this share of its rows. */
+    private static final double MAX_BLANK_SHARE = 0.8;
 
     private final TableProfile table;
     private final ContentColumns content;
@@ -53,7 +59,7 @@ final class ColumnRule {
         for (Column column : table.columns()) {
             List<Column> answer = List.of(mostReadable(column));
             content.mainText(answer)
-                    .map(text -> support(column, text))
+                    .map(text -> Math.min(support(column, text), maxSupport(column, text)))
                     .filter(support -> support > 0)
                     .ifPresent(support -> readings.add(new Reading(List.of(), answer, support)));
         }
@@ -113,6 +119,39 @@ final class ColumnRule {
                         && other.determines(column))
                 .max(Comparator.comparing(other -> other.hint().namesAnswer()))
                 .orElse(column);
+    }
+
+    /** Limits the support of tags and headings, which have the names of labels but only describe a text. */
+    private int maxSupport(Column column, Column text) {
+        if (column.declared() == Column.Declared.CLASSES || column.isEmpty()) {
+            return Integer.MAX_VALUE;
+        }
+        boolean isTags = (column.hint() == NameHint.LABEL || column.hint() == NameHint.CLASS)
+                && (column.type() == CellType.LIST
+                        || NameHint.stem(column.name()).matches("(.*_)?tags?"));
+        if ((isTags && column.isSparse(0.25))
+                || (column.hint() == NameHint.CLASS && column.blankShare() > MAX_BLANK_SHARE)) {
+            return RARE_TAGS;
+        }
+        if (isHeadings(column, text)) {
+            return HEADINGS;
+        }
+        return isTags && text.isQuestion() ? TAGS_BESIDE_ANSWER : Integer.MAX_VALUE;
+    }
+
+    /** Whether a list names each passage of another list. Without another possible answer, that is the task. */
+    private boolean isHeadings(Column column, Column text) {
+        return column.listsTexts()
+                && !PassageRule.isLongText(column)
+                && column.hint() != NameHint.ANSWER
+                && content.list().stream()
+                        .filter(passages -> PassageRule.isLongText(passages) && column.isParallelTo(passages))
+                        .anyMatch(passages -> content.list().stream()
+                                .filter(other -> other.type() == CellType.TEXT && !PromptRule.isMetadata(other))
+                                .filter(other -> other.position() > passages.position()
+                                        || other.hint().namesAnswer())
+                                .anyMatch(other ->
+                                        other.isClass() ? text.isQuestion() : other.isProse() && !other.isQuestion()));
     }
 
     private int support(Column column, Column text) {

@@ -13,6 +13,7 @@ final class ContentColumns {
     private final TableProfile table;
     private final Map<Column, String> excluded = new HashMap<>();
     private final List<Column> columns;
+    private final List<Column> annotatedCopies;
 
     ContentColumns(TableProfile table) {
         this.table = table;
@@ -36,6 +37,10 @@ final class ContentColumns {
             }
         }
         this.columns = remaining();
+        this.annotatedCopies = columns.stream()
+                .filter(column -> columns.stream()
+                        .anyMatch(plain -> plain.isProse() && NameHint.annotates(column.name(), plain.name())))
+                .toList();
     }
 
     private List<Column> remaining() {
@@ -98,6 +103,11 @@ final class ContentColumns {
         return Optional.ofNullable(excluded.get(column));
     }
 
+    /** Whether a column repeats another one's text with annotations, such as the slots of an utterance. */
+    boolean isAnnotatedCopy(Column column) {
+        return annotatedCopies.contains(column);
+    }
+
     /** The column that a prompt cannot do without: the longest full text that varies. */
     Optional<Column> mainText(List<Column> answer) {
         return columns.stream()
@@ -105,7 +115,8 @@ final class ContentColumns {
                 .max(Comparator.comparing((Column column) -> !column.isSparse(0.25))
                         .thenComparing(column -> column.hint() != NameHint.EXPLANATION
                                 && column.hint() != NameHint.OPTIONS
-                                && !column.hint().namesAnswer())
+                                && !column.hint().namesAnswer()
+                                && !isAnnotatedCopy(column))
                         .thenComparing(column -> column.type() == CellType.TEXT || column.isProse())
                         .thenComparing(column -> !column.hasFewValues())
                         .thenComparing(column -> column.type() == CellType.TEXT)

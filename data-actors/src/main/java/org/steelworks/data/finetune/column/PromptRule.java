@@ -2,11 +2,17 @@ package org.steelworks.data.finetune.column;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Decides which columns belong in the prompt, once the answer is known. */
 final class PromptRule {
     /** A row with an empty cell in a prompt's column is invalid, so a sparser column would cost too many rows. */
     static final double MAX_EMPTY_SHARE = 0.05;
+
+    private static final int MAX_POLARITIES = 5;
+
+    private static final Pattern PARENT =
+            Pattern.compile("scenario|(coarse|parent|super)(_?(class|type|intent))?|场景|大类");
 
     private final ContentColumns content;
     private final List<Column> answers;
@@ -36,7 +42,7 @@ final class PromptRule {
             return Optional.of("empty in " + Math.round(100 * column.emptyShare()) + " % of the rows");
         }
         if (answers.stream().anyMatch(answer -> givesAway(column, answer, text))) {
-            return Optional.of("it gives the answer away");
+            return Optional.of(PassageRule.GIVES_AWAY);
         }
         // A language or an author can say how to write the answer.
         boolean steers = column.hint() == NameHint.ORIGIN
@@ -48,8 +54,11 @@ final class PromptRule {
         if (isMetadata(column) && (text.isProse() || !(column.isNumber() || column.isClass()))) {
             return Optional.of("metadata");
         }
+        if (answers.stream().anyMatch(answer -> isParentClass(column, answer, text))) {
+            return Optional.of("a parent class of the answer");
+        }
         return answers.stream().anyMatch(answer -> isAnnotation(column, answer, text))
-                ? Optional.of("another label or annotation")
+                ? Optional.of(PassageRule.ANNOTATION)
                 : Optional.empty();
     }
 
@@ -61,7 +70,7 @@ final class PromptRule {
     }
 
     private static boolean givesAway(Column column, Column answer, Column text) {
-        if (column.hint() == NameHint.EXPLANATION) {
+        if (column.hint() == NameHint.EXPLANATION || PassageRule.isSolution(column, text, answer)) {
             return true;
         }
         if (answer.isClass()) {
@@ -80,9 +89,27 @@ final class PromptRule {
                 || (!column.hint().namesPrompt() && answer.occursIn(column) && text.occursIn(column));
     }
 
+    /**
+     * Whether a class is a part of the label. An aspect or a target that the text names is a part of the question, even
+     * if it has only some of the labels.
+     */
+    private static boolean isParentClass(Column column, Column answer, Column text) {
+        if (!text.isProse()
+                || !column.isClass()
+                || !answer.isClass()
+                || column.hint().namesAnswer()) {
+            return false;
+        }
+        boolean isAspect = answer.distinctItems() <= MAX_POLARITIES && column.occursIn(text);
+        return PARENT.matcher(NameHint.stem(column.name())).matches()
+                || (answer.distinctItems() > 2 && !column.isNumber() && !isAspect && column.narrows(answer));
+    }
+
     /** Whether a column was added to the example afterwards, so that a new prompt would not have it. */
     private boolean isAnnotation(Column column, Column answer, Column text) {
-        if (column.hint() == NameHint.LABEL || (column.hint().namesAnswer() && !column.isProse())) {
+        if (column.hint() == NameHint.LABEL
+                || content.isAnnotatedCopy(column)
+                || (column.hint().namesAnswer() && !column.isProse())) {
             return true;
         }
         if (!text.isProse()) {
@@ -93,7 +120,8 @@ final class PromptRule {
             return followsAnswer
                     && answer.isProse()
                     && answer.position() > text.position()
-                    && column.hint() != NameHint.DOCUMENT;
+                    && column.hint() != NameHint.DOCUMENT
+                    && !(text.isQuestion() && PassageRule.isNamedAsMaterial(column));
         }
         if (column.type() == CellType.LIST && !column.listsTexts()) {
             return column.position() > text.position()

@@ -82,6 +82,8 @@ public final class TableProfile {
             return false;
         }
         return NameHint.of(name) == NameHint.METADATA
+                || (NameHint.of(name) == NameHint.PASSAGE
+                        && members.stream().anyMatch(member -> NameHint.of(member) == NameHint.PASSAGE))
                 || (NameHint.of(name) != NameHint.NONE
                         && members.stream().anyMatch(member -> member.matches("text|stem|aliases|label")))
                 || names(List.of(), siblings).stream().noneMatch(sibling -> isText(sibling, siblings));

@@ -123,6 +123,45 @@ class ColumnRolesTest {
              | {`order`: `@9`, `form`: {`item`: `@1`, `count`: <1/2>}} | order | form
              | {`tokens`: [`@1#`, `@1#`, `x#y`, `a`], `ner_tags`: [0, 0, <1/2>, 0]} | tokens | ner_tags
              | {`text`: `@90`, `meta`: {`set_name`: `<web/books>`}} | text |
+            setup,question,answer | @15,@6,~ | setup question | answer
+            question,answer,text | @6,<yes/no>,@60 | question text | answer
+            question,answer,wiki | @6,<yes/no>,@60 | question wiki | answer
+            question,answer,background | @6,@12,@60 | question background | answer
+            question,answer,remark | @6,@12,@15 | question | answer
+            wiki,question,answer | @20 w#x @20,@6,w#x | wiki question | answer
+            question,wiki,answer | @6,@20 w#x @20,w#x | question wiki | answer
+            fact,question,answer | @8 w#x,@6,w#x | fact question | answer
+            问题,材料,答案 | @6,@30,@2 | 问题 材料 | 答案
+            title,body,answer | @8,@40,@30 | title body | answer
+            instruction,input,table,output | @6,<mill and barn/>,@30,@9 | instruction input table | output
+            question,body,answer | @6,<the cart took all the flour to the barn//the rain fell on the old stone bridge>,~ | question body | answer
+            question,worked,answer | @9,@20 which leaves #7 sacks,#7 | question | answer
+            worked,question,answer | @20 so that is #7,@9,#7 | question | answer
+            question,answer,why | @9,<yes/no>,<Yes/No>. @20 | question | answer
+            question,draft,answer | @9,Let me think. @30,@12 | question | answer
+            question,expr,answer | @9,( # + 3 ) * 2 - 1,~ | question | answer
+            question,explanation,answer | @9,@20,~ | question | answer
+            question,answer,how | @9,#7,add both to get #7 and @20 | question | answer
+            question,answer,notes | @9,@2,@12 | question | answer
+            body,question,answer | @4,@6,~ | body question | answer
+            body,ask,equation,answer | @15,@6?,+ number0 number#,~ | body ask | answer
+            device,intent,text | <lamp/lamp/radio/radio/post/post>,<on/dim/play/off/send/query>,@3 <lamp/lamp/radio/radio/post/post> @3 | text | intent
+             | {`ask`: `@8?`, `parts`: [`@20`, `@20`], `heads`: [`<aim/goal>`, `result`], `finding`: `@20`} | ask parts heads | finding
+            question,answer,question_de | @9,~,@9 | question | answer
+            passage,question,worked,answer | @30,@9,@20 which leaves #7,#7 | passage question | answer
+            question,options,solution,answer | @9,@8,@30,<A/B/C> | question options | answer
+            src,solution,label | @9,@30,<right/wrong> | src solution | label
+            area,intent,text | <lamp/lamp/radio/radio/post/post>,<on/off/play/off/send/query>,@7 | text | intent
+            scenario,intent,text | <lamp/radio>,<on/off/query>,@7 | text | intent
+            channel,intent,text | <phone/mail>,<on/off/query>,@7 | channel text | intent
+            aspect,polarity,text | <food/food/staff/staff>,<good/mixed/bad/mixed>,@4 <food/food/staff/staff> @4 | aspect text | polarity
+            title,poem,tags | @3,@30,</////////spring> | title | poem
+            text,tags | @9,<//spring///war> | text | tags
+             | {`title`: `@3`, `poem`: `@30`, `tags`: [<`war`/////////`spring`///////>]} | title | poem
+             | {`question`: `@8`, `tags`: [`<a/b/c>`], `accepted_answer`: `@30`} | question | accepted_answer
+             | {`question`: `@8`, `tags`: [`<a/b/c>`]} | question | tags
+             | {`question`: `@8`, `parts`: [`@20`, `@20`], `labels`: [`<aim/goal>`, `result`], `holds`: `<yes/no>`} | question parts | holds
+             | {`sentences`: [`@20`, `@20`], `labels`: [`<aim/goal>`, `result`]} | sentences | labels
             """)
     void shouldChooseTheRoles(String header, String row, String prompt, String answer) throws IOException {
         DataLayout layout = layout(header, row);
@@ -146,6 +185,40 @@ class ColumnRolesTest {
                         "Column country: unused (the same in every row)",
                         "Column note: unused (empty)",
                         "Another reading is possible. To select it, give --prompt text --answer topic");
+    }
+
+    @Test
+    void shouldSayWhatSpeaksAgainstALongText() throws IOException {
+        assertThat(layout(
+                                "body,question,worked,answer,full",
+                                "@12,how many are in # carts,@9 = #7,#7,@9 how many are in # carts")
+                        .roles()
+                        .lines())
+                .containsExactly(
+                        "Column body: prompt",
+                        "Column question: prompt",
+                        "Column worked: unused (it gives the answer away)",
+                        "Column answer: answer",
+                        "Column full: unused (another form of the question)");
+    }
+
+    @Test
+    void shouldAddAPassageToPairsAndRewardPromptsButNotToAGivenPrompt() throws IOException {
+        Map<FieldRole, String> withBody = Map.of(FieldRole.PROMPT, "body: {body}\nprompt: {prompt}");
+        DataLayout pairs = layout("body,prompt,chosen,rejected,review", "@20,@6,@9,@9,@20");
+        List<Path> prompts = List.of(write("prompts.csv", "body,prompt,checks", "@20,@6,@20"));
+        List<Path> sums = List.of(write("sums.csv", "body,prompt,answer", "@20,@6,~"));
+
+        assertThat(pairs.content()).isEqualTo(DataLayout.Content.PAIRS);
+        assertThat(pairs.fields()).isEqualTo(withBody);
+        assertThat(DataLayout.of(prompts, Map.of(), true).fields()).isEqualTo(withBody);
+        assertThat(DataLayout.forScoring(sums, Map.of(), false).fields()).isEqualTo(withBody);
+        assertThat(DataLayout.of(sums, Map.of(FieldRole.ANSWER, "answer"), false)
+                        .fields())
+                .containsAllEntriesOf(withBody);
+        assertThat(DataLayout.of(sums, Map.of(FieldRole.PROMPT, "prompt"), false)
+                        .fields())
+                .isEqualTo(Map.of(FieldRole.PROMPT, "prompt"));
     }
 
     @Test
