@@ -64,7 +64,7 @@ def main() -> None:
     for kind, processor, config in [
         ("llama2", bos, llama | {"add_bos_token": True, "bos_token": {"__type": "AddedToken", "content": "<s>"}}),
         ("llama2", bos, llama | {"add_bos_token": False}),
-        ("llama2", None, llama),
+        ("llama2", None, llama | {"add_bos_token": True}),
         ("mistral", bos, llama | {"legacy": False, "bos_token": "<s>"}),
         ("llama3", processors.Sequence([processors.ByteLevel(trim_offsets=False), bos]), generic),
         ("llama3", None, generic | {"add_bos_token": True}),

@@ -44,7 +44,9 @@ class ContextTokensTest {
     @Test
     void addsBosOnlyToTheContext() throws IOException {
         Path path = SentencePieceFixture.write(folder, List.of("A", "\u2581", "\u2581A", ":"));
-        Files.writeString(path.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
+        Files.writeString(
+                path.resolve("tokenizer_config.json"),
+                "{\"tokenizer_class\": \"LlamaTokenizer\", \"add_bos_token\": true}");
         try (Tokenizer tokenizer = Tokenizer.open(path)) {
             ContextTokens tokens = ContextTokens.of(":", List.of(" A"), tokenizer);
 

@@ -21,12 +21,12 @@ final class PromptPrefix {
      */
     static int[] of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
         JsonNode config = folder.config();
-        // The Llama tokenizer classes replace the post-processor of tokenizer.json. The generic class ignores
-        // add_bos_token.
-        if (config.path("tokenizer_class").asText().matches("(Code)?LlamaTokenizer(Fast)?")) {
-            return config.path("add_bos_token").asBoolean(true)
-                    ? new int[] {bos(folder, config, definition)}
-                    : new int[0];
+        // In transformers 4, add_bos_token of the Llama classes replaces the post-processor of tokenizer.json. Version
+        // 5
+        // saves the choice in the post-processor alone. The generic class ignores the key.
+        if (config.path("tokenizer_class").asText().matches("(Code)?LlamaTokenizer(Fast)?")
+                && config.hasNonNull("add_bos_token")) {
+            return config.path("add_bos_token").asBoolean() ? new int[] {bos(folder, config, definition)} : new int[0];
         }
         return fromPostProcessor(definition.frame().path("post_processor")).stream()
                 .mapToInt(Integer::intValue)

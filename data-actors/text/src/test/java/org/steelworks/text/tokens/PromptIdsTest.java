@@ -54,4 +54,21 @@ class PromptIdsTest {
             }
         }
     }
+
+    /** transformers 5.27.1 saves a tokenizer without BOS in this form, and encodes "the cat" with it as below. */
+    @Test
+    void shouldFollowThePostProcessorIfTheConfigurationIsSilent() throws IOException {
+        ObjectNode definition = JSON.readTree(getClass().getResource("/prompt-ids.json"))
+                .at("/definitions/mistral")
+                .deepCopy();
+        Files.writeString(
+                folder.resolve("tokenizer.json"),
+                definition.putNull("post_processor").toString());
+        Files.writeString(
+                folder.resolve("tokenizer_config.json"),
+                "{\"tokenizer_class\": \"LlamaTokenizer\", \"bos_token\": \"<s>\"}");
+        try (Tokenizer tokenizer = Tokenizer.open(folder)) {
+            assertThat(tokenizer.encodePrompt("the cat")).containsExactly(270, 271);
+        }
+    }
 }

@@ -106,7 +106,9 @@ class SentencePieceExportTest {
         JSON.readerForUpdating(definition).readValue(jsonOverride.replace('\'', '"'));
         Path model = TinyModel.write(folder.resolve("model"));
         Files.writeString(model.resolve("tokenizer.json"), definition.toString());
-        Files.writeString(model.resolve("tokenizer_config.json"), "{\"tokenizer_class\": \"LlamaTokenizer\"}");
+        Files.writeString(
+                model.resolve("tokenizer_config.json"),
+                "{\"tokenizer_class\": \"LlamaTokenizer\", \"add_bos_token\": true}");
         return model;
     }
 
