@@ -2,7 +2,7 @@
 <sbe:messageSchema xmlns:sbe="http://fixprotocol.io/2016/sbe"
                    package="org.steelworks.core.frame.sbe"
                    id="21321"
-                   version="3"
+                   version="4"
                    semanticVersion="1"
                    description="Frames of the data plane and the structured payloads among them"
                    byteOrder="littleEndian">
@@ -79,6 +79,7 @@
     </group>
     <group name="validation" id="15" dimensionType="groupSizeEncoding">
       <field name="loss" id="16" type="double"/>
+      <field name="weight" id="21" type="int64" description="of the batch in the mean"/>
     </group>
     <group name="figures" id="17" dimensionType="groupSizeEncoding">
       <field name="value" id="18" type="double" description="sum over a leaf; all of a leaf before those of the next"/>

@@ -21,7 +21,7 @@ final class HuggingFaceConfig {
 
     /**
      * Returns Steel-LLM's generation settings. Qwen2's BOS token is its end-of-text token, so it also serves as an EOS
-     * and padding token.
+     * and padding token. The padding id of the shards takes precedence.
      */
     static ObjectNode generationConfig(ModelSpec spec, boolean doSample) {
         ObjectNode generationConfig = JsonNodeFactory.instance.objectNode();
@@ -31,8 +31,9 @@ final class HuggingFaceConfig {
         }
         boolean qwen2 = spec.family().equals(ModelSpec.QWEN2);
         if (spec.eosId() >= 0) {
-            ArrayNode eosIds = generationConfig.putArray("eos_token_id").add(spec.eosId());
-            if (qwen2 && spec.bosId() >= 0 && spec.bosId() != spec.eosId()) {
+            ArrayNode eosIds = generationConfig.putArray("eos_token_id");
+            spec.endIds().forEach(eosIds::add);
+            if (qwen2 && spec.bosId() >= 0 && !spec.endIds().contains(spec.bosId())) {
                 eosIds.add(spec.bosId());
             }
         }
@@ -42,7 +43,7 @@ final class HuggingFaceConfig {
                 generationConfig.put("pad_token_id", spec.bosId());
             }
         }
-        return generationConfig;
+        return spec.hasRecordedIds() ? generationConfig.put("pad_token_id", spec.padId()) : generationConfig;
     }
 
     static String torchDtypeName(DType dtype) {

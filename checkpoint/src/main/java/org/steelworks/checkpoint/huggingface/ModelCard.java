@@ -34,8 +34,8 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         return licence == null ? ModelLicence.ofNewModel(spec) : licence;
     }
 
-    /** The text of {@code README.md}. */
-    String text(ModelSpec spec, DType dtype, boolean hasTokenizer) {
+    /** The text of {@code README.md}. {@code tokenizer} is null if the export has none. */
+    String text(ModelSpec spec, DType dtype, AutoTokenizerRule tokenizer) {
         StringBuilder text = new StringBuilder(2048);
         text.append("---\n")
                 .append(licenceFor(spec).metadata())
@@ -46,7 +46,7 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         provenance.forEach(line -> text.append("- ").append(line).append('\n'));
         appendArchitecture(text, spec, dtype);
         appendEvaluation(text);
-        appendUsage(text, spec, hasTokenizer);
+        appendUsage(text, spec, tokenizer);
         return text.toString();
     }
 
@@ -108,18 +108,29 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         }
     }
 
-    private static void appendUsage(StringBuilder text, ModelSpec spec, boolean hasTokenizer) {
+    private static void appendUsage(StringBuilder text, ModelSpec spec, AutoTokenizerRule tokenizer) {
         String trust = ModelFamilies.of(spec).needsModellingFile() ? ", trust_remote_code=True" : "";
         text.append("\n## Use\n\n```python\nfrom transformers import AutoModelForCausalLM")
-                .append(hasTokenizer ? ", AutoTokenizer" : "")
+                .append(tokenizer == null ? "" : ", " + tokenizer.loader(spec))
                 .append("\n\nmodel = AutoModelForCausalLM.from_pretrained(\"PATH\"")
                 .append(trust)
                 .append(")\n");
-        if (hasTokenizer) {
-            text.append("tokenizer = AutoTokenizer.from_pretrained(\"PATH\"")
+        if (tokenizer != null) {
+            text.append("tokenizer = ")
+                    .append(tokenizer.loader(spec))
+                    .append(".from_pretrained(\"PATH\"")
                     .append(trust)
                     .append(")\n");
         }
         text.append("```\n");
+        if (tokenizer != null) {
+            tokenizer
+                    .caveat(spec)
+                    .ifPresent(caveat -> text.append("\nNote: ").append(caveat).append(".\n"));
+        }
+        if (!trust.isEmpty()) {
+            text.append(
+                    "\nvLLM and SGLang cannot load this architecture. Serve it with `steel serve` or transformers.\n");
+        }
     }
 }

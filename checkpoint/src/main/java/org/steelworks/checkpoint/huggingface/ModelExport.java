@@ -193,7 +193,11 @@ public final class ModelExport {
         if (settings.tokenizer() != null) {
             smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
         }
-        String card = settings.card().text(spec, settings.dtype(), settings.tokenizer() != null);
+        String card = settings.card()
+                .text(
+                        spec,
+                        settings.dtype(),
+                        settings.tokenizer() == null ? null : TokenizerFiles.autoTokenizer(settings.tokenizer()));
         smallFiles.put("README.md", card.getBytes(StandardCharsets.UTF_8));
         smallFiles.putAll(settings.card().licenceFor(spec).files());
 
@@ -251,7 +255,9 @@ public final class ModelExport {
     /** Reads the folder as an import would and compares every stored byte with the source. */
     private void compare(ModelSpec spec, WeightSource weights, Path folder) throws IOException {
         ModelSpec actualSpec = ModelImport.readSpec(folder);
-        ModelSpec expectedSpec = ModelFamilies.of(spec).exportedSpec(spec);
+        ModelSpec expectedSpec = ModelFamilies.of(spec).exportedSpec(spec).toBuilder()
+                .recordedIds(-1, List.of())
+                .build();
         if (!actualSpec.equals(expectedSpec)) {
             throw new FormatException(
                     folder + ": config.json reads back as " + actualSpec + ", but it was written as " + expectedSpec);

@@ -1,7 +1,11 @@
 package org.steelworks.checkpoint.huggingface;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +14,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
 
@@ -17,7 +22,7 @@ import org.steelworks.core.digest.CanonicalJson;
  * Collects the tokenizer files for an export. The chat template is written to both {@code chat_template.jinja} and
  * {@code tokenizer_config.json}, because some readers support only one.
  */
-final class TokenizerFiles {
+public final class TokenizerFiles {
     private static final String TOKENIZER = "tokenizer.json";
     private static final String CONFIG = "tokenizer_config.json";
     private static final String SPECIAL_TOKENS_FILE = "special_tokens_map.json";
@@ -38,7 +43,34 @@ final class TokenizerFiles {
     /** Older tokenizers have these files instead of {@code tokenizer.json}. Transformers loads either form. */
     private static final List<String> LEGACY_VOCAB_FILES = List.of("vocab.json", "merges.txt");
 
+    private static final Set<String> STEPS = Set.of("normalizer", "pre_tokenizer", "post_processor");
+
     private TokenizerFiles() {}
+
+    /** Reads what decides how transformers loads a tokenizer's folder. Skips the vocabulary. */
+    public static AutoTokenizerRule autoTokenizer(Path folder) throws IOException {
+        Path config = folder.resolve(CONFIG);
+        Path definition = folder.resolve(TOKENIZER);
+        return new AutoTokenizerRule(
+                Files.isRegularFile(config) ? JSON.readTree(config.toFile()) : MissingNode.getInstance(),
+                Files.isRegularFile(definition) ? pipeline(definition) : MissingNode.getInstance());
+    }
+
+    private static JsonNode pipeline(Path file) throws IOException {
+        ObjectNode steps = JSON.createObjectNode();
+        try (JsonParser json = JSON.createParser(file.toFile())) {
+            json.nextToken();
+            for (String key = json.nextFieldName(); key != null; key = json.nextFieldName()) {
+                json.nextToken();
+                if (STEPS.contains(key)) {
+                    steps.set(key, JSON.readTree(json));
+                } else {
+                    json.skipChildren();
+                }
+            }
+        }
+        return steps;
+    }
 
     /**
      * Returns the files to export for the tokenizer in {@code folder}, by name.
@@ -57,6 +89,7 @@ final class TokenizerFiles {
             }
         }
         ObjectNode config = config(folder.resolve(CONFIG));
+        autoTokenizer(folder).complete(config);
         if (chat != null) {
             files.put(TEMPLATE, chat.template().getBytes(StandardCharsets.UTF_8));
             config.put(InferenceDefaults.END_KEY, chat.endToken());

@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.huggingface;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.checkpoint.testkit.SampleState;
@@ -21,7 +22,8 @@ class ModelCardTest {
                 .feedForward(FeedForwardSpec.steel(FeedForwardKind.SOFTMOE_V1, MlpKind.RAW, 8, 2, 2, 1))
                 .build();
 
-        String card = new ModelCard("tiny", List.of(), List.of()).text(steel, DType.F32, true);
+        String card = new ModelCard("tiny", List.of(), List.of())
+                .text(steel, DType.F32, new AutoTokenizerRule(MissingNode.getInstance(), MissingNode.getInstance()));
 
         assertThat(card)
                 .contains("| model type | steel |", "AutoTokenizer.from_pretrained(\"PATH\", trust_remote_code=True)");

@@ -24,6 +24,7 @@ import org.steelworks.core.frame.sbe.PreparedEncoder;
  *     previous step has no weights digest
  * @param firstValidationBatch the sender's first validation batch
  * @param validationLosses the loss of each validation batch; empty if the weights before this step were not validated
+ * @param validationWeights the weight of each validation batch in the mean
  * @param metrics the objective's extra metrics, concatenated leaf by leaf; may be empty
  * @param audit empty unless the step is audited. It has the proposed steps until the next audit, the number of ranges,
  *     and the digests of the weights, the ranges and the optimizer's probes
@@ -39,6 +40,7 @@ public record PreparedFrame(
         long[] weightsDigests,
         int firstValidationBatch,
         double[] validationLosses,
+        long[] validationWeights,
         double[] metrics,
         long[] audit) {
     /** The maximum encoded size in bytes. */
@@ -62,6 +64,10 @@ public record PreparedFrame(
         if (weightsDigests.length != 0 && weightsDigests.length != digests.length) {
             throw new IllegalArgumentException(buckets.length + " buckets need no or twice as many weights digest"
                     + " halves, not " + weightsDigests.length);
+        }
+        if (validationWeights.length != validationLosses.length) {
+            throw new IllegalArgumentException(validationLosses.length + " validation losses need as many weights, not "
+                    + validationWeights.length);
         }
         PayloadBytes.checkGroupSize("buckets", buckets.length);
         PayloadBytes.checkGroupSize("leaves", losses.length);
@@ -112,8 +118,8 @@ public record PreparedFrame(
             weight.next().digestHigh(weightsDigests[i]).digestLow(weightsDigests[i + 1]);
         }
         PreparedEncoder.ValidationEncoder batch = prepared.validationCount(validationLosses.length);
-        for (double loss : validationLosses) {
-            batch.next().loss(loss);
+        for (int i = 0; i < validationLosses.length; i++) {
+            batch.next().loss(validationLosses[i]).weight(validationWeights[i]);
         }
         PreparedEncoder.FiguresEncoder metric = prepared.figuresCount(metrics.length);
         for (double value : metrics) {
@@ -177,8 +183,10 @@ public record PreparedFrame(
         }
         PreparedDecoder.ValidationDecoder batch = prepared.validation();
         double[] validationLosses = new double[batch.count()];
+        long[] validationWeights = new long[validationLosses.length];
         for (int i = 0; i < validationLosses.length; i++) {
             validationLosses[i] = batch.next().loss();
+            validationWeights[i] = batch.weight();
         }
         PreparedDecoder.FiguresDecoder metric = prepared.figures();
         double[] metrics = new double[metric.count()];
@@ -207,6 +215,7 @@ public record PreparedFrame(
                 weightsDigests,
                 firstValidationBatch,
                 validationLosses,
+                validationWeights,
                 metrics,
                 audit));
     }
@@ -224,6 +233,7 @@ public record PreparedFrame(
                 && Arrays.equals(weightsDigests, that.weightsDigests)
                 && firstValidationBatch == that.firstValidationBatch
                 && Arrays.equals(validationLosses, that.validationLosses)
+                && Arrays.equals(validationWeights, that.validationWeights)
                 && Arrays.equals(metrics, that.metrics)
                 && Arrays.equals(audit, that.audit);
     }

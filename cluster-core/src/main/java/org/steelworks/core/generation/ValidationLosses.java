@@ -10,7 +10,15 @@ import org.steelworks.core.leaf.LeafRange;
  * @param firstBatch the index of the member's first batch
  * @param losses the loss of each of its batches, in order; empty if nothing was validated
  */
-public record ValidationLosses(int firstBatch, List<Double> losses) {
+public record ValidationLosses(int firstBatch, List<Batch> losses) {
+    /**
+     * The result of one validation batch.
+     *
+     * @param loss the batch's mean loss, which has no meaning if the weight is 0
+     * @param weight its weight in the mean over all batches
+     */
+    public record Batch(double loss, long weight) {}
+
     /** Nothing was validated. */
     public static final ValidationLosses NONE = new ValidationLosses(0, List.of());
 
@@ -18,7 +26,7 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
      * The run stopped before the member finished its batches. The mean is then NaN, and the validation is repeated on
      * resume.
      */
-    public static final ValidationLosses SKIPPED = new ValidationLosses(0, List.of(Double.NaN));
+    public static final ValidationLosses SKIPPED = new ValidationLosses(0, List.of(new Batch(Double.NaN, 1)));
 
     public ValidationLosses {
         losses = List.copyOf(losses);
@@ -33,8 +41,8 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
     }
 
     /**
-     * Returns the mean loss, or null if no member validated. Losses are summed in batch order, so the result does not
-     * depend on the number of members.
+     * Returns the weighted mean loss, or null if nothing was scored. Losses are summed in batch order, so the result
+     * does not depend on the number of members.
      */
     public static Double mean(List<ValidationLosses> lossesByMember) {
         List<ValidationLosses> ordered = lossesByMember.stream()
@@ -42,13 +50,13 @@ public record ValidationLosses(int firstBatch, List<Double> losses) {
                 .sorted(Comparator.comparingInt(ValidationLosses::firstBatch))
                 .toList();
         double sum = 0;
-        int batches = 0;
+        long weight = 0;
         for (ValidationLosses memberLosses : ordered) {
-            for (double loss : memberLosses.losses) {
-                sum += loss;
-                batches++;
+            for (Batch batch : memberLosses.losses) {
+                sum += batch.weight == 0 ? 0 : batch.loss * batch.weight;
+                weight += batch.weight;
             }
         }
-        return batches == 0 ? null : (Double) (sum / batches);
+        return weight == 0 ? null : (Double) (sum / weight);
     }
 }

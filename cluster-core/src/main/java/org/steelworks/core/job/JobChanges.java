@@ -7,6 +7,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.job.JobAnswer.Cause;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
@@ -172,6 +173,7 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         try {
             Recipe recipe = inheritTemplate(readResult.recipe(), job);
             return Stream.of(recipe, MixtureWeightDefault.withLegacyDefaults(recipe))
+                    .flatMap(variant -> Stream.of(variant, AutoKeys.withLegacyDefaults(variant)))
                     .anyMatch(variant -> SubmitRule.isDuplicateOf(job, submit, variant.resolvedYaml(), settings));
         } catch (RecipeException invalidRecipe) {
             return false;

@@ -148,6 +148,8 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerMemory.class,
                 SlotProtocol.RepeatPlan.class,
                 SlotProtocol.PlanReceived.class,
-                WorkerProtocol.OpenLinks.class);
+                WorkerProtocol.OpenLinks.class,
+                TrainSpec.ValidationRule.class,
+                ValidationLosses.Batch.class);
     }
 }

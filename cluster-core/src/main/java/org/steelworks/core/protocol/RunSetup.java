@@ -17,7 +17,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param init the Hugging Face folder of the initial weights, or empty to initialize from the seed
  * @param checkpoints the run's checkpoint folder
  * @param checkpointEvery the steps between checkpoints
- * @param validationBatches the micro-batches per validation, or 0 for no validation
+ * @param validationSamples the samples per validation, or 0 for no validation
  * @param objective the fine-tuning objective, or null for pretraining on plain text
  * @param threads the recipe's threads per worker; see {@link #threadsOn}
  * @param arithmetic the arithmetic of the run's chapter, normalized by {@link Arithmetic#forRun}
@@ -30,7 +30,7 @@ public record RunSetup(
         String init,
         String checkpoints,
         long checkpointEvery,
-        int validationBatches,
+        long validationSamples,
         ObjectiveSpec objective,
         int threads,
         Arithmetic arithmetic)
@@ -48,7 +48,7 @@ public record RunSetup(
             String init,
             String checkpoints,
             long checkpointEvery,
-            int validationBatches,
+            long validationSamples,
             ObjectiveSpec objective) {
         this(
                 run,
@@ -58,7 +58,7 @@ public record RunSetup(
                 init,
                 checkpoints,
                 checkpointEvery,
-                validationBatches,
+                validationSamples,
                 objective,
                 1,
                 Arithmetic.NEWEST);
@@ -73,8 +73,8 @@ public record RunSetup(
             String init,
             String checkpoints,
             long checkpointEvery,
-            int validationBatches) {
-        this(run, model, train, sequenceLength, init, checkpoints, checkpointEvery, validationBatches, null);
+            long validationSamples) {
+        this(run, model, train, sequenceLength, init, checkpoints, checkpointEvery, validationSamples, null);
     }
 
     /**
@@ -94,7 +94,7 @@ public record RunSetup(
                 init,
                 checkpoints,
                 checkpointEvery,
-                validationBatches,
+                validationSamples,
                 objective,
                 threads,
                 newArithmetic);
@@ -110,7 +110,7 @@ public record RunSetup(
                 init,
                 checkpoints,
                 checkpointEvery,
-                validationBatches,
+                validationSamples,
                 objective,
                 threads,
                 arithmetic);
@@ -132,5 +132,10 @@ public record RunSetup(
     /** Returns the number of elements in one sample. */
     public int sampleLength() {
         return objective == null ? sequenceLength + 1 : objective.sampleLength();
+    }
+
+    /** Returns the micro-batches per validation. The last one is filled with repeated samples. */
+    public int validationBatches() {
+        return (int) ((validationSamples + train.microBatch() - 1) / train.microBatch());
     }
 }

@@ -67,7 +67,7 @@ public record RunAssignment(
      * @param checkpointDir the absolute path of the run's checkpoint folder
      * @param weightsDigestEvery the steps between weight digests
      * @param snapshotDue whether to save the state after a given step
-     * @param validationBatches the micro-batches per validation, or 0 for no validation
+     * @param validationSamples the samples per validation, or 0 for no validation
      */
     public static RunAssignment of(
             RunId run,
@@ -75,7 +75,7 @@ public record RunAssignment(
             String checkpointDir,
             int weightsDigestEvery,
             LongPredicate snapshotDue,
-            int validationBatches,
+            long validationSamples,
             int workers,
             long fence) {
         RunSetup setup = new RunSetup(
@@ -86,7 +86,7 @@ public record RunAssignment(
                 spec.model().init() == null ? "" : spec.model().init(),
                 checkpointDir,
                 spec.checkpoint().everySteps(),
-                validationBatches,
+                validationSamples,
                 spec.objective(),
                 spec.cluster().threadsPerWorker(),
                 Arithmetic.NEWEST);

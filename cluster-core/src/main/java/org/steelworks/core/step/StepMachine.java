@@ -304,7 +304,7 @@ public final class StepMachine {
     }
 
     /** Handles the loss of one validation batch, computed with the weights of {@code step}. */
-    public void onValidated(long generation, long step, int batch, double loss, long nowNs) {
+    public void onValidated(long generation, long step, int batch, ValidationLosses.Batch loss, long nowNs) {
         if (generation != generation() || step != progress.decidedStep() || !validation.recordLoss(batch, loss)) {
             return;
         }

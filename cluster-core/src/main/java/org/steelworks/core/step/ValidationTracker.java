@@ -11,7 +11,7 @@ import org.steelworks.core.leaf.LeafRange;
  * weights change, so a new generation does not recompute them. Not thread-safe.
  */
 final class ValidationTracker {
-    private final Map<Integer, Double> lossByBatch = new HashMap<>();
+    private final Map<Integer, ValidationLosses.Batch> lossByBatch = new HashMap<>();
     /** The batches that this member has to report, or null if no validation is due. */
     private LeafRange assignedBatches;
 
@@ -78,7 +78,7 @@ final class ValidationTracker {
     }
 
     /** Records a batch's loss. Returns whether it completes the running range. */
-    boolean recordLoss(int batch, double loss) {
+    boolean recordLoss(int batch, ValidationLosses.Batch loss) {
         if (runningBatches == null) {
             return false;
         }

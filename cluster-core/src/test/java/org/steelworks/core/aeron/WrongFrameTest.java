@@ -116,6 +116,7 @@ class WrongFrameTest implements Fuzzed {
                 new long[] {5, 6, 7, 8},
                 0,
                 new double[] {2.25},
+                new long[] {511},
                 new double[] {1.5},
                 new long[0]);
         List<byte[]> samples = new ArrayList<>();

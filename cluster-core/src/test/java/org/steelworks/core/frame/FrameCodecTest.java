@@ -31,7 +31,7 @@ class FrameCodecTest {
      * The expected frame in hex, encoded by an independent program from the documented layout, with a bitwise CRC32C.
      */
     private static final String GOLDEN =
-            "48000100495303007ac1e60703000000efcdab89674523f10700000000000000141a99be1c000000"
+            "4800010049530400ee008af903000000efcdab89674523f10700000000000000141a99be1c000000"
                     + "e80300000000000080020000000000000d0000000200000029000000" + "0400000003000000ffffffff"
                     + "0102030405060708090a0b0c0d";
 

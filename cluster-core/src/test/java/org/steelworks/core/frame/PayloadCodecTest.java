@@ -25,7 +25,7 @@ import org.steelworks.core.testkit.SeedExtension;
 class PayloadCodecTest {
     private static final CreditFrame CREDIT = new CreditFrame(new LeafRange(16, 40), 100, 108);
     private static final String CREDIT_BYTES =
-            "1800020049530300" + "6400000000000000" + "6c00000000000000" + "10000000" + "28000000";
+            "1800020049530400" + "6400000000000000" + "6c00000000000000" + "10000000" + "28000000";
 
     private static final PreparedFrame PREPARED = new PreparedFrame(
             new int[] {3, 9},
@@ -38,29 +38,30 @@ class PayloadCodecTest {
             new long[] {5, 6, -1, 7},
             40,
             new double[] {2.25, 0.5},
+            new long[] {511, 0},
             new double[] {1.5, -2, 0.25},
             new long[] {200, 1, 2, 3, 4, 5});
-    private static final String PREPARED_BYTES = "0800030049530300" + "10000000" + "28000000" + "1c000200"
+    private static final String PREPARED_BYTES = "0800030049530400" + "10000000" + "28000000" + "1c000200"
             + "000000000000e03f" + "efcdab8967452301" + "feffffffffffffff" + "03000000"
             + "9c7500883ce4377e" + "0100000000000000" + "0000000000000000" + "09000000" + "11000300"
             + "0000000000000240" + "0002000000000000" + "01" + "000000000000f07f" + "0000000000000000" + "00"
             + "0000000000000080" + "0300000000000000" + "01" + "10000200"
             + "0500000000000000" + "0600000000000000" + "ffffffffffffffff" + "0700000000000000"
-            + "08000200" + "0000000000000240" + "000000000000e03f"
+            + "10000200" + "0000000000000240" + "ff01000000000000" + "000000000000e03f" + "0000000000000000"
             + "08000300" + "000000000000f83f" + "00000000000000c0" + "000000000000d03f"
             + "08000600" + "c800000000000000" + "0100000000000000" + "0200000000000000" + "0300000000000000"
             + "0400000000000000" + "0500000000000000";
 
     private static final MissingFrame MISSING = new MissingFrame(
             List.of(FrameKey.reduced(0xF123456789ABCDEFL, 7, 123, 1, 5), FrameKey.block(1, 8, 124, FrameKey.NONE, 63)));
-    private static final String MISSING_BYTES = "0000040049530300" + "2d000200"
+    private static final String MISSING_BYTES = "0000040049530400" + "2d000200"
             + "efcdab89674523f1" + "0700000000000000" + "7b00000000000000" + "01000000" + "05000000"
             + "ffffffffffffffffffffffff" + "04"
             + "0100000000000000" + "0800000000000000" + "7c00000000000000" + "ffffffff" + "ffffffff"
             + "ffffffffffffffff3f000000" + "01";
 
     private static final LocationFrame LOCATION = new LocationFrame(4242, 987654321, 7, 4160, 3);
-    private static final String LOCATION_BYTES = "2400050049530300" + "9210000000000000" + "b168de3a00000000"
+    private static final String LOCATION_BYTES = "2400050049530400" + "9210000000000000" + "b168de3a00000000"
             + "4010000000000000" + "0300000000000000" + "07000000";
 
     @Test
@@ -92,6 +93,7 @@ class PayloadCodecTest {
                 new long[0],
                 0,
                 new double[0],
+                new long[0],
                 new double[0],
                 new long[0]);
 

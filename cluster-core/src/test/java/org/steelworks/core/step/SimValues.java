@@ -112,7 +112,7 @@ final class SimValues {
     }
 
     private Double meanValidationLoss(SimState state) {
-        List<Double> batches = new ArrayList<>();
+        List<ValidationLosses.Batch> batches = new ArrayList<>();
         for (int batch = 0; batch < VALIDATION_BATCHES; batch++) {
             batches.add(validationLoss(batch, state.weights()));
         }
@@ -231,8 +231,8 @@ final class SimValues {
         return step == nonFiniteStep && leaf == 0 ? Double.NaN : (gradient(step, -1, leaf, weights) >>> 11) * 0x1p-53;
     }
 
-    static double validationLoss(int batch, long[] weights) {
-        return (gradient(0, -1, -1, batch, weights) >>> 11) * 0x1p-53;
+    static ValidationLosses.Batch validationLoss(int batch, long[] weights) {
+        return new ValidationLosses.Batch((gradient(0, -1, -1, batch, weights) >>> 11) * 0x1p-53, 1 + batch);
     }
 
     long add(long left, long right) {

@@ -29,7 +29,7 @@ public record FeedAssignment(
     static final long VALIDATION_STEP = 0;
 
     /**
-     * The validation batches, which hold the first samples of the validation sets.
+     * The validation batches, which hold the first samples of their source.
      *
      * @param batches the number of batches
      * @param sequences the number of sequences per batch

@@ -75,7 +75,20 @@ public final class RunShards implements AutoCloseable {
 
     static RunShards open(ShardRequest request, ShardCopies shardLocator, HashProgress progress) throws IOException {
         return shardLocator.fetchAndOpen(
-                request.paths(), !request.begins(), progress, () -> openLocal(request, shardLocator, progress));
+                request.paths(),
+                !request.begins(),
+                progress,
+                () -> openLocal(withPadding(request, shardLocator), shardLocator, progress));
+    }
+
+    private static ShardRequest withPadding(ShardRequest request, ShardCopies shardLocator) throws IOException {
+        if (!request.padFromIndexes()) {
+            return request;
+        }
+        List<PackedWith> indexes = PackedWith.of(request.paths().stream()
+                .map(path -> shardLocator.localPath(Path.of(path)))
+                .toList());
+        return request.withPadding(PackedWith.ignoreIndex(indexes).orElse(request.padId()), true);
     }
 
     private static RunShards openLocal(ShardRequest request, ShardCopies shardLocator, HashProgress progress)
@@ -125,11 +138,11 @@ public final class RunShards implements AutoCloseable {
             requireListingFits(concat(trainShards.listShards(), validation.listShards()));
             DataLedger ledger = validation.initialLedger().ledger();
             int batchCount = requested.batches(ledger.blocks());
-            // Validation uses the first samples in packing order, interleaved according to the mixture weights.
+
             FeedAssignment.Validation validationBatches = batchCount == 0
                     ? null
                     : new FeedAssignment.Validation(
-                            new BlockSource(validation, ledger, SampleOrder.sequential(ledger), request.vocabSize()),
+                            new BlockSource(validation, ledger, requested.order(ledger), request.vocabSize()),
                             batchCount,
                             requested.sequences());
             ShardListing listing = listing(trainShards, request, shardLocator, ledger, warnings);

@@ -5,8 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.growth.ListedShard;
+import org.steelworks.data.order.SampleOrder;
 import org.steelworks.data.plan.FeedPlan;
 import org.steelworks.data.shard.ShardSet;
 
@@ -19,6 +22,7 @@ import org.steelworks.data.shard.ShardSet;
  * @param record the file that lists the shards, for error messages
  * @param sequenceLength the model's input length. Blocks are one token longer.
  * @param padId the padding token, needed only for folders without an index
+ * @param padFromIndexes whether the indexes of the other folders replace {@code padId}, as they will for the loss
  * @param order the sample order
  * @param seed the run's seed
  * @param plan maps leaves to samples
@@ -33,6 +37,7 @@ public record ShardRequest(
         String record,
         int sequenceLength,
         int padId,
+        boolean padFromIndexes,
         DataSpec.Order order,
         long seed,
         FeedPlan plan,
@@ -58,9 +63,22 @@ public record ShardRequest(
      * @param mostBatches the maximum number of batches per validation, or 0 if validation never runs
      * @param sequences the number of sequences per batch
      */
-    public record Validation(List<DataSpec.ShardSource> sets, int mostBatches, int sequences) {
+    public record Validation(
+            List<DataSpec.ShardSource> sets, int mostBatches, int sequences, TrainSpec.ValidationRule rule) {
         public Validation {
             sets = List.copyOf(sets);
+        }
+
+        /** Returns the number of samples in one validation: all blocks, up to the recipe's limit. */
+        public long samples(long blocks) {
+            return Math.min((long) mostBatches * sequences, blocks);
+        }
+
+        /** Returns the order whose first samples a validation scores. */
+        SampleOrder order(DataLedger ledger) {
+            return rule == TrainSpec.ValidationRule.SPREAD
+                    ? SampleOrder.spread(ledger, samples(ledger.blocks()))
+                    : SampleOrder.sequential(ledger);
         }
 
         /** Returns the number of batches that covers all blocks, up to the recipe's limit. */
@@ -83,6 +101,24 @@ public record ShardRequest(
         }
     }
 
+    /** Returns a copy with another padding token, or one that leaves the token to the indexes. */
+    public ShardRequest withPadding(int id, boolean fromIndexes) {
+        return new ShardRequest(
+                run,
+                sets,
+                added,
+                listed,
+                record,
+                sequenceLength,
+                id,
+                fromIndexes,
+                order,
+                seed,
+                plan,
+                vocabSize,
+                validation);
+    }
+
     /** Whether the run is new, and therefore uses all shards found. */
     public boolean begins() {
         return listed.isEmpty();
@@ -91,7 +127,19 @@ public record ShardRequest(
     /** Returns a copy that requires the given shards. */
     public ShardRequest withListed(List<List<ListedShard>> shards) {
         return new ShardRequest(
-                run, sets, added, shards, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
+                run,
+                sets,
+                added,
+                shards,
+                record,
+                sequenceLength,
+                padId,
+                padFromIndexes,
+                order,
+                seed,
+                plan,
+                vocabSize,
+                validation);
     }
 
     /** Returns a copy with added shards. */
@@ -103,7 +151,19 @@ public record ShardRequest(
         set.addAll(shards);
         all.set(addition.set(), set);
         return new ShardRequest(
-                run, sets, additions, all, record, sequenceLength, padId, order, seed, plan, vocabSize, validation);
+                run,
+                sets,
+                additions,
+                all,
+                record,
+                sequenceLength,
+                padId,
+                padFromIndexes,
+                order,
+                seed,
+                plan,
+                vocabSize,
+                validation);
     }
 
     /** The requirements for the training shards. */

@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.steelworks.core.ledger.DataLedger;
 import org.steelworks.core.ledger.Mixture;
@@ -19,7 +20,7 @@ import org.steelworks.core.spec.DataSpec;
  * (sets), each sample is the next one from the dataset that the mixture selects. Each dataset has its own order, and
  * starts a new epoch (pass) when it is exhausted, so the sequence is infinite.
  */
-public sealed interface SampleOrder permits SegmentOrder, SteelLlmOrder, MixtureOrder {
+public sealed interface SampleOrder permits SegmentOrder, SteelLlmOrder, MixtureOrder, SpreadOrder {
 
     /** Returns the block for a 0-based sample index. */
     long blockOf(long sample);
@@ -55,6 +56,18 @@ public sealed interface SampleOrder permits SegmentOrder, SteelLlmOrder, Mixture
                 ledger,
                 set -> new SegmentOrder(set, (n, key, epoch, i) -> i, (n, key, epoch, element) -> element),
                 ledger.mixture()::at);
+    }
+
+    /**
+     * Spreads the first {@code samples} samples evenly over the blocks of each set. Sets are selected as in
+     * {@link #permuted}. If a set has no more blocks than samples, it is read as in {@link #sequential}.
+     */
+    static SampleOrder spread(DataLedger ledger, long samples) {
+        List<SampleOrder> orders = IntStream.range(0, ledger.sets().size())
+                .<SampleOrder>mapToObj(set -> new SpreadOrder(
+                        ledger.sets().get(set).blocks(), ledger.mixture().count(set, samples)))
+                .toList();
+        return new MixtureOrder(ledger, orders, ledger.mixture()::at);
     }
 
     /**

@@ -2,31 +2,103 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.data.shard.format.InvalidShard;
 
 /**
- * The packing settings recorded in a folder's index.
+ * What a folder's index says about its tokens.
  *
- * @param folder the folder's path, for messages
+ * @param folder the folder's path
  * @param blockLength the number of tokens per block
  * @param vocabularySize the tokenizer's vocabulary size
  * @param tokenizerDigest the tokenizer's digest
+ * @param bosId the begin token, or -1
+ * @param eosId the token that ends a document
+ * @param padId the padding token
+ * @param nested whether the folder is not named itself, but is a subfolder of one that has no index
  */
-public record PackedWith(String folder, int blockLength, int vocabularySize, String tokenizerDigest) {
-
-    /** Reads the index in each folder or next to each file, in order. Paths without an index are skipped. */
+public record PackedWith(
+        String folder,
+        int blockLength,
+        int vocabularySize,
+        String tokenizerDigest,
+        int bosId,
+        int eosId,
+        int padId,
+        boolean nested) {
+    /**
+     * Reads the index in each folder or next to each file, in order. For a folder without one, reads those of its
+     * subfolders. Shards without an index are skipped.
+     */
     public static List<PackedWith> of(List<Path> paths) throws IOException {
         List<PackedWith> settings = new ArrayList<>();
         for (Path path : paths) {
             Path folder = Files.isRegularFile(path) ? path.toAbsolutePath().getParent() : path;
             if (Files.exists(folder.resolve(ShardIndex.FILE))) {
-                ShardIndex index = ShardIndex.read(folder);
-                settings.add(new PackedWith(
-                        folder.toString(), index.blockLength(), index.vocabularySize(), index.tokenizerDigest()));
+                settings.add(read(folder, false));
+            } else if (Files.isDirectory(path)) {
+                addSubfolders(path, settings);
             }
         }
         return settings;
+    }
+
+    private static void addSubfolders(Path folder, List<PackedWith> settings) throws IOException {
+        for (Path child : Disk.list(
+                folder,
+                entry -> Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                        && Files.isRegularFile(entry.resolve(ShardIndex.FILE)))) {
+            try {
+                settings.add(read(child, true));
+            } catch (InvalidShard e) {
+                // The shards of a subfolder are read without its index, so that file may be another tool's.
+                LoggerFactory.getLogger(PackedWith.class).debug("{} has no index of ours", child, e);
+            }
+        }
+    }
+
+    private static PackedWith read(Path folder, boolean nested) throws IOException {
+        ShardIndex index = ShardIndex.read(folder);
+        return new PackedWith(
+                folder.toString(),
+                index.blockLength(),
+                index.vocabularySize(),
+                index.tokenizerDigest(),
+                index.bosId(),
+                index.eosId(),
+                index.padId(),
+                nested);
+    }
+
+    /**
+     * Returns the default of {@code train.ignore_index}: the padding id, unless it also ends documents. Empty if there
+     * is no index.
+     */
+    public static OptionalInt ignoreIndex(List<PackedWith> sets) {
+        if (sets.isEmpty()) {
+            return OptionalInt.empty();
+        }
+        return OptionalInt.of(sets.stream()
+                .mapToInt(PackedWith::padId)
+                .filter(id -> sets.stream().noneMatch(set -> set.eosId == id))
+                .findFirst()
+                .orElse(TrainSpec.IGNORE_NOTHING));
+    }
+
+    /** The folder with the copy of the tokenizer, which need not exist. */
+    public Path tokenizerCopy() {
+        return tokenizerCopy(Path.of(folder));
+    }
+
+    /** Where a folder of shards keeps the copy of its tokenizer. */
+    public static Path tokenizerCopy(Path shards) {
+        return shards.resolve(ShardFolder.TOKENIZER);
     }
 }

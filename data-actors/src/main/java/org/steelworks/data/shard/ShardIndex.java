@@ -25,6 +25,7 @@ import org.steelworks.data.shard.format.TokenType;
  * @param vocabularySize that tokenizer's vocabulary size
  * @param padId the padding token
  * @param eosId the token that ends a document
+ * @param bosId the tokenizer's begin token, or -1 if it has none or the index does not record it
  * @param documents the total number of documents
  * @param shards the shards, in order
  */
@@ -34,6 +35,7 @@ public record ShardIndex(
         int vocabularySize,
         int padId,
         int eosId,
+        int bosId,
         long documents,
         List<Shard> shards) {
     /** Name of the file. */
@@ -59,6 +61,18 @@ public record ShardIndex(
         shards = List.copyOf(shards);
     }
 
+    /** Creates an index without a begin token. */
+    public ShardIndex(
+            int blockLength,
+            String tokenizerDigest,
+            int vocabularySize,
+            int padId,
+            int eosId,
+            long documents,
+            List<Shard> shards) {
+        this(blockLength, tokenizerDigest, vocabularySize, padId, eosId, -1, documents, shards);
+    }
+
     /** The total number of tokens, excluding padding. */
     public long tokens() {
         return shards.stream().mapToLong(Shard::tokens).sum();
@@ -77,6 +91,9 @@ public record ShardIndex(
         root.put("tokenizer_digest", tokenizerDigest);
         root.put("vocabulary_size", vocabularySize);
         root.put("pad_id", padId).put("eos_id", eosId);
+        if (bosId >= 0) {
+            root.put("bos_id", bosId);
+        }
         root.put("documents", documents).put("tokens", tokens()).put("blocks", blocks());
         var list = root.putArray("shards");
         for (Shard shard : shards) {
@@ -98,14 +115,25 @@ public record ShardIndex(
      */
     public static ShardIndex read(Path folder) throws IOException {
         Path file = folder.resolve(FILE);
+        String text = Files.readString(file);
         JsonNode root;
         try {
-            root = JSON.readTree(Files.readString(file));
+            root = JSON.readTree(text);
         } catch (JsonProcessingException e) {
             throw new InvalidShard(
                     file + JsonErrorPosition.of(e) + ": not valid JSON (" + e.getOriginalMessage()
-                            + "); pack the text again, or delete the file to read the shards without it",
+                            + "); pack the text again"
+                            + (text.contains(FORMAT)
+                                    ? ", or delete the file to read the shards without it"
+                                    : " into another folder"),
                     e);
+        }
+        if (!root.has("format") && !root.has("block_length")) {
+            throw new InvalidShard(
+                    ForeignTokens.advice(folder)
+                            .orElse(
+                                    file
+                                            + ": is not the index of Steelworks' shards; pack the text or the tokens into another folder with steel pack"));
         }
         Fields fields = new Fields(file, root);
         if (!fields.text("format").equals(FORMAT) || fields.number("version") != VERSION) {
@@ -122,6 +150,7 @@ public record ShardIndex(
                 Math.toIntExact(fields.number("vocabulary_size")),
                 Math.toIntExact(fields.number("pad_id")),
                 Math.toIntExact(fields.number("eos_id")),
+                root.path("bos_id").asInt(-1),
                 fields.number("documents"),
                 shards);
     }

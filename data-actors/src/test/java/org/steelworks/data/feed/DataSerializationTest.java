@@ -23,6 +23,7 @@ import org.steelworks.core.ledger.Segment;
 import org.steelworks.core.ledger.ShardEntry;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.data.growth.ListedShard;
 import org.steelworks.data.plan.FeedPlan;
@@ -52,7 +53,7 @@ class DataSerializationTest {
         ActorRef<ShardSupervisor.Command> supervisor =
                 kit.createTestProbe(ShardSupervisor.Command.class).getRef();
         ListedShard shard = new ListedShard("shards/a.bin", new ShardEntry("ab".repeat(32), 9));
-        PackedWith packed = new PackedWith("/shards", 2049, 151_936, "cd");
+        PackedWith packed = new PackedWith("/shards", 2049, 151_936, "cd", -1, 7, 5, true);
         ShardRequest.Added added = new ShardRequest.Added(0, List.of("/more", "/evenmore/a.bin"));
         DataLedger initialLedger = DataLedger.empty(List.of(1L, 2L))
                 .with(0, new Segment(0, 0, 0, List.of(new ShardEntry("ab".repeat(32), 9))));
@@ -68,13 +69,15 @@ class DataSerializationTest {
                     "/run/data.json",
                     2048,
                     3,
+                    false,
                     order,
                     -5,
                     new FeedPlan(8, 2, 2),
                     151_936,
                     order == DataSpec.Order.ORIGINAL
                             ? null
-                            : new ShardRequest.Validation(List.of(new DataSpec.ShardSource("/v", 1)), 3, 2));
+                            : new ShardRequest.Validation(
+                                    List.of(new DataSpec.ShardSource("/v", 1)), 3, 2, TrainSpec.ValidationRule.SPREAD));
             messages.add(new ShardSupervisor.Open(request, replyTo));
             messages.add(new FeedHost.Feed(request, 7, replyTo));
         }

@@ -108,6 +108,7 @@ class FeedAgentTest {
                         "data.json",
                         block - 1,
                         -1,
+                        false,
                         DataSpec.Order.SEQUENTIAL,
                         1,
                         plan,

@@ -120,6 +120,7 @@ class FeedFailoverTest {
                 "data.json",
                 BLOCK_TOKENS - 1,
                 -1,
+                false,
                 DataSpec.Order.PERMUTED,
                 7,
                 PLAN,

@@ -83,6 +83,7 @@ class LargeShardListingTest {
                 "/run/data.json",
                 2048,
                 3,
+                false,
                 DataSpec.Order.PERMUTED,
                 1,
                 new FeedPlan(8, 2, 2),

@@ -168,6 +168,7 @@ class RunFeederActorTest {
                 "data.json",
                 BLOCK_TOKENS - 1,
                 -1,
+                false,
                 DataSpec.Order.PERMUTED,
                 7,
                 PLAN,

@@ -87,6 +87,7 @@ class ShardSupervisorActorTest {
                 "data.json",
                 2,
                 -1,
+                false,
                 DataSpec.Order.SEQUENTIAL,
                 1,
                 PLAN,

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.digest.Digest128;
@@ -66,13 +67,14 @@ public final class LanguageModel implements AutoCloseable {
     /** Overrides the model's chat template, for example to turn thinking on or off. */
     private Optional<ChatTemplateText> templateOverride = Optional.empty();
 
-    private List<Integer> eosTokenIds = List.of();
+    private List<Integer> eosTokenIds;
 
     private LanguageModel(
             String name, ModelSize size, List<String> notes, Optional<Tokenizer> tokenizer, DeviceThread device) {
         this.name = name;
         this.spec = size.spec();
         this.size = size;
+        this.eosTokenIds = spec.endIds();
         this.notes = notes;
         this.tokenizer = tokenizer;
         this.device = device;
@@ -108,7 +110,10 @@ public final class LanguageModel implements AutoCloseable {
             Optional<Tokenizer> loadedTokenizer = openTokenizer(folder, choice.tokenizer());
             try {
                 Optional<TrainedChatFormat> trainedPrompt = TrainedChatFormat.of(folder, choice.tokenizer());
-                List<Integer> eosTokenIds = eosTokenIds(folder, trainedPrompt);
+                ModelSpec ids = loadedTokenizer.isPresent() ? folder.specFor(loadedTokenizer.get()) : folder.spec();
+                List<Integer> eosTokenIds = Stream.concat(
+                                ids.endIds().stream(), eosTokenIds(folder, trainedPrompt).stream())
+                        .toList();
                 Optional<ChatTemplateText> templateOverride =
                         loadedTokenizer.isEmpty() || choice.thinking() == Thinking.AUTO
                                 ? Optional.empty()
@@ -135,7 +140,7 @@ public final class LanguageModel implements AutoCloseable {
                         : trainedPrompt.map(TrainedChatFormat::generation).orElse(null));
     }
 
-    /** Returns the EOS token IDs from the model's generation config. Llama 3 has several. */
+    /** Returns the EOS token IDs from the model's configuration and generation config. Llama 3 has several. */
     List<Integer> eosTokenIds() {
         return eosTokenIds;
     }

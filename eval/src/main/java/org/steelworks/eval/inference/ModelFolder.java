@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
@@ -26,6 +27,7 @@ import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.gpu.tensor.FlatVectors;
+import org.steelworks.text.tokens.SpecialTokens;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -189,7 +191,7 @@ public final class ModelFolder implements Closeable {
                 "step " + facts.step() + " of recipe " + facts.recipeDigest(),
                 facts.tokenizerDigest(),
                 weights instanceof AdaptedModel adapted
-                        ? adapted.base().spec()
+                        ? adapted.base().spec().withTokenIdsOf(facts.model())
                         : facts.model().base(),
                 weights,
                 tokenizerPaths,
@@ -249,12 +251,49 @@ public final class ModelFolder implements Closeable {
         }
     }
 
+    /** The digest of the tokenizer that a checkpoint was trained with, if it records one. */
+    public Optional<String> tokenizerDigest() {
+        return Optional.ofNullable(tokenizerDigest);
+    }
+
     public WeightSource source() {
         return source;
     }
 
     public ModelSpec spec() {
         return spec;
+    }
+
+    /**
+     * Returns the spec with token ids that fit a tokenizer. A run that did not take its ids from shards has those of its
+     * {@code config.json}, or its family's defaults, which may be ordinary tokens.
+     */
+    public ModelSpec specFor(Tokenizer tokenizer) throws IOException {
+        SpecialTokens special = tokenizer.specialTokens();
+        if (huggingFaceDir != null || spec.hasRecordedIds() || special.eos().isEmpty()) {
+            return spec;
+        }
+        IntPredicate isSpecial =
+                id -> special.byText().containsValue(id) || id == special.eos().getAsInt();
+        return spec.toBuilder()
+                .tokenIds(
+                        spec.bosId() < 0 || isSpecial.test(spec.bosId())
+                                ? spec.bosId()
+                                : tokenizer.bos().orElse(-1),
+                        isSpecial.test(spec.eosId())
+                                ? spec.eosId()
+                                : special.eos().getAsInt())
+                .build();
+    }
+
+    /** Like {@link #specFor(Tokenizer)}, for a tokenizer's folder, which may be null. */
+    public ModelSpec specFor(Path tokenizer) throws IOException {
+        if (tokenizer == null || huggingFaceDir != null || spec.hasRecordedIds()) {
+            return spec;
+        }
+        try (Tokenizer opened = Tokenizer.open(tokenizer)) {
+            return specFor(opened);
+        }
     }
 
     /** Notes for the user, one sentence each, for example about newer checkpoints that were skipped. */

@@ -65,9 +65,7 @@ public record TextGenerator(LanguageModel model) {
             tokenizer.specialTokens().eos().ifPresent(stops::add);
             tokenizer.specialTokens().pad().ifPresent(stops::add);
         }
-        if (model.spec().eosId() >= 0) {
-            stops.add(model.spec().eosId());
-        }
+
         stops.addAll(model.eosTokenIds());
         if (model.isFineTuned() && model.hasTokenizer()) {
             // the exported model lists this token as an end token, so it also applies to prompts formatted by the

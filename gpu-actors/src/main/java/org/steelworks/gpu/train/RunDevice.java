@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.ParameterTable;
@@ -42,6 +44,7 @@ import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.MicroBatch;
+import org.steelworks.gpu.model.MicroBatchLoss;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
@@ -87,6 +90,10 @@ public final class RunDevice implements AutoCloseable {
     private final StateSource source;
     private final Fingerprint fingerprint;
     private final int validationSequences;
+
+    /** The number of distinct samples in a validation that weighs batches by their targets, otherwise 0. */
+    private final long weightedSamples;
+
     private final int ignoreIndex;
     /** Whether samples are fine-tuning rows that carry a loss mask, rather than plain pretraining blocks. */
     private final boolean hasLossMask;
@@ -194,8 +201,10 @@ public final class RunDevice implements AutoCloseable {
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
         this.hasLossMask = setup.objective() != null;
+        boolean weighsTargets = !hasLossMask && train.validationRule() == TrainSpec.ValidationRule.SPREAD;
+        this.weightedSamples = weighsTargets ? setup.validationSamples() : 0;
         this.validationLoss =
-                CausalLmLoss.validation(train, hasLossMask ? MicroBatch.IGNORE_INDEX : MicroBatch.NO_IGNORE_INDEX);
+                CausalLmLoss.validation(train, hasLossMask || weighsTargets ? ignoreIndex : MicroBatch.NO_IGNORE_INDEX);
     }
 
     /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
@@ -353,26 +362,33 @@ public final class RunDevice implements AutoCloseable {
 
     /**
      * Evaluates the current weights on one validation micro-batch. For pretraining and SFT, returns the mean
-     * cross-entropy over all targets, as in Steel-LLM, without z-loss or label smoothing. For DPO, returns the training
-     * loss, and for GRPO the mean reward.
+     * cross-entropy without z-loss or label smoothing. For DPO, returns the training loss, and for GRPO the mean reward.
      *
+     * @param index the batch's index in the validation
      * @param samples the concatenated samples
      */
-    public double validationLoss(int[] samples, BooleanSupplier cancelled) {
+    public ValidationLosses.Batch validationLoss(int index, int[] samples, BooleanSupplier cancelled) {
         loadReference();
+        weights.load();
         if (dpo != null) {
-            weights.load();
-            return dpo.loss(samples, weights, cancelled);
+            return new ValidationLosses.Batch(dpo.loss(samples, weights, cancelled), 1);
         }
         if (grpo != null) {
-            weights.load();
-            return grpo.reward(samples, weights, cancelled);
+            return new ValidationLosses.Batch(grpo.reward(samples, weights, cancelled), 1);
         }
-        MicroBatch batch = hasLossMask
-                ? MicroBatch.ofExamples(samples, validationSequences)
-                : MicroBatch.ofBlocks(samples, validationSequences, samples.length / validationSequences - 1);
-        weights.load();
-        return decoder.loss(batch, weights, validationLoss, cancelled).value();
+        MicroBatch batch =
+                hasLossMask ? MicroBatch.ofExamples(samples, validationSequences) : validationBlocks(index, samples);
+        MicroBatchLoss loss = decoder.loss(batch, weights, validationLoss, cancelled);
+        return new ValidationLosses.Batch(loss.value(), weightedSamples > 0 ? loss.targetCount() : 1);
+    }
+
+    /** The feed fills the last batch with samples that earlier batches had. A weighted validation leaves them out. */
+    private MicroBatch validationBlocks(int index, int[] samples) {
+        int blockLength = samples.length / validationSequences;
+        int rows = weightedSamples == 0
+                ? validationSequences
+                : (int) Math.min(validationSequences, weightedSamples - (long) index * validationSequences);
+        return MicroBatch.ofBlocks(Arrays.copyOf(samples, rows * blockLength), rows, blockLength - 1);
     }
 
     /**

@@ -34,6 +34,11 @@ record TokenWork(SteelDecoder decoder, RunSetup setup, CausalLmLoss loss) implem
         }
         MicroBatchLoss result = decoder.forwardBackward(
                 rows, weights, loss, target, setup.train().recomputeLayers(), listener, cancelled);
-        return isSft ? result.withMetricSums(new double[] {result.targetCount()}) : result;
+        if (isSft) {
+            return result.withMetricSums(new double[] {result.targetCount()});
+        }
+        // The last block may hold one token and padding. Older runs treat its mean over no targets as a non-finite
+        // loss.
+        return result.targetCount() == 0 && setup.model().hasRecordedIds() ? new MicroBatchLoss(0, 0, 0) : result;
     }
 }

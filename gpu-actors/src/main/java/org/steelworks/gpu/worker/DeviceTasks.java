@@ -24,6 +24,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.LeafEffort;
+import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Activity;
@@ -308,13 +309,13 @@ final class DeviceTasks {
                 (batch, tokens) -> onDevice(
                         Activity.VALIDATING,
                         "validation batch " + batch + " after step " + step,
-                        () -> runDevice.validationLoss(tokens, () -> currentComputeId.get() != computeId),
+                        () -> runDevice.validationLoss(batch, tokens, () -> currentComputeId.get() != computeId),
                         loss -> onValidationLoss(computeId, generation, step, batch, loss)));
         validation = run;
         run.poll(System.nanoTime());
     }
 
-    private void onValidationLoss(long computeId, long generation, long step, int batch, double loss) {
+    private void onValidationLoss(long computeId, long generation, long step, int batch, ValidationLosses.Batch loss) {
         if (currentComputeId.get() == computeId) {
             validation.onComputed(batch, System.nanoTime());
             if (validation.isFinished()) {

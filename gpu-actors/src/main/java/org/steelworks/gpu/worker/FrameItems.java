@@ -2,6 +2,7 @@ package org.steelworks.gpu.worker;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.steelworks.core.digest.Digest128;
@@ -62,7 +63,10 @@ final class FrameItems {
                 halves(prepared.weightsDigests()),
                 prepared.validation().firstBatch(),
                 prepared.validation().losses().stream()
-                        .mapToDouble(loss -> loss)
+                        .mapToDouble(ValidationLosses.Batch::loss)
+                        .toArray(),
+                prepared.validation().losses().stream()
+                        .mapToLong(ValidationLosses.Batch::weight)
                         .toArray(),
                 prepared.leaves().metrics(),
                 auditWords(prepared.audit()));
@@ -79,7 +83,10 @@ final class FrameItems {
                 digests(frame.weightsDigests()),
                 new ValidationLosses(
                         frame.firstValidationBatch(),
-                        Arrays.stream(frame.validationLosses()).boxed().toList()),
+                        IntStream.range(0, frame.validationLosses().length)
+                                .mapToObj(i -> new ValidationLosses.Batch(
+                                        frame.validationLosses()[i], frame.validationWeights()[i]))
+                                .toList()),
                 audit(frame.audit()));
     }
 

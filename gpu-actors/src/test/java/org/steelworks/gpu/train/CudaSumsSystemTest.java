@@ -69,23 +69,23 @@ class CudaSumsSystemTest {
         TrainSpec template = SeparateDeviceMemoryTest.setup("tied", TrainSpec.Precision.BF16_MIXED)
                 .train();
         TrainSpec train = new TrainSpec(
-                1,
-                LEAVES,
-                1,
-                1,
-                template.optimizer(),
-                template.schedule(),
-                template.precision(),
-                1,
-                -100,
-                template.loss(),
-                template.nonFinite(),
-                0,
-                0,
-                0,
-                TrainSpec.Device.CUDA,
-                List.of(),
-                reduceDtype);
+                        1,
+                        LEAVES,
+                        1,
+                        1,
+                        template.optimizer(),
+                        template.schedule(),
+                        template.precision(),
+                        1,
+                        -100,
+                        template.loss(),
+                        template.nonFinite(),
+                        0,
+                        0,
+                        0,
+                        TrainSpec.Device.CUDA,
+                        List.of())
+                .withReduceDtype(reduceDtype);
         RunSetup setup = new RunSetup(new RunId("cuda"), MODEL, train, LENGTH, "", "", 1, 0);
         try (RunDevice device = RunDevice.open(host, setup, null, BufferSource.PRIVATE, null)) {
             device.reserve();

@@ -81,7 +81,9 @@ public record FixedRecipeKeys(Map<String, String> values) {
         for (String key : keys) {
             String requested = values.getOrDefault(key, "not given");
             String recorded = run.values.getOrDefault(key, "not given");
-            if (!requested.equals(recorded) && !maybeSameModel(key, requested, recorded)) {
+            if (!requested.equals(recorded)
+                    && !maybeSameModel(key, requested, recorded)
+                    && !AutoKeys.mayAgree(key, requested, recorded)) {
                 differences.add(
                         key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded));
             }

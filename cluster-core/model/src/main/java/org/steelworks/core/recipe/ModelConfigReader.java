@@ -1,11 +1,14 @@
 package org.steelworks.core.recipe;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.steelworks.core.digest.CanonicalJson;
 import org.steelworks.core.family.ModelFamilies;
 import org.steelworks.core.spec.ModelSpec;
@@ -15,6 +18,9 @@ import org.steelworks.core.spec.ModelSpec;
  */
 public final class ModelConfigReader {
     private static final int MAX_BYTES = 1 << 20;
+
+    /** The key of the ids that only runs and checkpoints have. An export has them in its generation settings. */
+    private static final String RECORDED_IDS = "steelworks_tokens";
 
     private ModelConfigReader() {}
 
@@ -36,15 +42,31 @@ public final class ModelConfigReader {
             throw new IllegalArgumentException(sourceName + ": a JSON object was expected");
         }
         try {
-            return ModelFamilies.read(config);
+            return withRecordedIds(ModelFamilies.read(config), config.path(RECORDED_IDS));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(sourceName + ": " + e.getMessage(), e);
         }
     }
 
+    private static ModelSpec withRecordedIds(ModelSpec spec, JsonNode ids) {
+        if (ids.isMissingNode()) {
+            return spec;
+        }
+        List<Integer> ends = new ArrayList<>();
+        ids.path("other_eos_token_ids").forEach(id -> ends.add(id.asInt(-1)));
+        return spec.toBuilder()
+                .recordedIds(ids.path("pad_token_id").asInt(-1), ends)
+                .build();
+    }
+
     /** Returns exactly the keys that {@link #read} needs. Checkpoints store the model configuration in this form. */
     public static ObjectNode write(ModelSpec spec) {
-        return ModelFamilies.of(spec).write(spec);
+        ObjectNode config = ModelFamilies.of(spec).write(spec);
+        if (spec.hasRecordedIds()) {
+            ObjectNode ids = config.putObject(RECORDED_IDS).put("pad_token_id", spec.padId());
+            spec.otherEndIds().forEach(ids.putArray("other_eos_token_ids")::add);
+        }
+        return config;
     }
 
     /**

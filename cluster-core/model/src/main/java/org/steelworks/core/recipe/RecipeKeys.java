@@ -69,6 +69,8 @@ final class RecipeKeys {
             "train.optimizer.nesterov",
             "train.optimizer.ns_steps",
             "train.optimizer.adjust_lr_fn",
+            AutoKeys.IGNORE_INDEX,
+            AutoKeys.VALIDATION_RULE,
             "train.reduce_dtype",
             "train.schedule.decay_fraction",
             "train.skip_samples",

@@ -67,6 +67,11 @@ public final class RunInputCopies {
         return Optional.of(run.resolve(INITIAL_MODEL_FOLDER)).filter(RunInputCopies::hasWeights);
     }
 
+    /** Returns the model that a run stored when it started. Runs of early releases have none. */
+    public static Optional<ModelSpec> storedModel(Path run) {
+        return Optional.of(run.resolve(CONFIG)).filter(Files::isRegularFile).flatMap(RunInputCopies::tryReadModelSpec);
+    }
+
     /** Whether a fine-tuning run has tokenized its examples. */
     static boolean hasExamples(Path run) {
         return Files.exists(run.resolve("examples/rows.json"));

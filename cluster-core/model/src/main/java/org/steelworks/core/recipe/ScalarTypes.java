@@ -83,6 +83,24 @@ final class ScalarTypes {
         }
     }
 
+    /** An integer, or the word {@code auto}, which is read as text. */
+    record IntegerOrAuto(IntegerType number) implements ValueType {
+        @Override
+        public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            return scalar(value).equals(AutoKeys.AUTO) ? AutoKeys.AUTO : number.read(value, folder);
+        }
+
+        @Override
+        public String describeAllowed() {
+            return "auto or a whole number";
+        }
+
+        @Override
+        public ObjectNode schema() {
+            return anyOf(JSON.objectNode().put("const", AutoKeys.AUTO), number.schema());
+        }
+    }
+
     /**
      * A finite number from {@code min} to {@code exclusiveMax}, exclusive. {@code min} is also excluded if {@code minExclusive} is
      * set.

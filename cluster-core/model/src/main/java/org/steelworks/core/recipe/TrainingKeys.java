@@ -51,7 +51,7 @@ final class TrainingKeys {
                 TOKENIZER,
                 builtIn(null),
                 PRETRAINING,
-                "Folder or hub name of the tokenizer; not needed for shards.");
+                "Folder or hub name of the tokenizer; null: that of model.init or the shards.");
         key(
                 "model.init",
                 MODEL,
@@ -147,11 +147,12 @@ final class TrainingKeys {
                 TRAINING,
                 "Random seed for weight initialization and sample order.");
         key(
-                "train.ignore_index",
-                new ScalarTypes.IntegerType(Integer.MIN_VALUE, Integer.MAX_VALUE),
-                builtIn(151_643L),
+                AutoKeys.IGNORE_INDEX,
+                new ScalarTypes.IntegerOrAuto(new ScalarTypes.IntegerType(Integer.MIN_VALUE, Integer.MAX_VALUE)),
+                builtIn(AutoKeys.AUTO),
                 PRETRAINING,
-                "Target token id that the loss ignores (padding).");
+                "Target token id that the loss ignores. auto: the shards' padding id, unless it also ends documents;"
+                        + " 151643 if the shards have no index.");
         key(
                 "train.non_finite",
                 choice(TrainSpec.NonFinite.values(), TrainSpec.NonFinite::key),
@@ -165,6 +166,13 @@ final class TrainingKeys {
                 TRAINING,
                 "Validation interval in steps; 0: never.");
         key("train.validate_batches", COUNT, builtIn(100L), TRAINING, "Micro-batches per validation.");
+        key(
+                AutoKeys.VALIDATION_RULE,
+                new ScalarTypes.Choice(List.of(AutoKeys.AUTO, "spread", "first")),
+                builtIn(AutoKeys.AUTO),
+                TRAINING,
+                "spread: samples from the whole validation set, without ignored targets; first: its first samples, with"
+                        + " padding; auto: spread for a new run. A resumed run keeps its rule.");
         key(
                 "train.recompute_layers",
                 COUNT_OR_ZERO,

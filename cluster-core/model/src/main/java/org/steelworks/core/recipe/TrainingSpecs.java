@@ -21,8 +21,6 @@ import org.steelworks.core.spec.TrainSpec;
 
 /** Builds the specification of a training run from a recipe's values, and checks the values against each other. */
 final class TrainingSpecs {
-    /** The ignore index for tokens that are masked out of the loss. No real token has this ID. */
-    private static final int IGNORE_INDEX = -100;
 
     static final String INIT = "model.init";
 
@@ -211,7 +209,7 @@ final class TrainingSpecs {
                 schedule(values),
                 values.choice("train.precision", TrainSpec.Precision.class),
                 values.getLong("train.seed"),
-                values.get("train.ignore_index") == null ? IGNORE_INDEX : values.getInt("train.ignore_index"),
+                AutoKeys.ignoreIndex(values.get(AutoKeys.IGNORE_INDEX)),
                 loss(values),
                 values.choice("train.non_finite", TrainSpec.NonFinite.class),
                 values.getLong("train.validate_every"),
@@ -219,7 +217,8 @@ final class TrainingSpecs {
                 values.getInt("train.recompute_layers"),
                 values.choice("train.device", TrainSpec.Device.class),
                 values.list("train.skip_samples", Long.class),
-                values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class));
+                values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class),
+                AutoKeys.validationRule(values.text(AutoKeys.VALIDATION_RULE)));
     }
 
     private static TrainSpec.Schedule schedule(RecipeValues values) {

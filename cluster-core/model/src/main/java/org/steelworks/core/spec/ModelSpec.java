@@ -1,7 +1,9 @@
 package org.steelworks.core.spec;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * The model's architecture: the keys of a Hugging Face {@code config.json} that affect the computation. Create one with
@@ -21,6 +23,8 @@ import java.util.OptionalInt;
  * @param feedForward the feed-forward block of every layer
  * @param bosId the BOS token id, or -1 if absent
  * @param eosId the EOS token id, or -1 if absent
+ * @param padId the padding id of the shards that the model was pretrained on, or -1 if that is not recorded
+ * @param otherEndIds further tokens that end a text, which the model inherited from its starting model
  * @param lora the adapter to train while all other weights are frozen, or null to train all weights
  */
 public record ModelSpec(
@@ -37,12 +41,15 @@ public record ModelSpec(
         FeedForwardSpec feedForward,
         int bosId,
         int eosId,
+        int padId,
+        List<Integer> otherEndIds,
         LoraSpec lora) {
 
     /** The default model family. */
     public static final String QWEN2 = "qwen2";
 
     public ModelSpec {
+        otherEndIds = List.copyOf(otherEndIds);
         requirePositive("vocab_size", vocabSize);
         requirePositive("hidden_size", hiddenSize);
         requirePositive("num_hidden_layers", layers);
@@ -82,7 +89,28 @@ public record ModelSpec(
                 .rope(rope)
                 .feedForward(feedForward)
                 .tokenIds(bosId, eosId)
+                .recordedIds(padId, otherEndIds)
                 .lora(lora);
+    }
+
+    /** Whether the token ids were taken from the shards of a run, rather than from a {@code config.json}. */
+    public boolean hasRecordedIds() {
+        return padId >= 0;
+    }
+
+    /** Returns all tokens that end a text, the end of a document first. */
+    public List<Integer> endIds() {
+        return Stream.concat(Stream.of(eosId), otherEndIds.stream())
+                .filter(id -> id >= 0)
+                .toList();
+    }
+
+    /** Returns a copy with the token ids of another model. */
+    public ModelSpec withTokenIdsOf(ModelSpec other) {
+        return toBuilder()
+                .tokenIds(other.bosId, other.eosId)
+                .recordedIds(other.padId, other.otherEndIds)
+                .build();
     }
 
     public boolean hasLora() {
@@ -151,6 +179,8 @@ public record ModelSpec(
         private FeedForwardSpec feedForward;
         private int bosId = -1;
         private int eosId = -1;
+        private int padId = -1;
+        private List<Integer> otherEndIds = List.of();
         private LoraSpec lora;
 
         private Builder() {}
@@ -238,6 +268,12 @@ public record ModelSpec(
             return this;
         }
 
+        public Builder recordedIds(int padId, List<Integer> otherEndIds) {
+            this.padId = padId;
+            this.otherEndIds = otherEndIds;
+            return this;
+        }
+
         public Builder lora(LoraSpec lora) {
             this.lora = lora;
             return this;
@@ -260,6 +296,8 @@ public record ModelSpec(
                     Objects.requireNonNull(feedForward, "feedForward"),
                     bosId,
                     eosId,
+                    padId,
+                    otherEndIds,
                     lora);
         }
 

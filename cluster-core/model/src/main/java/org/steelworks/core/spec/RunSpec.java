@@ -88,6 +88,15 @@ public sealed interface RunSpec {
             return with(initialModel, rows, train.withSteps(steps), examples, objective.withSampleLength(sampleLength));
         }
 
+        public Training withModel(ModelSpec spec) {
+            return with(
+                    new ModelSource(model.config(), spec, model.init(), model.tokenizer()),
+                    data,
+                    train,
+                    examples,
+                    objective);
+        }
+
         /** Returns a copy with its initial weights in another folder. */
         public Training withInit(String initFolder) {
             return with(

@@ -25,6 +25,7 @@ import org.steelworks.core.tensor.DType;
  * @param device the device for the forward and backward passes
  * @param skipSamples the sorted indices of samples that keep their position in the order but are not trained on
  * @param reduceDtype the type to which leaf gradients, their sums and their mean are rounded
+ * @param validationRule which samples a validation scores, and how it averages them; not part of the recipe's digest
  */
 public record TrainSpec(
         long steps,
@@ -43,7 +44,10 @@ public record TrainSpec(
         int recomputeLayers,
         Device device,
         List<Long> skipSamples,
-        ReduceDtype reduceDtype) {
+        ReduceDtype reduceDtype,
+        ValidationRule validationRule) {
+    /** The {@code ignoreIndex} that matches no token. */
+    public static final int IGNORE_NOTHING = -100;
 
     /**
      * The optimizer settings.
@@ -156,6 +160,17 @@ public record TrainSpec(
         }
     }
 
+    /** Which samples a validation scores, and how it averages their losses. */
+    public enum ValidationRule implements Keyed {
+        /**
+         * Samples at even distances over the whole held-out set. Pretraining takes the mean over all targets that
+         * training does not ignore.
+         */
+        SPREAD,
+        /** The first samples, and the mean of the micro-batch means. Pretraining also scores padding. */
+        FIRST
+    }
+
     /** The device for the forward and backward passes. Optimizer state always stays on the host. */
     public enum Device implements Keyed {
         CPU,
@@ -176,7 +191,7 @@ public record TrainSpec(
         }
     }
 
-    /** Creates a spec that reduces gradients in fp32. */
+    /** Creates a spec that reduces gradients in fp32 and validates on the first samples. */
     public TrainSpec(
             long steps,
             int globalBatch,
@@ -211,10 +226,23 @@ public record TrainSpec(
                 recomputeLayers,
                 device,
                 skipSamples,
-                ReduceDtype.FP32);
+                ReduceDtype.FP32,
+                ValidationRule.FIRST);
     }
 
     public TrainSpec withReduceDtype(ReduceDtype dtype) {
+        return with(ignoreIndex, dtype, validationRule);
+    }
+
+    public TrainSpec withIgnoreIndex(int id) {
+        return with(id, reduceDtype, validationRule);
+    }
+
+    public TrainSpec withValidationRule(ValidationRule rule) {
+        return with(ignoreIndex, reduceDtype, rule);
+    }
+
+    private TrainSpec with(int ignoredId, ReduceDtype dtype, ValidationRule rule) {
         return new TrainSpec(
                 steps,
                 globalBatch,
@@ -224,7 +252,7 @@ public record TrainSpec(
                 schedule,
                 precision,
                 seed,
-                ignoreIndex,
+                ignoredId,
                 loss,
                 nonFinite,
                 validateEvery,
@@ -232,7 +260,8 @@ public record TrainSpec(
                 recomputeLayers,
                 device,
                 skipSamples,
-                dtype);
+                dtype,
+                rule);
     }
 
     /** Returns a copy with these batch sizes, one micro-batch per leaf and no activation checkpointing. */
@@ -288,7 +317,8 @@ public record TrainSpec(
                 newRecomputeLayers,
                 device,
                 skipSamples,
-                reduceDtype);
+                reduceDtype,
+                validationRule);
     }
 
     private TrainSpec with(
@@ -315,7 +345,8 @@ public record TrainSpec(
                 newRecomputeLayers,
                 device,
                 skipSamples,
-                reduceDtype);
+                reduceDtype,
+                validationRule);
     }
 
     /** Whether the run leaves out a sample. */

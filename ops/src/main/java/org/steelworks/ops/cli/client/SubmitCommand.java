@@ -12,8 +12,10 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
@@ -101,7 +103,7 @@ public final class SubmitCommand implements Callable<Integer> {
             DataArguments.describe(spec, use);
         }
         ApiClient client = cluster.client();
-        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(uploads.requireFit(resolved)));
+        Map<String, String> uploaded = uploads.upload(client, RecipeInputs.of(uploads.requireFit(resolved, dir)));
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", name != null ? name : stem(recipe.file()));
         body.put("priority", priority);
@@ -125,7 +127,8 @@ public final class SubmitCommand implements Callable<Integer> {
     }
 
     private int submitSweep() throws IOException, InterruptedException {
-        List<Sweep.Point> points = Sweep.points(sweep, overrides -> uploads.requireFit(recipe.readWith(overrides)));
+        List<Sweep.Point> points =
+                Sweep.points(sweep, overrides -> uploads.requireFit(recipe.readWith(overrides), null));
         ApiClient client = cluster.client();
         List<String> ids = new Sweep(
                         spec,
@@ -162,8 +165,8 @@ public final class SubmitCommand implements Callable<Integer> {
 
     /**
      * Submits the recipe. If the idempotency key was already used for a different recipe, retries with the forms that
-     * older clients sent: without uploads, and with the legacy default mixture weights and template. These retries can
-     * only match the existing job, never create one.
+     * older clients sent: without uploads, and with the legacy defaults of mixture weights, template and ignored id.
+     * These retries can only match the existing job, never create one.
      */
     private JsonNode submitWithFallbacks(
             ApiClient client, ObjectNode body, Recipe resolved, Map<String, String> uploaded) {
@@ -176,8 +179,11 @@ public final class SubmitCommand implements Callable<Integer> {
                 withLegacyWeights,
                 TemplateDefault.applyLegacyDefault(withLegacyWeights));
         CommandFailure firstFailure = null;
-        for (String yaml :
-                variants.stream().map(Recipe::resolvedYaml).distinct().toList()) {
+        for (String yaml : variants.stream()
+                .flatMap(variant -> Stream.of(variant, AutoKeys.withLegacyDefaults(variant)))
+                .map(Recipe::resolvedYaml)
+                .distinct()
+                .toList()) {
             try {
                 return client.submit(body.put("recipe", yaml), key);
             } catch (CommandFailure failure) {

@@ -69,10 +69,10 @@ public final class UploadOptions {
         }
     }
 
-    /** Refuses a recipe that contradicts its local shards, before they are uploaded. */
-    Recipe requireFit(Recipe recipe) {
+    /** Refuses a recipe that contradicts its local shards, before they are uploaded. {@code dir} may be null. */
+    Recipe requireFit(Recipe recipe, Path dir) {
         if (!noUpload) {
-            ShardCheck.require(recipe);
+            ShardCheck.require(recipe, dir);
         }
         return recipe;
     }

@@ -50,7 +50,12 @@ public final class ConfigCommand implements Runnable {
             @Option(names = "--plain", description = "Omit the sources. The output is a recipe for the same run.")
                     boolean plain) {
         Recipe resolved = recipe.read();
-        spec.commandLine().getOut().print(plain ? resolved.resolvedYaml() : resolved.fullYamlWithOrigins());
+        spec.commandLine()
+                .getOut()
+                .print(
+                        plain
+                                ? resolved.resolvedYaml()
+                                : RecipeWarnings.tokens(resolved).recipe().fullYamlWithOrigins());
         return 0;
     }
 
@@ -70,12 +75,13 @@ public final class ConfigCommand implements Runnable {
             try {
                 Recipe resolved =
                         RecipeOptions.read(spec, recipe, overrides == null ? new ArrayList<>() : overrides, null);
-                ShardCheck.require(resolved);
+                ShardCheck.require(resolved, null);
                 spec.commandLine().getOut().println(recipe + ": ok");
                 RecipeFiles.missing(resolved)
                         .forEach(missing -> spec.commandLine().getErr().println("warning: " + missing.problem()));
                 RecipeAdvice.of(resolved)
                         .forEach(advice -> spec.commandLine().getErr().println("warning: " + advice));
+                RecipeWarnings.printMistakes(resolved, spec.commandLine().getErr());
             } catch (RecipeException e) {
                 exitCode = CommandFailure.USAGE;
                 spec.commandLine().getErr().println(e.getMessage());

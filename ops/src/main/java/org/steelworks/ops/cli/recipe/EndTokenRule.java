@@ -2,15 +2,11 @@ package org.steelworks.ops.cli.recipe;
 
 import java.util.Optional;
 
-/** Warns if the end-of-document token is masked from the loss, because the model then never learns to stop. */
+/** Explains what happens if the end-of-document token is also the padding, or is masked from the loss. */
 public final class EndTokenRule {
-    private static final String HINT =
-            "Set train.ignore_index: -100, which matches no token; the padding after the last document,"
-                    + " less than one block, is then trained on too";
-
     private EndTokenRule() {}
 
-    /** Checks a recipe whose tokenizer ends documents with {@code eosId}. */
+    /** Checks a recipe whose shards have no index, and whose tokenizer ends documents with {@code eosId}. */
     static Optional<Advice> ofRecipe(int ignoreIndex, int eosId) {
         return ignoreIndex != eosId
                 ? Optional.empty()
@@ -18,15 +14,15 @@ public final class EndTokenRule {
                         "the value " + ignoreIndex
                                 + " is the token at the end of each document: it never gets a loss, and"
                                 + " the model will not learn to stop",
-                        HINT));
+                        "Set train.ignore_index: -100, which matches no token; the padding after the last document,"
+                                + " less than one block, is then trained on too"));
     }
 
-    /** Returns a one-line warning if shards are padded with the end-of-document token. */
+    /** Returns a one-line note if shards are padded with the end-of-document token. */
     public static Optional<String> ofShards(int padId, int eosId) {
         return padId != eosId
                 ? Optional.empty()
                 : Optional.of("The tokenizer pads with the token at the end of each document, " + eosId
-                        + ": a recipe with train.ignore_index: " + eosId
-                        + " gives that end no loss, and the model will not learn to stop. " + HINT + ".");
+                        + ". Runs therefore ignore no token, and also score the padding of the last block.");
     }
 }

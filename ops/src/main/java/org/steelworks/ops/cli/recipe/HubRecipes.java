@@ -76,11 +76,13 @@ public final class HubRecipes {
         }
     }
 
-    /** Downloads only the tokenizer of a fine-tuning recipe. */
+    /** Downloads only the tokenizer of a training recipe. Pretraining also needs that of its starting model. */
     public static void downloadTokenizer(CommandSpec command, Recipe recipe) {
         String key = recipe.training().model().tokenizer() == null ? "model.init" : "model.tokenizer";
         recipe.hubModels().stream()
-                .filter(use -> use.key().equals(key))
+                .filter(use -> use.key().equals(key)
+                        || (use.key().equals("model.init")
+                                && !recipe.spec().kind().isFineTuning()))
                 .forEach(use -> HubArguments.fetch(command, use.name(), HubPart.TOKENIZER));
     }
 

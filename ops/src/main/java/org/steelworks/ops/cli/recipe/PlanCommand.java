@@ -25,6 +25,7 @@ import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.WorkerLayout;
+import org.steelworks.ops.run.tokens.TokenDescription;
 import org.steelworks.ops.workflow.plan.MemoryCheck;
 import org.steelworks.ops.workflow.plan.PlanReport;
 import org.steelworks.ops.workflow.plan.PlanText;
@@ -106,7 +107,7 @@ public final class PlanCommand implements Callable<Integer> {
                     recipe.file() + ": a recipe of kind "
                             + resolved.spec().kind().key() + " trains nothing");
         }
-        ShardCheck.require(resolved);
+        ShardCheck.require(resolved, dir);
         int workerCount = workers != null
                 ? workers
                 : Math.max(
@@ -141,16 +142,15 @@ public final class PlanCommand implements Callable<Integer> {
         S3Arguments.fetchForPreview(spec, run);
         HubRecipes.downloadData(spec, resolved, dir);
         run = dir == null ? ExampleCount.withEstimatedSteps(run) : TuningRun.read(run, dir);
-        if (run.kind().isFineTuning()) {
-            // the estimates depend on the examples' lengths in tokens
-            HubRecipes.downloadTokenizer(spec, resolved);
-        }
+        // Fine-tuning estimates depend on the examples' lengths in tokens, and pretraining compares the tokenizers.
+        HubRecipes.downloadTokenizer(spec, resolved);
+        TokenDescription tokens = new ShardCheck(resolved, dir).tokens().tokens();
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;
         SourceEpochs epochs = encoded ? TuningRun.passes(run, dir) : RecipeEpochs.of(resolved, workload);
         PlanReport plan = new RunEstimator(layout, link, gpu, hostMemory)
-                .estimate(run.withSteps(workload.steps()), workload, epochs);
+                .estimate(run.withSteps(workload.steps()), workload, epochs, tokens);
         if (json) {
             spec.commandLine().getOut().println(Mappers.JSON.valueToTree(plan).toPrettyString());
         } else {

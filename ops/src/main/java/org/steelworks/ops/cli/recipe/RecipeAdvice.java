@@ -12,7 +12,6 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeProblem;
-import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardIndex;
@@ -55,11 +54,9 @@ public final class RecipeAdvice {
 
     private List<RecipeProblem> warnings() {
         List<RecipeProblem> advice = new ArrayList<>();
-        OptionalInt eosId = eosTokenId();
-        if (eosId.isPresent()) {
-            EndTokenRule.ofRecipe(spec.train().ignoreIndex(), eosId.getAsInt())
-                    .ifPresent(warning -> advice.add(problem("train.ignore_index", warning)));
-        }
+        endOfUnindexedShards()
+                .ifPresent(eosId -> EndTokenRule.ofRecipe(spec.train().ignoreIndex(), eosId)
+                        .ifPresent(warning -> advice.add(problem("train.ignore_index", warning))));
         MaxEpochsRule.advice(spec.train().steps(), spec.train().globalBatch(), epochs(recipe))
                 .ifPresent(warning -> advice.add(problem("train.steps", warning)));
         return advice;
@@ -70,16 +67,12 @@ public final class RecipeAdvice {
                 RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, warning.problem(), warning.hint());
     }
 
-    /** Returns the EOS token ID from the shard index, or else from the tokenizer. */
-    private OptionalInt eosTokenId() {
-        for (ShardSource source : spec.data().train()) {
-            Optional<ShardIndex> index = index(Path.of(source.path()));
-            if (index.isPresent()) {
-                return OptionalInt.of(index.get().eosId());
-            }
-        }
+    /** Returns the tokenizer's end token if no index says which one ends the documents. */
+    private OptionalInt endOfUnindexedShards() {
         String tokenizer = spec.model().tokenizer();
-        if (tokenizer == null || !Files.isDirectory(Path.of(tokenizer))) {
+        if (tokenizer == null
+                || RecipeWarnings.tokens(recipe).tokens() != null
+                || !Files.isDirectory(Path.of(tokenizer))) {
             return OptionalInt.empty();
         }
         try (Tokenizer loadedTokenizer = Tokenizer.open(Path.of(tokenizer))) {

@@ -4,20 +4,25 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.files.SettingsRule.Warning;
 import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.UntrainedEos;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
  * Prints the {@link SettingsRule} warnings for a recipe and its stages, each with its key's source location. Reads from
@@ -107,6 +112,36 @@ public final class RecipeWarnings {
                         SettingsRule.checkIdleCores(train, cpus))
                 .flatMap(Optional::stream)
                 .forEach(warning -> print(recipe, prefix, warning, err));
+        printMistakes(recipe, prefix, err);
+    }
+
+    /** Prints the warnings about keys that contradict each other or the shards. A recipe that does not train has none. */
+    static void printMistakes(Recipe recipe, PrintWriter err) {
+        if (recipe.spec().kind().trains()) {
+            printMistakes(recipe, "", err);
+        }
+    }
+
+    private static void printMistakes(Recipe recipe, String prefix, PrintWriter err) {
+        RunSpec.Training run = recipe.training();
+        Stream.concat(
+                        Stream.of(SettingsRule.checkMinimumRate(run.train()), SettingsRule.checkHeldOut(run.data()))
+                                .flatMap(Optional::stream),
+                        tokens(recipe).warnings().stream())
+                .forEach(warning -> print(recipe, prefix, warning, err));
+    }
+
+    /** Returns what a new run of the recipe would decide, as far as this machine can tell. */
+    static RunTokens tokens(Recipe recipe) {
+        try {
+            if (recipe.spec().kind().trains()) {
+                return new ShardCheck(recipe, null).tokens();
+            }
+        } catch (RecipeException e) {
+            // The commands that start or plan a run refuse it.
+            LoggerFactory.getLogger(RecipeWarnings.class).debug("The recipe does not fit its shards", e);
+        }
+        return new RunTokens(recipe, null, List.of());
     }
 
     private static void print(Recipe recipe, String prefix, Warning warning, PrintWriter err) {

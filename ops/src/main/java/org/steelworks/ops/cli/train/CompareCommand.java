@@ -17,6 +17,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.cli.client.ApiClient;
@@ -26,6 +27,7 @@ import org.steelworks.ops.cli.console.TextChart;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetrics;
+import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.history.Ranking;
 import org.steelworks.ops.run.history.RunComparison;
 import picocli.CommandLine.Command;
@@ -95,6 +97,7 @@ public final class CompareCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         if (json) {
             ObjectNode result = json(runs, compared.comparison()).put("metric", metric);
+            result.put("validation_rules_differ", compared.comparison().validationRulesDiffer());
             report.addTo(result);
             ObjectNode last = result.putObject("last");
             lastValues.forEach((name, values) -> values.forEach(last.putArray(name)::add));
@@ -113,11 +116,25 @@ public final class CompareCommand implements Callable<Integer> {
             }
             report.print(out);
         }
+        if (compared.comparison().validationRulesDiffer()
+                && steps.stream().filter(CompareCommand::isValidated).count() > 1) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            "warning: the runs used different validation rules (" + AutoKeys.VALIDATION_RULE
+                                    + "), so their validation results are not comparable: spread scores the whole held-out set without"
+                                    + " padding, and first scores its first samples with padding. Score the models on the same data with steel eval");
+        }
         if (svg != null) {
             Files.writeString(svg, new LineChart(metric + " over steps", curves, List.of()).standalone());
             spec.commandLine().getErr().println("wrote " + svg);
         }
         return 0;
+    }
+
+    private static boolean isValidated(List<StepMetrics> run) {
+        return Stream.of(StepMetricsJson.VALIDATION_LOSS, StepMetricsJson.VALIDATION_REWARD)
+                .anyMatch(metric -> lastValue(run, metric) != null);
     }
 
     private ComparedRuns load() throws IOException {

@@ -10,6 +10,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Origin;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -32,6 +33,7 @@ import org.steelworks.ops.node.wiring.TrainJob;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.remote.webhook.Webhooks;
+import org.steelworks.ops.run.data.ShardCheck;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
@@ -115,6 +117,7 @@ public final class LocalTraining {
         }
         new ConsoleMirror(command).beforeRun(recipe.training(), folder);
         S3Arguments.fetchForRun(command, recipe.training(), folder);
+        requireFittingShards(recipe, folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);
         }
@@ -183,6 +186,17 @@ public final class LocalTraining {
         } catch (ShutdownSignals.ShutdownRequested interruption) {
             command.commandLine().getErr().println("Interrupted; continue with --resume");
             return interruption.exitCode();
+        }
+    }
+
+    /** Refuses a new run before its starting model is copied. The run itself would fail with the same message. */
+    private static void requireFittingShards(Recipe recipe, Path folder) {
+        try {
+            if (!containsRun(folder)) {
+                new ShardCheck(recipe, folder).tokens();
+            }
+        } catch (RecipeException e) {
+            throw new CommandFailure(CommandFailure.FAILED, e.getMessage(), e);
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.json.SnakeCase;
 import org.steelworks.ops.run.plan.BatchLayoutRule;
+import org.steelworks.ops.run.tokens.TokenDescription;
 
 /**
  * The result of {@code steel plan}. Components that do not apply are null and are omitted from the JSON.
@@ -14,6 +15,7 @@ import org.steelworks.ops.run.plan.BatchLayoutRule;
  * @param memoryPerWorker host memory in bytes by category, followed by the total
  * @param pace the estimated throughput and duration
  * @param paceUnknown the reason why {@code pace} is null
+ * @param vocabulary the tokens of a pretraining run whose shards have an index
  */
 @SnakeCase
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -39,7 +41,8 @@ public record PlanReport(
         String paceUnknown,
         long checkpointBytes,
         long checkpointsBytes,
-        List<Source> sources) {
+        List<Source> sources,
+        TokenDescription vocabulary) {
     /** The batch of a fine-tuning run. Lengths are in tokens. */
     @SnakeCase
     record Rows(long rowsPerStep, int longestRow, int meanPaddedRow, int longestPaddedRow) {}

@@ -25,6 +25,9 @@ public final class PlanText {
         row(out, "parameters", parameters);
         row(out, "tokens", tokens(plan));
         epochLines.forEach(line -> row(out, "data", line));
+        if (plan.vocabulary() != null) {
+            plan.vocabulary().rows().forEach((label, text) -> row(out, label, text));
+        }
         row(
                 out,
                 "workers",

@@ -31,6 +31,7 @@ import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.TransportProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
 import org.steelworks.ops.run.plan.WorkerNeeds;
+import org.steelworks.ops.run.tokens.TokenDescription;
 
 /**
  * Estimates the memory, disk space and time of a training run.
@@ -49,7 +50,9 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
     private static final double SPARE_THRESHOLD = 1.5;
 
     /** Measures this machine for a few seconds, and returns the estimates. */
-    public PlanReport estimate(RunSpec.Training run, Workload workload, SourceEpochs epochs) throws IOException {
+    public PlanReport estimate(
+            RunSpec.Training run, Workload workload, SourceEpochs epochs, TokenDescription vocabulary)
+            throws IOException {
         int workers = layout.workers();
         ParameterTable table = ParameterTable.of(run.model().spec());
         TrainSpec train = run.train();
@@ -119,7 +122,8 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 throughputUnknownReason,
                 checkpointBytes,
                 checkpointBytes * checkpointsOnDisk(run, throughput),
-                epochs.sources().stream().map(RunEstimator::source).toList());
+                epochs.sources().stream().map(RunEstimator::source).toList(),
+                vocabulary);
     }
 
     private static long checkpointsOnDisk(RunSpec.Training run, PlanReport.Pace throughput) {

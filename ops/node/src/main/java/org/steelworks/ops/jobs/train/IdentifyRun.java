@@ -1,25 +1,35 @@
 package org.steelworks.ops.jobs.train;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.growth.DataRecord;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.remote.s3.FetchInputs;
+import org.steelworks.ops.remote.s3.S3Input;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
- * Hashes a run's starting model and tokenizer, and checks that its folder belongs to the same recipe.
+ * Decides a run's tokens, hashes its starting model and tokenizer, and checks that its folder belongs to the same
+ * recipe.
  *
  * @param spec the prepared run
  * @param storedRecord its data record; null for a new run
@@ -32,7 +42,10 @@ record IdentifyRun(
         long fence,
         DataRecord storedRecord,
         ShardListing listing)
-        implements ChildTask<RunDataState.Digests> {
+        implements ChildTask<IdentifyRun.Identity> {
+    /** The run's recipe and prepared spec with all decisions, and their digests. */
+    record Identity(Recipe recipe, RunSpec.Training spec, RunDataState.Digests digests, List<String> warnings) {}
+
     @Override
     public ChildTask.Kind kind() {
         return ChildTask.Kind.JOB;
@@ -48,11 +61,38 @@ record IdentifyRun(
     }
 
     @Override
-    public RunDataState.Digests run(TaskProgress progress) throws IOException {
-        RunDataState state = RunDataState.of(spec, dir, storedRecord, listing);
-        RunFolder folder = state.folder(id, dir, recipe, fence);
+    public Identity run(TaskProgress progress) throws IOException {
+        fetchTokenizerOfShards(progress);
+        RunTokens tokens = RunTokens.of(recipe, dir, listing.packed());
+        RunSpec.Training decided = tokens.applyTo(spec);
+        RunDataState state = RunDataState.of(decided, dir, storedRecord, listing);
+        RunFolder folder = state.folder(id, dir, tokens.recipe(), fence);
         RunOrigin.rewriteInheritedManifests(folder);
         FolderRecipe.requireSame(folder, RunRecipes.reader());
-        return state.digests();
+        if (tokens.tokens() != null && tokens.tokens().tokenizer() != null) {
+            RunTokenizer.ensureCopied(Path.of(tokens.tokens().tokenizer()), dir);
+        }
+        return new Identity(
+                tokens.recipe(),
+                decided,
+                state.digests(),
+                tokens.warnings().stream().map(SettingsRule.Warning::text).toList());
+    }
+
+    /** A data node may have downloaded the shards alone. Without their tokenizer the run still starts, with a warning. */
+    private void fetchTokenizerOfShards(TaskProgress progress) {
+        List<S3Input> indexes = S3Input.shards(spec, S3Input.Part.INDEX);
+        if (indexes.isEmpty()
+                || spec.model().tokenizer() != null
+                || RunInputCopies.hasStarted(dir)
+                || listing.packed().stream().allMatch(set -> Files.isDirectory(set.tokenizerCopy()))) {
+            return;
+        }
+        try {
+            new FetchInputs(indexes).run(progress);
+        } catch (IOException e) {
+            LoggerFactory.getLogger(IdentifyRun.class)
+                    .warn("The tokenizer of the shards of run {} was not downloaded: {}", id, e.getMessage());
+        }
     }
 }

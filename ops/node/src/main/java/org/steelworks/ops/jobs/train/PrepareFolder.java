@@ -17,6 +17,7 @@ import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.history.JobReplay;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
  * Writes the initial model and the tokenized examples into a run's folder. Safe to retry after an interruption.
@@ -56,8 +57,9 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
         new FetchInputs(S3Input.neededAtStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
         boolean wasEncoded = TuningRun.isPrepared(dir);
+        RunSpec.Training requested = RunTokens.beforeShards(recipe, dir).training();
         RunSpec.Training spec = TuningRun.prepare(
-                confined ? recipe.training().asConfined() : recipe.training(),
+                confined ? requested.asConfined() : requested,
                 dir,
                 new EncodingProgress(recipe.training(), progress),
                 referenceScores);

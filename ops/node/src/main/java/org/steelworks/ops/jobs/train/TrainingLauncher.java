@@ -32,6 +32,8 @@ import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.recipe.AutoKeys;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.machine.RunNotice;
@@ -88,7 +90,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private record FeederReport(RunFeeder.Report report) implements Message {}
 
-    private record Opened(RunDataState dataState, List<ReplayStage> replay, Throwable failure) implements Message {}
+    private record Opened(
+            IdentifyRun.Identity identity, RunDataState dataState, List<ReplayStage> replay, Throwable failure)
+            implements Message {}
 
     private record ShardsValidated(Addition addition, Throwable failure) implements Message {}
 
@@ -219,8 +223,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** Reads the data record, and builds the request for the prepared run's shards. */
     private FolderPrepared requestShards(PrepareFolder.Prepared prepared) throws IOException {
         DataRecord record = RunDataFile.read(request.dir());
-        return new FolderPrepared(
-                prepared, RunDataState.request(run(), prepared.spec(), request.dir(), record), record, null);
+        ShardRequest shards = RunDataState.request(run(), prepared.spec(), request.dir(), record);
+        boolean paddingIsOpen =
+                AutoKeys.isOpen(request.recipe(), AutoKeys.IGNORE_INDEX) && !RunInputCopies.hasStarted(request.dir());
+        return new FolderPrepared(prepared, shards.withPadding(shards.padId(), paddingIsOpen), record, null);
     }
 
     private RunId run() {
@@ -480,24 +486,25 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private void buildDataState(RunFeeder.Ready ready) {
         feed = new FailoverFeed(feeder, ready.source());
         ShardListing listing = ready.listing();
-        CompletionStage<RunDataState> opened = tasks.start(new IdentifyRun(
+        CompletionStage<Opened> opened = tasks.start(new IdentifyRun(
                         run(), request.recipe(), spec, request.dir(), request.fence(), storedRecord, listing))
-                .thenCompose(digests -> Futures.supply(
-                        blockingExecutor, () -> RunDataState.of(spec, request.dir(), storedRecord, listing, digests)));
+                .thenCompose(identity -> Futures.supply(
+                                blockingExecutor,
+                                () -> RunDataState.of(
+                                        identity.spec(), request.dir(), storedRecord, listing, identity.digests()))
+                        .thenCompose(data -> withReplay(identity, data)));
         getContext()
-                .pipeToSelf(
-                        opened.thenCompose(this::withReplay),
-                        (result, error) -> error == null ? result : new Opened(null, null, error));
+                .pipeToSelf(opened, (result, error) -> error == null ? result : new Opened(null, null, null, error));
     }
 
     /** May be called on any thread. */
-    private CompletionStage<Opened> withReplay(RunDataState data) {
+    private CompletionStage<Opened> withReplay(IdentifyRun.Identity identity, RunDataState data) {
         PlanForkReplay plan = new PlanForkReplay(
-                request.job(), spec, request.dir(), data.recipeDigest(), request.confined(), newChapter);
+                request.job(), identity.spec(), request.dir(), data.recipeDigest(), request.confined(), newChapter);
         return Futures.supply(blockingExecutor, plan::isNeeded)
                 .thenCompose(needed ->
                         needed ? tasks.start(plan) : CompletableFuture.completedFuture(List.<ReplayStage>of()))
-                .thenApply(replay -> new Opened(data, replay, null));
+                .thenApply(replay -> new Opened(identity, data, replay, null));
     }
 
     private Behavior<Message> onFeedFailed(String reason) {
@@ -542,16 +549,22 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (opened.failure() != null || failure != null) {
             return opened.failure() == null ? this : fail(opened.failure());
         }
+        spec = opened.identity().spec();
         dataState = opened.dataState();
         feed.dataState(dataState);
         dataState.notes().forEach(note -> getContext().getLog().info("run {}: {}", request.job(), note));
         RunId run = run();
-        RunFolder folder = folder(dataState);
-        RunAssignment assignment = assignment(spec, folder, dataState.validationBatches())
+        RunFolder folder =
+                dataState.folder(run, request.dir(), opened.identity().recipe(), request.fence());
+        RunAssignment assignment = assignment(spec, folder, dataState.validationSamples())
                 .withNewChapter(newChapter)
                 .withExclusions(excludesFaulty);
-        Consumer<RunObservation> listeners =
-                new RunLog(request.dir(), node.clock()).andThen(node.watcher()).andThen(mirror);
+        RunLog log = new RunLog(request.dir(), node.clock());
+        Consumer<RunObservation> listeners = log.andThen(node.watcher()).andThen(mirror);
+        opened.identity()
+                .warnings()
+                .forEach(warning -> log.accept(new RunObservation.JobNotice(
+                        run, node.clock().instant(), "warning", "", Reason.plain(warning))));
         files = new RunFiles(
                 folder,
                 dataState.shardSetup(feed.source().node(), feed.source().repaired()),
@@ -611,7 +624,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return stash.unstashAll(this);
     }
 
-    private RunAssignment assignment(RunSpec.Training runSpec, RunFolder folder, int validationBatches) {
+    private RunAssignment assignment(RunSpec.Training runSpec, RunFolder folder, long validationSamples) {
         SaveSchedule saves =
                 SaveSchedule.of(runSpec.checkpoint(), runSpec.train().steps());
         return RunAssignment.of(
@@ -620,7 +633,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         folder.checkpoints().toString(),
                         RunPlanSettings.WEIGHTS_DIGEST_EVERY,
                         step -> saves.decide(step).due(),
-                        validationBatches,
+                        validationSamples,
                         request.workers(),
                         request.fence())
                 .withInitialArithmetic(firstArithmetic);
@@ -655,9 +668,5 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         .forReplay(),
                 runFiles,
                 parent);
-    }
-
-    private RunFolder folder(RunDataState opened) {
-        return opened.folder(run(), request.dir(), request.recipe(), request.fence());
     }
 }

@@ -172,7 +172,14 @@ public final class HistoryRoutes {
                 ? CompletableFuture.completedFuture(cached)
                 : jobs.recipe(job.id())
                         .thenApplyAsync(
-                                text -> recipeValues.computeIfAbsent(job.id(), id -> RecipeColumns.valuesOf(text)),
+                                text -> {
+                                    Map<String, String> values = RecipeColumns.valuesOf(text, folder(job));
+                                    // A run decides some keys when it starts.
+                                    if (job.step() > 0) {
+                                        recipeValues.put(job.id(), values);
+                                    }
+                                    return values;
+                                },
                                 blocking);
     }
 

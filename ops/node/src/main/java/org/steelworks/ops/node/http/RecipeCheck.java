@@ -33,8 +33,9 @@ public interface RecipeCheck {
      * @param recipe the recipe's text. Parse errors are left for the job scheduler to report.
      * @param name the recipe's name in messages
      * @param folder the folder against which relative paths are resolved
+     * @param dir the job's folder, or null if the scheduler will choose it
      * @param confined whether the node's hub token must not be used
      * @throws IOException if a file contradicts the recipe, or exceeds a limit of the process that reads it
      */
-    Result check(String recipe, String name, Path folder, boolean confined) throws IOException;
+    Result check(String recipe, String name, Path folder, Path dir, boolean confined) throws IOException;
 }

@@ -96,7 +96,7 @@ record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
         return jobs.recipe(call.job())
                 .thenCompose(text -> read(call, job -> {
                     ObjectNode body = body(job).put("recipe", text);
-                    RecipeColumns.valuesOf(text).forEach(body.putObject("values")::put);
+                    RecipeColumns.valuesOf(text, Path.of(job.dir())).forEach(body.putObject("values")::put);
                     return Responses.json(200, body);
                 }));
     }

@@ -167,6 +167,7 @@ record SubmitRoute(
                     request.text(),
                     request.recipeName(),
                     folder,
+                    jobFolder(request.dir()),
                     request.owner().confined());
         } catch (IOException e) {
             throw invalid(Futures.message(e));

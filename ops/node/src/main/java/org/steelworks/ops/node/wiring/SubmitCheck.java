@@ -43,7 +43,8 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
     }
 
     @Override
-    public RecipeCheck.Result check(String text, String name, Path folder, boolean confined) throws IOException {
+    public RecipeCheck.Result check(String text, String name, Path folder, Path dir, boolean confined)
+            throws IOException {
         List<HubReference> models = RunRecipes.reader().hubNames(text, name, folder);
         if (!models.isEmpty() && !HubLookups.ensureCached(models, confined ? hub.anonymous() : hub)) {
             return NO_FINDINGS;
@@ -56,7 +57,7 @@ record SubmitCheck(ChildTasks tasks, ShardCopies copies, MissingFilesRule rule, 
         }
         List<RecipeProblem> misfits =
                 recipe.spec().kind() == RunKind.PRETRAIN || !recipe.stages().isEmpty()
-                        ? tasks.run(new ShardCheck(recipe))
+                        ? tasks.run(new ShardCheck(recipe, dir))
                         : List.of();
         if (!misfits.isEmpty()) {
             throw new IOException(new RecipeException(misfits).getMessage());

@@ -98,7 +98,7 @@ public final class RunCopies {
                 setup.init().isEmpty() ? "" : initialModelDir(setup.run()).toString(),
                 checkpoints(setup.run()).toString(),
                 setup.checkpointEvery(),
-                setup.validationBatches(),
+                setup.validationSamples(),
                 setup.objective(),
                 setup.threads(),
                 setup.arithmetic());

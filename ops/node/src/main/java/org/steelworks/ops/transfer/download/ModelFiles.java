@@ -100,7 +100,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
                 throw new DamagedCheckpoints.Damage(identity, e);
             }
         };
-        for (ExportFile file : new ModelExport(settings, usage).files(model.spec(), weights)) {
+        for (ExportFile file : new ModelExport(settings, usage).files(model.specFor(tokenizer), weights)) {
             contents.add(archiveDir, file, file.name().endsWith(".safetensors") ? identity : digest(file));
         }
     }

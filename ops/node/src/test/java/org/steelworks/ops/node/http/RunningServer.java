@@ -149,7 +149,7 @@ public final class RunningServer implements AutoCloseable {
                 curves,
                 folder,
                 tokens,
-                (recipe, name, baseDir, confined) -> recipeCheckResult,
+                (recipe, name, baseDir, dir, confined) -> recipeCheckResult,
                 new AccessControl(AccessSettings.from(config, folder, jobs.dir()), hub, ChildTasks.of(kit.system())),
                 uploads);
         List<Endpoint> endpoints = new ArrayList<>(api.endpoints());

@@ -19,8 +19,8 @@ public record S3Input(S3Url url, Part part) {
     /** Selects which objects of a folder to download. */
     public enum Part {
         ALL(".*"),
-        /** Only the shard index, which holds the token counts. */
-        INDEX("index\\.json"),
+        /** The shard index, which holds the token counts, and the copy of the tokenizer. */
+        INDEX("index\\.json|tokenizer/[^/]*"),
         /** A Hugging Face model, without its subfolders and weights in other formats. */
         MODEL("[^/]*\\.safetensors|" + Part.METADATA_FILES),
         /** A model's configuration, tokenizer and licence. */

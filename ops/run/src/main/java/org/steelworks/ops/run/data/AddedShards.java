@@ -18,6 +18,7 @@ import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
  * Shards to add to a run, opened in this process, read once and validated.
@@ -104,7 +105,7 @@ public record AddedShards(CandidateShards offer, Addition addition) implements A
 
         @Override
         public String run(TaskProgress progress) throws IOException {
-            return TokenizerCompatibility.check(spec, packed);
+            return RunTokens.check(spec, packed);
         }
     }
 

@@ -32,6 +32,7 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
  * The coordinator's view of a run's data: the shard list, the data ledger and the digests. The shards themselves may be
@@ -42,7 +43,7 @@ public final class RunDataState {
     private final RunDataFile record;
     private final FeedPlan feed;
     private final ShardListing listing;
-    private final int validationBatches;
+    private final long validationSamples;
     private final Digests digests;
 
     /**
@@ -59,8 +60,8 @@ public final class RunDataState {
         this.feed = plan(spec);
         this.listing = listing;
         ShardRequest.Validation validation = validation(spec);
-        this.validationBatches =
-                validation == null ? 0 : validation.batches(listing.validation().blocks());
+        this.validationSamples =
+                validation == null ? 0 : validation.samples(listing.validation().blocks());
         this.digests = digests;
     }
 
@@ -85,6 +86,7 @@ public final class RunDataState {
                 file.toString(),
                 sampleLength(spec) - 1,
                 spec.train().ignoreIndex(),
+                false,
                 spec.data().order(),
                 spec.train().seed(),
                 plan(spec),
@@ -126,7 +128,10 @@ public final class RunDataState {
         return sets.isEmpty()
                 ? null
                 : new ShardRequest.Validation(
-                        withPortablePaths(sets), maxBatches, spec.train().microBatch());
+                        withPortablePaths(sets),
+                        maxBatches,
+                        spec.train().microBatch(),
+                        spec.train().validationRule());
     }
 
     /**
@@ -139,7 +144,7 @@ public final class RunDataState {
      */
     public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing)
             throws IOException {
-        String tokenizerDigest = TokenizerCompatibility.check(spec, listing.packed());
+        String tokenizerDigest = RunTokens.check(spec, listing.packed());
         RunDataFile record = record(spec, dir, stored, listing);
         String recipeDigest = digest(spec, record, listing);
         ModelSource model = spec.model();
@@ -206,9 +211,9 @@ public final class RunDataState {
         return blocks * sampleLength(spec) * Integer.BYTES;
     }
 
-    /** Returns the number of micro-batches per validation pass, or 0 if validation is disabled. */
-    public int validationBatches() {
-        return validationBatches;
+    /** Returns the number of samples per validation pass, or 0 if validation is disabled. */
+    public long validationSamples() {
+        return validationSamples;
     }
 
     /** The digest of the recipe and the run's initial data. */

@@ -16,26 +16,40 @@ import org.steelworks.core.recipe.RecipeProblem;
 import org.steelworks.core.s3.S3Cache;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.shard.ForeignTokens;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
+import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
- * Finds the shards that a recipe cannot train on, from their indexes and headers alone. Shards that this machine cannot
- * read are left to the run. Blocks on disk I/O.
+ * Finds the shards that a recipe cannot train on, from their indexes, headers and tokenizers alone. Shards that this
+ * machine cannot read are left to the run. Blocks on disk I/O.
+ *
+ * @param dir the job's folder, or null for a new one
  */
-public record ShardCheck(Recipe recipe) implements ChildTask<List<RecipeProblem>> {
+public record ShardCheck(Recipe recipe, Path dir) implements ChildTask<List<RecipeProblem>> {
     private static final String LENGTH = "data.sequence_length";
+    private static final String TRAIN = "data.train";
 
-    /** @throws RecipeException if the recipe does not fit its shards */
-    public static void require(Recipe recipe) {
-        List<RecipeProblem> problems = problems(recipe);
+    /** @throws RecipeException if the recipe or one of its stages does not fit its shards */
+    public static void require(Recipe recipe, Path dir) {
+        List<RecipeProblem> problems = new ShardCheck(recipe, dir).problems();
         if (!problems.isEmpty()) {
             throw new RecipeException(problems);
         }
+    }
+
+    /**
+     * Checks a training recipe whose S3 indexes were just downloaded, and returns what its run will decide.
+     *
+     * @throws RecipeException if the recipe does not fit its shards
+     */
+    public RunTokens tokens() {
+        return decide(true);
     }
 
     @Override
@@ -50,77 +64,101 @@ public record ShardCheck(Recipe recipe) implements ChildTask<List<RecipeProblem>
 
     @Override
     public List<RecipeProblem> run(TaskProgress progress) {
-        return problems(recipe);
+        return problems();
     }
 
-    private static List<RecipeProblem> problems(Recipe recipe) {
+    private List<RecipeProblem> problems() {
         List<RecipeProblem> problems = new ArrayList<>();
         if (recipe.spec().kind() == RunKind.PRETRAIN) {
-            problem(recipe).ifPresent(problems::add);
+            try {
+                decide(false);
+            } catch (RecipeException e) {
+                problems.addAll(e.problems());
+            }
         }
-        for (int stage = 0; stage < recipe.stages().size(); stage++) {
-            for (RecipeProblem problem : problems(recipe.stages().get(stage))) {
-                problems.add(problem.inStage(stage + 1));
+        for (int number = 1; number <= recipe.stages().size(); number++) {
+            Recipe stage = recipe.stages().get(number - 1);
+            Path folder = dir == null
+                    ? null
+                    : dir.resolve(number + "-" + stage.spec().kind().key());
+            for (RecipeProblem problem : new ShardCheck(stage, folder).problems()) {
+                problems.add(problem.inStage(number));
             }
         }
         return problems;
     }
 
-    private static Optional<RecipeProblem> problem(Recipe recipe) {
+    /** @param withS3 whether the cache has current copies of the indexes in S3 */
+    private RunTokens decide(boolean withS3) {
         RunSpec.Training run = recipe.training();
         List<Path> paths = Stream.concat(run.data().train().stream(), run.data().validation().stream())
                 .map(source -> Path.of(source.path()))
-                .filter(path -> Files.exists(path) && !S3Cache.fromEnvironment().contains(path))
+                .filter(path -> Files.exists(path)
+                        && (withS3 || !S3Cache.fromEnvironment().contains(path)))
                 .toList();
-        int blockLength = run.data().sequenceLength() + 1;
         try {
             for (Path path : paths) {
-                if (!Files.exists(path.resolve(ShardIndex.FILE))) {
-                    checkFirstHeader(path, blockLength);
-                    continue;
-                }
-                int packed = ShardIndex.read(path).blockLength();
-                if (packed != blockLength) {
-                    return problem(
-                            recipe,
-                            LENGTH,
-                            "the shards in " + path + " are packed in blocks of " + packed
-                                    + " tokens, and the recipe needs " + blockLength,
-                            "Set it to " + (packed - 1) + ", or pack again with --block " + blockLength);
-                }
+                checkBlocks(path, run.data().blockLength());
             }
             List<PackedWith> indexed = PackedWith.of(paths);
-            if (!indexed.isEmpty()) {
-                TokenizerCompatibility.check(run, indexed);
+            RunTokens tokens = RunTokens.of(recipe, dir, indexed);
+            if (tokens.tokens() == null && !indexed.isEmpty()) {
+                RunTokens.check(tokens.recipe().training(), indexed);
             }
-            return Optional.empty();
+            // Shards that are not on this machine may have an index.
+            return paths.isEmpty() && run.kind() == RunKind.PRETRAIN ? new RunTokens(recipe, null, List.of()) : tokens;
         } catch (InvalidShard e) {
-            return problem(recipe, "data.train", e.getMessage(), "The run would fail before its first step");
+            throw refusal(TRAIN, e.getMessage(), "The run would fail before its first step");
         } catch (IOException | UncheckedIOException e) {
-            return Optional.empty();
+            return new RunTokens(recipe, null, List.of());
         }
     }
 
-    private static Optional<RecipeProblem> problem(Recipe recipe, String key, String message, String hint) {
-        return Optional.of(
-                new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, message, hint));
-    }
+    private void checkBlocks(Path path, int blockLength) throws IOException {
 
-    private static void checkFirstHeader(Path path, int blockLength) throws IOException {
-        try (Stream<Path> files = Files.walk(path, 2)) {
-            for (Path file : files.filter(each -> each.toString().endsWith(".bin") && Files.isRegularFile(each))
-                    .limit(1)
-                    .toList()) {
-                ShardHeader header;
-                try (InputStream in = Files.newInputStream(file)) {
-                    header = ShardHeader.decode(
-                            ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES)), Files.size(file), file.toString());
-                } catch (InvalidShard damaged) {
-                    // Another data node may have a sound copy.
-                    return;
-                }
-                header.blocks(blockLength, file.toString());
+        if (!Files.exists(path.resolve(ShardIndex.FILE))) {
+            // A damaged shard is left to the run, because another data node may have a sound copy.
+            Optional<String> foreign =
+                    hasSoundFirstShard(path, blockLength) ? Optional.empty() : ForeignTokens.advice(path);
+            if (foreign.isPresent()) {
+                throw refusal(TRAIN, foreign.get(), "Then name the output folder here");
             }
+            return;
         }
+        int packed = ShardIndex.read(path).blockLength();
+        if (packed != blockLength) {
+            throw refusal(
+                    LENGTH,
+                    "the shards in " + path + " are packed in blocks of " + packed + " tokens, and the recipe needs "
+                            + blockLength,
+                    "Set it to " + (packed - 1) + ", or pack again with --block " + blockLength);
+        }
+    }
+
+    private RecipeException refusal(String key, String message, String hint) {
+        return new RecipeException(
+                List.of(new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, message, hint)));
+    }
+
+    /** @throws InvalidShard if that shard is sound, but has another block length */
+    private static boolean hasSoundFirstShard(Path path, int blockLength) throws IOException {
+        Optional<Path> first;
+        try (Stream<Path> files = Files.walk(path, 2)) {
+            first = files.filter(each -> each.toString().endsWith(".bin") && Files.isRegularFile(each))
+                    .findFirst();
+        }
+        if (first.isEmpty()) {
+            return false;
+        }
+        Path file = first.get();
+        ShardHeader header;
+        try (InputStream in = Files.newInputStream(file)) {
+            header = ShardHeader.decode(
+                    ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES)), Files.size(file), file.toString());
+        } catch (InvalidShard unsound) {
+            return false;
+        }
+        header.blocks(blockLength, file.toString());
+        return true;
     }
 }

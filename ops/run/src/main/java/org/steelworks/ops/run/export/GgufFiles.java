@@ -73,7 +73,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             throw new FormatException("a Modelfile cannot name a file with a quotation mark or an invisible character:"
                     + " choose another name for --out");
         }
-        GgufTokenizer ggufTokenizer = GgufTokenizer.read(tokenizer, spec, usage);
+        GgufTokenizer ggufTokenizer = GgufTokenizer.read(tokenizer, model.specFor(tokenizer), usage);
         List<String> notes = new ArrayList<>(ggufTokenizer.notes());
         byte[] text = (modelfile(name, ggufTokenizer, usage.generationConfig()) + licenceCommands(licence, notes))
                 .getBytes(StandardCharsets.UTF_8);

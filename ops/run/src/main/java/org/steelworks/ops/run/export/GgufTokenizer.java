@@ -159,6 +159,9 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
             Tokenizer tokenizer, Optional<ModelTemplate> chat, ModelSpec spec, InferenceDefaults usage) {
         Set<Integer> eosTokenIds = new LinkedHashSet<>();
         Map<String, Integer> special = tokenizer.specialTokens().byText();
+        if (spec.hasRecordedIds()) {
+            eosTokenIds.add(spec.eosId());
+        }
         tokenizer.specialTokens().eos().ifPresent(eosTokenIds::add);
         if (usage.chat() != null) {
             eosTokenIds.add(usage.chat().endTokenId());
@@ -167,7 +170,7 @@ record GgufTokenizer(GgufVocabulary vocabulary, Optional<String> ollamaTemplate,
                         new SpecialTokenMatcher(special.keySet()).leadingSpecialToken(template.assistantTurnSuffix()))
                 .map(special::get)
                 .ifPresent(eosTokenIds::add);
-        eosTokenIds.add(spec.eosId());
+        eosTokenIds.addAll(spec.endIds());
         if (usage.generationConfig() != null) {
             JsonNode configuredEos = usage.generationConfig().path("eos_token_id");
             eosTokenIds.add(configuredEos.asInt(-1));

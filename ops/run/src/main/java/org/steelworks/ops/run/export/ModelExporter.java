@@ -14,6 +14,7 @@ import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
@@ -45,7 +46,12 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
             ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
-                    : export.export(model.spec(), model.source(), target);
+                    : export.export(model.specFor(tokenizerDir), model.source(), target);
+            if (tokenizerDir != null) {
+                TokenizerFiles.autoTokenizer(tokenizerDir)
+                        .caveat(model.spec())
+                        .ifPresent(caveat -> log.accept("warning: " + caveat));
+            }
             log.accept("wrote " + report.parameters() + " parameters in "
                     + report.files().size() + " files"
                     + (tokenizerDir == null

@@ -1,10 +1,17 @@
 package org.steelworks.ops.run.files;
 
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.DataSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.NamePattern;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
@@ -36,7 +43,12 @@ public final class SettingsRule {
      * @param problem the problem and its consequence
      * @param hint the remedy
      */
-    public record Warning(String key, String problem, String hint) {}
+    public record Warning(String key, String problem, String hint) {
+        /** The finding as one line. */
+        public String text() {
+            return key + ": " + problem + ". " + hint;
+        }
+    }
 
     /** Warns of {@code no_decay} patterns without effect. Recipes share such lists between models, so they are valid. */
     public static Optional<Warning> checkNoDecay(TrainSpec train, ParameterTable table) {
@@ -99,6 +111,57 @@ public final class SettingsRule {
                         "it is the step at which the decay ends, so the last %,d of %,d steps have a learning rate of 0",
                         idleSteps, train.steps()),
                 "Remove it, or set min_lr. With wsd, decay_fraction sets the length of the decay");
+    }
+
+    /** Warns if the schedule ends above its peak, so that the decay raises the rate. */
+    public static Optional<Warning> checkMinimumRate(TrainSpec train) {
+        TrainSpec.Schedule schedule = train.schedule();
+        double lr = train.optimizer().lr();
+        if (schedule.name() == TrainSpec.Schedule.Shape.CONSTANT || schedule.minLr() <= lr) {
+            return Optional.empty();
+        }
+        return warning(
+                "train.schedule.min_lr",
+                format(
+                        "the value %.1e is above train.optimizer.lr %.1e, so the learning rate rises instead of decaying",
+                        schedule.minLr(), lr),
+                format("Set it below the peak, for example to %.1e", lr / 10));
+    }
+
+    /** Warns of validation sets that the run also trains on. */
+    public static Optional<Warning> checkHeldOut(DataSpec data) {
+        return data.validation().stream()
+                .map(DataSpec.ShardSource::path)
+                .filter(held -> data.train().stream()
+                        .anyMatch(set -> Path.of(held).startsWith(set.path())
+                                && (held.equals(set.path()) || held.endsWith(".bin"))))
+                .findFirst()
+                .map(held -> new Warning(
+                        "data.validation",
+                        held + " is also in data.train, so the validation loss cannot show overfitting",
+                        "Pack other documents for validation"));
+    }
+
+    /** Warns if weights are trained with settings that they were not made for, although their shapes fit. */
+    public static Optional<Warning> checkStartingModel(ModelSpec model, ModelSpec start) {
+        Map<String, Function<ModelSpec, Object>> keys = new LinkedHashMap<>();
+        keys.put("num_attention_heads", spec -> spec.attention().heads());
+        keys.put("num_key_value_heads", spec -> spec.attention().kvHeads());
+        keys.put("rope_theta", spec -> spec.rope().theta());
+        keys.put("rope_scaling", spec -> spec.rope().scalingConfig());
+        keys.put("rms_norm_eps", ModelSpec::rmsNormEps);
+        String differences = keys.entrySet().stream()
+                .filter(key ->
+                        !key.getValue().apply(model).equals(key.getValue().apply(start)))
+                .map(key -> key.getKey() + " is " + key.getValue().apply(model) + " instead of "
+                        + key.getValue().apply(start))
+                .collect(Collectors.joining(", and "));
+        return differences.isEmpty()
+                ? Optional.empty()
+                : warning(
+                        "model.config",
+                        "it differs from that of model.init: " + differences + ", so the first loss will be higher",
+                        "Unless you intend that, name the config.json of model.init");
     }
 
     /** Warns of a learning rate that is likely to cause catastrophic forgetting. */

@@ -196,7 +196,7 @@ public final class TuningRun {
     }
 
     private static String formatWarning(SettingsRule.Warning warning) {
-        return "warning: " + warning.key() + ": " + warning.problem() + ". " + warning.hint();
+        return "warning: " + warning.text();
     }
 
     private static void encodeRows(

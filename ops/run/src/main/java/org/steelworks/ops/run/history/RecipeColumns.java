@@ -1,6 +1,8 @@
 package org.steelworks.ops.run.history;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -8,8 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.json.Mappers;
+import org.steelworks.core.recipe.AutoKeys;
+import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 
 /** Turns the recipes of several jobs into the columns of a table. */
@@ -24,6 +30,30 @@ public final class RecipeColumns {
         RecipeReader.yamlValuesWithStages(resolvedYaml, RunFolder.RECIPE, Path.of("/"))
                 .forEach((key, yaml) -> values.put(key, unquoted(yaml)));
         return values;
+    }
+
+    /**
+     * Returns the values of a job's recipe, with those that its run decided when it started. Before then, these keys
+     * are absent. Reads from disk.
+     */
+    public static Map<String, String> valuesOf(String resolvedYaml, Path dir) {
+        Map<String, String> values = valuesOf(resolvedYaml);
+        List<String> open = values.keySet().stream()
+                .filter(key -> AutoKeys.isOpen(key, values.get(key)))
+                .toList();
+        Map<String, String> recorded = open.isEmpty() ? Map.of() : recorded(dir);
+        open.forEach(key -> values.compute(key, (same, auto) -> recorded.get(key)));
+        return values;
+    }
+
+    private static Map<String, String> recorded(Path dir) {
+        try {
+            String text = Files.isSymbolicLink(dir.resolve(RunFolder.RECIPE)) ? "" : FolderRecipe.recorded(dir);
+            return text.isEmpty() ? Map.of() : AutoKeys.ofRecordedRun(valuesOf(text));
+        } catch (IOException | RecipeException e) {
+            LoggerFactory.getLogger(RecipeColumns.class).debug("The recipe in {} cannot be read", dir, e);
+            return Map.of();
+        }
     }
 
     private static String unquoted(String yaml) {

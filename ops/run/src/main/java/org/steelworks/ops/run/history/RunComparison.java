@@ -11,6 +11,7 @@ import java.util.stream.IntStream;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.ledger.ReplayRule;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
@@ -40,8 +41,8 @@ public record RunComparison(Map<String, List<String>> keys, List<LedgerCompariso
                 throw new NoSuchFileException(
                         run + ": has no " + RunFolder.RECIPE + "; name the folder of a training run that has started");
             }
-            recipes.add(RecipeReader.yamlValuesByKey(
-                    text, run.resolve(RunFolder.RECIPE).toString(), run));
+            recipes.add(AutoKeys.ofRecordedRun(RecipeReader.yamlValuesByKey(
+                    text, run.resolve(RunFolder.RECIPE).toString(), run)));
         }
         List<LedgerComparison> ledgers = new ArrayList<>();
         try (StepLedgerReader first = ledger(runs.get(0))) {
@@ -52,6 +53,11 @@ public record RunComparison(Map<String, List<String>> keys, List<LedgerCompariso
             }
         }
         return new RunComparison(keys(runs, recipes), ledgers);
+    }
+
+    /** Whether the runs compute their validation losses by different rules. */
+    public boolean validationRulesDiffer() {
+        return keys.containsKey(AutoKeys.VALIDATION_RULE);
     }
 
     private static StepLedgerReader ledger(Path run) throws IOException {

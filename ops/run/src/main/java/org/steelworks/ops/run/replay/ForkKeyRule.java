@@ -23,6 +23,7 @@ public final class ForkKeyRule {
             "train.non_finite",
             "train.validate_every",
             "train.validate_batches",
+            "train.validation_rule",
             "dpo.beta",
             "dpo.label_smoothing",
             "dpo.length_normalized",

@@ -1,0 +1,77 @@
+package org.steelworks.checkpoint.huggingface;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.json.Mappers;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.tensor.DType;
+
+/** The expectations were observed with AutoTokenizer of transformers 4.57.6 and 5.27.1, beside the tokenizers library. */
+class AutoTokenizerRuleTest {
+    private static final String GPT2 =
+            "{'normalizer': null, 'pre_tokenizer': {'type': 'ByteLevel'}, 'model': {'vocab': {'a': 0}}}";
+    private static final String LLAMA2 =
+            "{'normalizer': {'normalizers': [{'type': 'Prepend'}]}, 'post_processor': {'single': [{'SpecialToken': {}}]}}";
+    private static final String MISTRAL = "{'pre_tokenizer': {'type': 'Metaspace'}, 'post_processor': null}";
+    private static final String LLAMA_CLASS = "{'tokenizer_class': 'LlamaTokenizer'}";
+
+    @TempDir
+    Path folder;
+
+    private AutoTokenizerRule rule(String definition, String config) throws IOException {
+        Files.writeString(folder.resolve("tokenizer.json"), definition.replace('\'', '"'));
+        Files.writeString(folder.resolve("tokenizer_config.json"), config.replace('\'', '"'));
+        return TokenizerFiles.autoTokenizer(folder);
+    }
+
+    private static ModelSpec model(String type) {
+        return ModelConfigReader.read("{\"model_type\": \"" + type + "\", \"num_hidden_layers\": 1}", "config.json");
+    }
+
+    private JsonNode exportedConfig() throws IOException {
+        return Mappers.JSON.readTree(TokenizerFiles.read(folder, null).get("tokenizer_config.json"));
+    }
+
+    @Test
+    void aQwen2ModelWithAnotherTokenizerSaysHowToLoadIt() throws IOException {
+        AutoTokenizerRule rule = rule(GPT2, "{'tokenizer_class': 'GPT2Tokenizer'}");
+        assertThat(rule.caveat(model("qwen3"))).isEmpty();
+        assertThat(rule.caveat(model("llama"))).isEmpty();
+        assertThat(new ModelCard("tiny", List.of(), List.of()).text(model("qwen2"), DType.F32, rule))
+                .contains("tokenizer = PreTrainedTokenizerFast.from_pretrained", "as Qwen does");
+    }
+
+    @Test
+    void aTokenizerWithoutAClassGetsThePlainOne() throws IOException {
+        rule(GPT2, "{}");
+        assertThat(exportedConfig().path("tokenizer_class").asText()).isEqualTo("PreTrainedTokenizerFast");
+    }
+
+    @Test
+    void aLlamaTokenizerWithoutBosSaysSoToVersion4() throws IOException {
+        assertThat(rule(MISTRAL, LLAMA_CLASS).caveat(model("llama"))).isEmpty();
+        assertThat(exportedConfig().path("add_bos_token").asBoolean(true)).isFalse();
+    }
+
+    @Test
+    void theLlamaClassOfVersion5DepartsFromOlderFiles() throws IOException {
+        assertThat(rule(LLAMA2, LLAMA_CLASS).caveat(model("llama")))
+                .get()
+                .asString()
+                .contains("space at the start");
+        assertThat(exportedConfig().has("add_bos_token")).isFalse();
+        assertThat(rule(LLAMA2, "{'tokenizer_class': 'LlamaTokenizer', 'add_bos_token': false}")
+                        .caveat(model("llama")))
+                .get()
+                .asString()
+                .contains("put no BOS token first");
+    }
+}

@@ -1,0 +1,120 @@
+package org.steelworks.core.recipe;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.function.UnaryOperator;
+import org.steelworks.core.spec.Keyed;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.spec.TrainSpec.ValidationRule;
+
+/**
+ * The keys whose default, {@code auto}, is decided when a run starts. Only then are the shards known, which may be on
+ * another machine. The run's resolved recipe records the decision. Until then, a spec has the values of runs that
+ * recorded none: Qwen's padding token and the validation rule {@code first}.
+ */
+public final class AutoKeys {
+    public static final String IGNORE_INDEX = "train.ignore_index";
+    public static final String VALIDATION_RULE = "train.validation_rule";
+
+    static final String AUTO = "auto";
+
+    private static final int QWEN_PADDING = 151_643;
+    private static final Origin RUN_ORIGIN = new Origin(Origin.Kind.DERIVED, "from the run that is resumed");
+
+    private AutoKeys() {}
+
+    static int ignoreIndex(Object value) {
+        if (value == null) {
+            return TrainSpec.IGNORE_NOTHING;
+        }
+        return value.equals(AUTO) ? QWEN_PADDING : Math.toIntExact((long) value);
+    }
+
+    /** Returns the rule that a run's recorded value stands for. */
+    public static ValidationRule validationRule(String recorded) {
+        return Keyed.find(ValidationRule.class, recorded).orElse(ValidationRule.FIRST);
+    }
+
+    /** Whether the recipe has this key and leaves it to the run. */
+    public static boolean isOpen(Recipe recipe, String key) {
+        return recipe.settings().stream()
+                .anyMatch(setting -> setting.key().equals(key) && setting.text().equals(AUTO));
+    }
+
+    /** Whether this value of a key leaves it to the run. */
+    public static boolean isOpen(String key, String value) {
+        return (key.equals(IGNORE_INDEX) || key.equals(VALIDATION_RULE)) && value.equals(AUTO);
+    }
+
+    /** Returns the values of a run's recorded recipe, with the rule that a run without one has. */
+    public static Map<String, String> ofRecordedRun(Map<String, String> values) {
+        Map<String, String> decided = new LinkedHashMap<>(values);
+        decided.computeIfPresent(
+                VALIDATION_RULE, (key, recorded) -> validationRule(recorded).key());
+        return decided;
+    }
+
+    /** Whether two values of a key may mean the same, because one of them is left to the run. */
+    static boolean mayAgree(String key, String first, String second) {
+        return isOpen(key, first) || isOpen(key, second);
+    }
+
+    /** Gives a new run the current validation rule, unless the recipe names one. */
+    public static Recipe withCurrentRule(Recipe recipe) {
+        return withRule(recipe, ValidationRule.SPREAD, new Origin(Origin.Kind.DERIVED, "for a new run"));
+    }
+
+    /**
+     * Decides all open keys of a new run.
+     *
+     * @param ignoreIndex the id that the shards call for, or empty if they have no index
+     */
+    public static Recipe ofNewRun(Recipe recipe, OptionalInt ignoreIndex) {
+        String source =
+                ignoreIndex.isPresent() ? "from the shards' padding and end tokens" : "for shards without an index";
+        return withIgnoreIndex(
+                withCurrentRule(recipe), ignoreIndex.orElse(QWEN_PADDING), new Origin(Origin.Kind.DERIVED, source));
+    }
+
+    /** Gives the open keys the values of an existing run, as far as its recipe records them. */
+    public static Recipe inheritFromRun(Recipe recipe, FixedRecipeKeys run) {
+        String id = run.values().getOrDefault(IGNORE_INDEX, AUTO);
+        String rule = run.values().getOrDefault(VALIDATION_RULE, AUTO);
+        Recipe decided = id.equals(AUTO) ? recipe : withIgnoreIndex(recipe, Integer.parseInt(id), RUN_ORIGIN);
+        return rule.equals(AUTO) ? decided : withRule(decided, validationRule(rule), RUN_ORIGIN);
+    }
+
+    /** Resolves the recipe and its stages as earlier versions did, which always wrote {@code train.ignore_index}. */
+    public static Recipe withLegacyDefaults(Recipe recipe) {
+        Recipe resolved = withIgnoreIndex(recipe, QWEN_PADDING, RUN_ORIGIN);
+        return new Recipe(
+                resolved.spec(),
+                resolved.settings(),
+                resolved.stages().stream().map(AutoKeys::withLegacyDefaults).toList());
+    }
+
+    private static Recipe withIgnoreIndex(Recipe recipe, int id, Origin origin) {
+        return decide(
+                recipe, new Setting(IGNORE_INDEX, Integer.toString(id), origin), train -> train.withIgnoreIndex(id));
+    }
+
+    private static Recipe withRule(Recipe recipe, ValidationRule rule, Origin origin) {
+        return decide(
+                recipe, new Setting(VALIDATION_RULE, rule.key(), origin), train -> train.withValidationRule(rule));
+    }
+
+    private static Recipe decide(Recipe recipe, Setting decided, UnaryOperator<TrainSpec> change) {
+        if (!isOpen(recipe, decided.key())) {
+            return recipe;
+        }
+        RunSpec.Training run = recipe.training();
+        return new Recipe(
+                run.withTraining(change.apply(run.train()), run.objective()),
+                recipe.settings().stream()
+                        .map(setting -> setting.key().equals(decided.key()) ? decided : setting)
+                        .toList(),
+                recipe.stages());
+    }
+}

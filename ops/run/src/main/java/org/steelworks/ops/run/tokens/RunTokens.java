@@ -1,0 +1,132 @@
+package org.steelworks.ops.run.tokens;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import org.steelworks.checkpoint.huggingface.TokenizerFiles;
+import org.steelworks.core.recipe.AutoKeys;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec.ValidationRule;
+import org.steelworks.data.shard.PackedWith;
+import org.steelworks.data.shard.format.InvalidShard;
+import org.steelworks.ops.run.files.FolderRecipe;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.files.SettingsRule;
+import org.steelworks.ops.run.files.SettingsRule.Warning;
+
+/**
+ * A recipe whose open keys and token ids are decided. A new run decides them by {@link TokenRule}, and stores them in
+ * its recipe, its model configuration and its copy of the tokenizer. A run that has started keeps what it stored. The
+ * factory methods read from disk.
+ *
+ * @param tokens null unless the recipe starts a pretraining run on shards with an index
+ */
+public record RunTokens(Recipe recipe, TokenDescription tokens, List<Warning> warnings) {
+    /**
+     * Decides for the run in a folder.
+     *
+     * @param dir the run's folder, or null for a new run
+     * @param shards the indexes of the run's shards
+     * @throws InvalidShard if the sources contradict each other
+     */
+    public static RunTokens of(Recipe recipe, Path dir, List<PackedWith> shards) throws IOException {
+        if (dir != null && RunInputCopies.hasStarted(dir)) {
+            return new RunTokens(resumed(recipe, dir), null, List.of());
+        }
+        RunSpec.Training run = recipe.training();
+        if (run.fork() != null) {
+            return new RunTokens(recipe, null, List.of());
+        }
+        if (run.kind().isFineTuning() || shards.isEmpty()) {
+            return new RunTokens(AutoKeys.ofNewRun(recipe, OptionalInt.empty()), null, List.of());
+        }
+        TokenSources sources = TokenSourceReader.ofNewRun(run, shards);
+        TokenRule.Result result = TokenRule.resolve(
+                sources,
+                AutoKeys.isOpen(recipe, AutoKeys.IGNORE_INDEX)
+                        ? OptionalInt.empty()
+                        : OptionalInt.of(run.train().ignoreIndex()));
+        Recipe decided =
+                AutoKeys.ofNewRun(recipe, OptionalInt.of(result.tokens().ignoreIndex()));
+        List<Warning> warnings = new ArrayList<>(result.warnings());
+        if (sources.start() != null) {
+            SettingsRule.checkStartingModel(run.model().spec(), sources.start().spec())
+                    .ifPresent(warnings::add);
+        }
+        if (result.tokens().tokenizer() != null) {
+            TokenizerFiles.autoTokenizer(Path.of(result.tokens().tokenizer()))
+                    .caveat(run.model().spec())
+                    .ifPresent(caveat -> warnings.add(
+                            new Warning("model.config", "for the export, " + caveat, "The model card will say so")));
+        }
+        return new RunTokens(
+                withModel(decided, result.tokens().applyTo(run.model().spec())), result.tokens(), warnings);
+    }
+
+    /** Makes the decisions that do not need the shards. For a run that has started, that is all of them. */
+    public static Recipe beforeShards(Recipe recipe, Path dir) throws IOException {
+        return RunInputCopies.hasStarted(dir) ? resumed(recipe, dir) : AutoKeys.withCurrentRule(recipe);
+    }
+
+    private static Recipe resumed(Recipe recipe, Path dir) throws IOException {
+        String recorded = FolderRecipe.recorded(dir);
+        if (recorded.isEmpty()) {
+            return recipe;
+        }
+        FixedRecipeKeys run = RunRecipes.reader().fixedKeys(recorded, RunFolder.RECIPE, dir);
+        Recipe decided = AutoKeys.inheritFromRun(recipe, run);
+        ValidationRule rule = AutoKeys.validationRule(run.values().get(AutoKeys.VALIDATION_RULE));
+        ValidationRule requested = decided.training().train().validationRule();
+        if (requested != rule) {
+            throw new IOException(AutoKeys.VALIDATION_RULE + " is " + requested.key() + ", but the run in " + dir
+                    + " has " + rule.key()
+                    + ", and its curve must stay comparable: remove the key, or change it in a fork");
+        }
+        ModelSpec model = decided.training().model().spec();
+        return RunInputCopies.storedModel(dir)
+                .filter(ModelSpec::hasRecordedIds)
+                .map(stored -> withModel(decided, model.withTokenIdsOf(stored)))
+                .orElse(decided);
+    }
+
+    private static Recipe withModel(Recipe recipe, ModelSpec model) {
+        return new Recipe(recipe.training().withModel(model), recipe.settings(), recipe.stages());
+    }
+
+    /** Applies the decisions to the spec that was prepared from the same recipe. */
+    public RunSpec.Training applyTo(RunSpec.Training prepared) {
+        RunSpec.Training decided = recipe.training();
+        return prepared.withModel(
+                        prepared.model().spec().withTokenIdsOf(decided.model().spec()))
+                .withTraining(
+                        prepared.train()
+                                .withIgnoreIndex(decided.train().ignoreIndex())
+                                .withValidationRule(decided.train().validationRule()),
+                        prepared.objective());
+    }
+
+    /**
+     * Checks that shards fit a run whose tokens are decided.
+     *
+     * @return the digest of the run's tokenizer, or null if the run does not record one
+     * @throws InvalidShard on a mismatch; the message names both sides
+     */
+    public static String check(RunSpec.Training run, List<PackedWith> shards) throws IOException {
+        boolean recorded = run.model().spec().hasRecordedIds();
+        // Runs without recorded ids began without a look at the indexes of subfolders.
+        TokenSources sources = TokenSourceReader.ofShards(
+                run, shards.stream().filter(set -> recorded || !set.nested()).toList());
+        TokenAgreementRule.checkShards(sources);
+        if (sources.named() != null) {
+            return sources.named().digest();
+        }
+        return recorded && !shards.isEmpty() ? shards.get(0).tokenizerDigest() : null;
+    }
+}

@@ -1,0 +1,151 @@
+package org.steelworks.ops.run.tokens;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.huggingface.InferenceDefaults;
+import org.steelworks.checkpoint.huggingface.ModelImport;
+import org.steelworks.checkpoint.huggingface.PeftConfig;
+import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.hub.StepName;
+import org.steelworks.core.recipe.ModelConfigReader;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.data.shard.PackedWith;
+import org.steelworks.eval.inference.ModelFolder;
+
+/** Reads the {@link TokenSources} of a run from this machine's disk. */
+final class TokenSourceReader {
+    private static final Logger LOG = LoggerFactory.getLogger(TokenSourceReader.class);
+
+    private TokenSourceReader() {}
+
+    /** Reads all sources. A tokenizer is read only if those before it do not fit the shards. */
+    static TokenSources ofNewRun(RunSpec.Training run, List<PackedWith> shards) throws IOException {
+        KnownTokenizer named = named(run);
+        TokenSources.Start start = start(run.model().init(), named).orElse(null);
+        boolean found = named != null
+                || (start != null
+                        && start.tokenizer() != null
+                        && shards.stream().allMatch(start.tokenizer()::packed));
+        TokenSources.Config config = new TokenSources.Config(
+                run.model().config(),
+                run.model().spec(),
+                statedIds(Path.of(run.model().config())));
+        return new TokenSources(config, shards, named, found ? List.of() : copies(run, shards), start);
+    }
+
+    /** Reads only what {@link TokenAgreementRule#checkShards} needs. */
+    static TokenSources ofShards(RunSpec.Training run, List<PackedWith> shards) throws IOException {
+        KnownTokenizer named = named(run);
+        boolean digestsDiffer =
+                shards.stream().map(PackedWith::tokenizerDigest).distinct().count() > 1;
+        return new TokenSources(
+                new TokenSources.Config(run.model().config(), run.model().spec(), Set.of()),
+                shards,
+                named,
+                named == null && digestsDiffer ? copies(run, shards) : List.of(),
+                null);
+    }
+
+    private static KnownTokenizer named(RunSpec.Training run) throws IOException {
+        return run.model().tokenizer() == null
+                ? null
+                : KnownTokenizer.read(Path.of(run.model().tokenizer()));
+    }
+
+    private static Set<String> statedIds(Path config) throws IOException {
+        JsonNode keys = CanonicalJson.read(ModelConfigReader.readText(config), config.toString());
+        return Stream.of(TokenRule.BOS_KEY, TokenRule.EOS_KEY)
+                .filter(key -> (keys.path(key).isArray() ? keys.path(key).path(0) : keys.path(key)).isNumber())
+                .collect(Collectors.toSet());
+    }
+
+    /** The node that read an index may have its folder under another path, so the recipe's own paths are tried too. */
+    private static List<KnownTokenizer> copies(RunSpec.Training run, List<PackedWith> shards) {
+        List<Path> folders = Stream.concat(
+                        shards.stream().map(PackedWith::tokenizerCopy),
+                        run.data().train().stream().map(set -> PackedWith.tokenizerCopy(Path.of(set.path()))))
+                .distinct()
+                .toList();
+        List<KnownTokenizer> copies = new ArrayList<>();
+        for (Path folder : folders) {
+            List<PackedWith> unknown = shards.stream()
+                    .filter(set -> copies.stream().noneMatch(copy -> copy.packed(set)))
+                    .toList();
+            if (unknown.isEmpty()) {
+                break;
+            }
+            optionalTokenizer(folder)
+                    .filter(copy -> unknown.stream().anyMatch(copy::packed))
+                    .ifPresent(copies::add);
+        }
+        return copies;
+    }
+
+    private static Optional<KnownTokenizer> optionalTokenizer(Path folder) {
+        try {
+            return Optional.of(KnownTokenizer.read(folder));
+        } catch (IOException e) {
+            // No recipe key names this folder, so the run goes on without it.
+            LOG.debug("{} has no usable tokenizer", folder, e);
+            return Optional.empty();
+        }
+    }
+
+    /** Empty if the model cannot be read yet. The run reports that when it loads the weights. */
+    private static Optional<TokenSources.Start> start(String init, KnownTokenizer named) {
+        if (init == null) {
+            return Optional.empty();
+        }
+        Path folder = StepName.folderOf(Path.of(init));
+        try {
+            if (Files.isRegularFile(folder.resolve("config.json")) && !PeftConfig.isIn(folder)) {
+                // The weights of a hub model may not be downloaded yet.
+                return Optional.of(start(
+                        init, ModelImport.readSpec(folder), Optional.of(folder), null, Optional.of(folder), named));
+            }
+            try (ModelFolder model = ModelFolder.openMetadata(folder)) {
+                return Optional.of(start(
+                        init,
+                        model.spec(),
+                        model.tokenizer(),
+                        model.tokenizerDigest().orElse(null),
+                        model.huggingFaceDir(),
+                        named));
+            }
+        } catch (IOException | FormatException | IllegalArgumentException e) {
+            LOG.debug("model.init {} cannot be read", init, e);
+            return Optional.empty();
+        }
+    }
+
+    private static TokenSources.Start start(
+            String init,
+            ModelSpec spec,
+            Optional<Path> tokenizer,
+            String digest,
+            Optional<Path> settings,
+            KnownTokenizer named)
+            throws IOException {
+        List<Integer> ends = new ArrayList<>(spec.endIds());
+        if (settings.isPresent()) {
+            ends.addAll(InferenceDefaults.eosTokenIds(InferenceDefaults.readGenerationConfig(settings.get())));
+        }
+        KnownTokenizer own = tokenizer
+                .flatMap(folder ->
+                        named != null && named.folder().equals(folder) ? Optional.of(named) : optionalTokenizer(folder))
+                .orElse(null);
+        return new TokenSources.Start(init, spec, own, digest, ends);
+    }
+}
