@@ -3,7 +3,6 @@ package org.steelworks.data.shard;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -68,11 +67,7 @@ final class TokenOutput implements AutoCloseable {
         int count = bufferedTokens;
         long start = position;
         pendingWrites.add(threads.submit(() -> {
-            ByteBuffer bytes = ByteBuffer.allocate(count * type.bytes()).order(ByteOrder.LITTLE_ENDIAN);
-            for (int i = 0; i < count; i++) {
-                type.put(bytes, ids[i]);
-            }
-            bytes.flip();
+            ByteBuffer bytes = type.encode(ids, count);
             while (bytes.hasRemaining()) {
                 target.write(bytes, start + bytes.position());
             }

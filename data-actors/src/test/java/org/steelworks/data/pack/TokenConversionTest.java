@@ -185,6 +185,7 @@ class TokenConversionTest {
             {"input_ids":[1,2,3],"labels":[-100,2,3]} | 1 2 3 261 | warning: the labels of 1 rows
             {"input_ids":[[1,2]],"labels":["spam"]}~{"input_ids":[]} | 1 2 261 | left out 1 documents
             [{"token_ids":[1,2]},{"token_ids":[3]}] | 1 2 261 3 261 | to 2 documents
+            {"input_ids":[1.0,2.0],"attention_mask":[1.0,0.0]} | 1 261 | removed 1 padding
             {"text":"a","input_ids":[1,2]} | 97 261 | shard
             """)
     void shouldReadTheRowsOfAColumn(String rows, String expected, String note) throws IOException {
@@ -272,6 +273,11 @@ class TokenConversionTest {
         type = Optional.empty();
         String rows = "{\"input_ids\": [1, 2, 3]}\n".repeat(20_000) + "{\"input_ids\": [1, 262]}\n";
         assertRefused(write("b.jsonl", rows), "b.jsonl, row 20001: at position 1 of input_ids, the id 262");
+    }
+
+    @Test
+    void shouldRefuseAFileOfIdsWhoseFirstRecordIsDamaged() throws IOException {
+        assertRefused(write("a.jsonl", "2, 3]}\n{\"input_ids\": [1, 2]}\n"), "a.jsonl, row 1: the record is truncated");
     }
 
     @Test

@@ -99,7 +99,7 @@ class ForeignTokensTest {
 
     @Test
     void shouldHaveNoAdviceForOtherFiles() throws IOException {
-        Files.writeString(folder.resolve("notes.bin"), "The mill stood still.");
+        Files.writeString(folder.resolve("notes.bin"), "The mill stood still.\u0001The wheel was dry.");
         Files.writeString(folder.resolve("rows.jsonl"), "{\"text\": \"ab\", \"input_ids\": [1, 2]}\n");
         Files.writeString(folder.resolve("words.jsonl"), "{\"tokens\": [\"a\", \"b\"]}\n");
         copy("numpy-float.npy");

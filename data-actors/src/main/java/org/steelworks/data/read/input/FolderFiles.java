@@ -18,9 +18,15 @@ import java.util.regex.Pattern;
 public final class FolderFiles {
     static final String NO_PERMISSION = "permission to read it is denied; check its permissions";
 
-    /** Metadata files that file managers, archivers and hub downloads create. */
-    private static final Set<String> JUNK_NAMES =
-            Set.of(".ds_store", "thumbs.db", "desktop.ini", "__macosx", DatasetFolder.SELECTION_FILE);
+    /** Metadata files that file managers, archivers, hub downloads and preprocessing jobs create. */
+    private static final Set<String> JUNK_NAMES = Set.of(
+            ".ds_store",
+            "thumbs.db",
+            "desktop.ini",
+            "__macosx",
+            ".prepare.lock",
+            "hub-data.lock",
+            DatasetFolder.SELECTION_FILE);
 
     private static final Pattern ARCHIVE = Pattern.compile("(?i)\\.(zip|7z|rar|tar|tgz|tar\\.[a-z0-9]+)\\z");
 

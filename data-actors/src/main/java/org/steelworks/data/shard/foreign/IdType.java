@@ -39,6 +39,29 @@ public enum IdType {
         return bytes;
     }
 
+    /** Returns all elements. A value that does not fit into an {@code int} is negative. */
+    int[] getAll(ByteBuffer from) {
+        int[] ids = new int[from.remaining() / bytes];
+        // Bulk copies of the common types are several times faster than reading each element.
+        switch (this) {
+            case INT32, UINT32 -> from.asIntBuffer().get(ids);
+            case UINT16 -> {
+                char[] narrow = new char[ids.length];
+                from.asCharBuffer().get(narrow);
+                for (int i = 0; i < ids.length; i++) {
+                    ids[i] = narrow[i];
+                }
+            }
+            default -> {
+                for (int i = 0; i < ids.length; i++) {
+                    long id = get(from, i);
+                    ids[i] = id == (int) id ? (int) id : -1;
+                }
+            }
+        }
+        return ids;
+    }
+
     /** Returns the element with this index. A {@code uint64} above the largest {@code long} is negative. */
     long get(ByteBuffer from, int index) {
         return switch (this) {

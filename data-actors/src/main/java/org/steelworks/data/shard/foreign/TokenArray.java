@@ -79,29 +79,49 @@ public record TokenArray(
      * @throws InvalidTokens if an id is outside the vocabulary
      */
     public int[] read(long from, int length, int vocabularySize) throws IOException {
-        int[] ids = new int[length];
-        long columns = count / rows;
-        // Each pass reads the ids that are adjacent in the file: all of them, or those of one column.
-        long stride = rows == 1 ? 1 : columns;
         try (FileChannel channel = FileChannel.open(path)) {
-            for (int first = 0; first < Math.min(stride, length); first++) {
+            if (rows == 1) {
+                return readAdjacent(channel, from, length, vocabularySize);
+            }
+            int[] ids = new int[length];
+            long columns = count / rows;
+            for (int first = 0; first < Math.min(columns, length); first++) {
                 long stored = (from + first) % columns * rows + (from + first) / columns;
-                int adjacent = (int) ((length - first + stride - 1) / stride);
-                ByteBuffer bytes = ByteBuffer.allocate(adjacent * type.bytes()).order(order);
-                if (!Disk.read(channel, bytes, byteAt(stored))) {
-                    throw InvalidTokens.wrongSize(path, channel.size(), byteAt(count), "it had " + count + " tokens");
-                }
-                int step = (int) Math.min(stride, length);
-                for (int i = 0; i < adjacent; i++) {
-                    long id = type.get(bytes, i);
-                    if (id < 0 || id >= vocabularySize) {
-                        throw unknownId(id, from + first + i * stride, byteAt(stored + i), vocabularySize);
-                    }
-                    ids[first + i * step] = (int) id;
+                int[] column =
+                        readAdjacent(channel, stored, (int) ((length - first + columns - 1) / columns), vocabularySize);
+                for (int i = 0; i < column.length; i++) {
+                    ids[(int) (first + i * columns)] = column[i];
                 }
             }
+            return ids;
         }
-        return ids;
+    }
+
+    /** Reads ids in the order in which they are stored. */
+    private int[] readAdjacent(FileChannel channel, long stored, int length, int vocabularySize) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(length * type.bytes()).order(order);
+        if (!Disk.read(channel, bytes, byteAt(stored))) {
+            throw InvalidTokens.wrongSize(path, channel.size(), byteAt(count), "it had " + count + " tokens");
+        }
+        int[] ids = type.getAll(bytes.flip());
+        if (allBelow(ids, vocabularySize)) {
+            return ids;
+        }
+        int i = 0;
+        while (ids[i] >= 0 && ids[i] < vocabularySize) {
+            i++;
+        }
+        long token = (stored + i) % rows * (count / rows) + (stored + i) / rows;
+        throw unknownId(type.get(bytes, i), token, byteAt(stored + i), vocabularySize);
+    }
+
+    /** Collects sign bits instead of branching, so that the loop is vectorized. */
+    private static boolean allBelow(int[] ids, int limit) {
+        int signs = 0;
+        for (int id : ids) {
+            signs |= id | (limit - 1 - id);
+        }
+        return signs >= 0;
     }
 
     private InvalidTokens unknownId(long id, long token, long position, int vocabularySize) {

@@ -16,6 +16,7 @@ import org.steelworks.data.read.FormatDetection;
 import org.steelworks.data.read.OpenRecords;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.input.DisplayName;
+import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.record.JsonRow;
 import org.steelworks.data.read.record.MalformedRecord;
 import org.steelworks.data.read.record.RawLine;
@@ -43,7 +44,7 @@ public record TokenColumn(String name, Container container, boolean besideProse)
             Set.of(Container.LINES, Container.ARRAY, Container.VALUES, Container.TABLE, Container.ARROW, Container.CSV);
     private static final Pattern PROSE = Pattern.compile("\\p{L} \\p{L}|[\\p{L}&&[^\\x00-\\x7f]]");
     /** A list of ids, which may be the only row of a batch, and which a CSV file stores as text. */
-    private static final Pattern LIST_START = Pattern.compile("\"?\\[\\[?\\s*-?[0-9]+\\s*[,\\]]");
+    private static final Pattern LIST_START = Pattern.compile("\"?\\[\\[?\\s*-?[0-9]+(\\.0)?\\s*[,\\]]");
 
     /**
      * One row.
@@ -81,6 +82,10 @@ public record TokenColumn(String name, Container container, boolean besideProse)
                         ? null
                         : JsonRow.of(line, ReadingRules.CORRECTED).object();
                 if (row == null) {
+                    // A file of records may begin with a damaged one, but a text may only quote records.
+                    if (line != null && NameRule.ofRows().accepts(fileName)) {
+                        continue;
+                    }
                     break;
                 }
                 Optional<String> chosen = firstWithIds(field.columns(), row);
@@ -184,7 +189,7 @@ public record TokenColumn(String name, Container container, boolean besideProse)
                 depth += token.isStructStart() ? 1 : -1;
                 continue;
             }
-            if (token == JsonToken.VALUE_NUMBER_INT && json.getNumberType() == JsonParser.NumberType.INT) {
+            if (isInt(json)) {
                 values.add(json.getIntValue());
             } else if (token.isBoolean() && column.equals(MASK)) {
                 values.add(token == JsonToken.VALUE_TRUE ? 1 : 0);
@@ -198,11 +203,18 @@ public record TokenColumn(String name, Container container, boolean besideProse)
         return values.build().toArray();
     }
 
+    /** Data frames may store whole numbers as floating-point values. */
+    private static boolean isInt(JsonParser json) throws IOException {
+        return json.hasToken(JsonToken.VALUE_NUMBER_INT)
+                ? json.getNumberType() == JsonParser.NumberType.INT
+                : json.hasToken(JsonToken.VALUE_NUMBER_FLOAT) && json.getDoubleValue() == (int) json.getDoubleValue();
+    }
+
     /** Reads the integers of a list, and skips anything else, because a column of this name may hold classes. */
     private static int[] labels(JsonParser json) throws IOException {
         IntStream.Builder values = IntStream.builder();
         while (json.nextToken() != JsonToken.END_ARRAY) {
-            if (json.hasToken(JsonToken.VALUE_NUMBER_INT) && json.getNumberType() == JsonParser.NumberType.INT) {
+            if (isInt(json)) {
                 values.add(json.getIntValue());
             }
             json.skipChildren();

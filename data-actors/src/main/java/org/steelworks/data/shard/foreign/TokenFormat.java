@@ -33,6 +33,9 @@ public enum TokenFormat {
             Pattern.compile("PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|GGUF|\\x80\\x02\\x8a\\x0a");
 
     private static final Pattern CONTROL_BYTE = Pattern.compile("[\\x00-\\x08\\x0e-\\x19]");
+    /** Text may have stray control characters. The high bytes of frequent ids make them far more common. */
+    private static final double MAX_CONTROL_SHARE = 0.05;
+
     private static final Pattern LITDATA_INDEX = Pattern.compile("\"chunks\"\\s*:\\s*\\[");
     private static final Pattern MDS_INDEX =
             Pattern.compile("(?s)\"shards\"\\s*:\\s*\\[.*(mds[\".]|\"column_(encodings|names)\")");
@@ -89,7 +92,8 @@ public enum TokenFormat {
         // A byte order mark is also a valid id.
         isOther |= !isNamedAsTokens(file) && (start.startsWith("\u00ff\u00fe") || start.startsWith("\u00fe\u00ff"));
         boolean namedAsIds = HEADERLESS_NAME.matcher(name).matches();
-        boolean binary = CONTROL_BYTE.matcher(start).find();
+        boolean binary = start.contains("\0")
+                || CONTROL_BYTE.matcher(start).results().count() > MAX_CONTROL_SHARE * start.length();
         boolean holdsIds = typeGiven ? namedAsIds || binary : namedAsIds && binary;
         return holdsIds && !isOther ? Optional.of(HEADERLESS) : Optional.empty();
     }

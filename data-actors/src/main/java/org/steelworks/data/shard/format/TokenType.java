@@ -1,6 +1,7 @@
 package org.steelworks.data.shard.format;
 
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
@@ -59,6 +60,28 @@ public enum TokenType {
             case INT32 -> into.putInt(id);
             case INT64 -> into.putLong(id);
         }
+    }
+
+    /** Returns the little-endian bytes of the first {@code count} ids, which must fit. */
+    public ByteBuffer encode(int[] ids, int count) {
+        ByteBuffer into = ByteBuffer.allocate(count * bytes).order(ByteOrder.LITTLE_ENDIAN);
+        // Bulk copies of the types that packing writes are several times faster than writing each id.
+        switch (this) {
+            case INT32 -> into.asIntBuffer().put(ids, 0, count);
+            case UINT16 -> {
+                char[] narrow = new char[count];
+                for (int i = 0; i < count; i++) {
+                    narrow[i] = (char) ids[i];
+                }
+                into.asCharBuffer().put(narrow);
+            }
+            default -> {
+                for (int i = 0; i < count; i++) {
+                    put(into, ids[i]);
+                }
+            }
+        }
+        return into.rewind();
     }
 
     /**

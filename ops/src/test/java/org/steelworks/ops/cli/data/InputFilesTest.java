@@ -156,6 +156,15 @@ class InputFilesTest {
     }
 
     @Test
+    void shouldReadOnlyTheDocumentsOfPreprocessingOutput() throws Exception {
+        assertAllRead(DOCUMENTS, write("test.jsonl", null, texts("a", "{\"text\": \"#\"}\n")));
+
+        assertThat(assertAllRead(DOCUMENTS, folder.resolve("out0"))).allSatisfy(run -> assertThat(run.err())
+                .contains("report.html was skipped")
+                .doesNotContain(".lock"));
+    }
+
+    @Test
     void shouldNameTheSkippedTitleOfATable() throws Exception {
         Path file = write("rows.csv", null, "Mill survey,\nid,text\n" + texts("a", "1,#\n"));
 
