@@ -1,7 +1,5 @@
 package org.steelworks.text;
 
-import java.util.function.UnaryOperator;
-
 /**
  * Finds the passages of a text that are in the Chinese language. A passage is a sentence, a line, or what stands
  * between quotation marks or brackets.
@@ -27,16 +25,24 @@ public final class ChinesePassages {
 
     private ChinesePassages() {}
 
-    /** Rewrites each Chinese passage. A passage has no NUL. Returns the same instance if nothing changes. */
-    public static String map(String text, UnaryOperator<String> rewrite) {
+    /** Converts the Chinese passages. Returns the same instance if nothing changes. */
+    public static String convert(String text, ChineseConversion conversion) {
+        String converted = conversion.convert(text);
+        if (converted.equals(text)) {
+            return text;
+        }
         char[] chars = text.toCharArray();
-        boolean chineseText = isChineseText(chars);
+        LanguageSigns all = LanguageSigns.of(chars, 0, chars.length);
+        boolean chineseText = isChineseText(all, all.foreign() == 0 ? 0 : quotedForeignSigns(chars));
+        if (chineseText && all.foreign() == 0 && text.indexOf(0) < 0) {
+            return converted;
+        }
         CharBuilder out = new CharBuilder(chars.length);
         for (int start = 0; start < chars.length; ) {
             int end = passageEnd(chars, start);
             LanguageSigns signs = LanguageSigns.of(chars, start, end);
             if (signs.characters() > 0 && (chineseText ? !isClearlyForeign(signs) : isClearlyChinese(signs))) {
-                out.append(rewrite.apply(text.substring(start, end)));
+                out.append(conversion.convert(text.substring(start, end)));
             } else {
                 out.append(chars, start, end);
             }
@@ -57,16 +63,19 @@ public final class ChinesePassages {
         return end;
     }
 
-    private static boolean isChineseText(char[] chars) {
-        LanguageSigns all = new LanguageSigns();
-        long quotedForeign = 0;
-        for (int start = 0; start < chars.length; ) {
-            int end = passageEnd(chars, start);
-            LanguageSigns signs = LanguageSigns.of(chars, start, end);
-            all.add(signs);
-            quotedForeign += start > 0 && OPENING.indexOf(chars[start - 1]) >= 0 ? signs.foreign() : 0;
-            start = end + 1;
+    private static long quotedForeignSigns(char[] chars) {
+        long signs = 0;
+        for (int end = passageEnd(chars, 0); end < chars.length; ) {
+            int start = end + 1;
+            end = passageEnd(chars, start);
+            signs += OPENING.indexOf(chars[start - 1]) >= 0
+                    ? LanguageSigns.of(chars, start, end).foreign()
+                    : 0;
         }
+        return signs;
+    }
+
+    private static boolean isChineseText(LanguageSigns all, long quotedForeign) {
         long foreign = all.foreign() + all.japaneseForms();
         // Two Chinese signs outweigh a foreign one. A quotation says less about the text, so it weighs a quarter.
         boolean outweighed = 2 * all.chinese() >= 4 * (foreign - quotedForeign) + quotedForeign;

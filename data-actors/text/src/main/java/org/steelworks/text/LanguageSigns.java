@@ -31,76 +31,62 @@ final class LanguageSigns {
 
     private static final byte[] KINDS = kinds();
 
-    private int characters;
-    private int otherLetters;
-    private int foreign;
-    private int simplifiedOrJapanese;
-    private int traditional;
-    private int chineseOnly;
+    /** The number of characters of each kind. */
+    private final int[] counts = new int[FUNCTION_WORD + 1];
+
+    private int syllabaryRuns;
     private int functionWords;
 
     /** Counts the signs in {@code text[from, to)}. A run of kana or hangul counts once. */
     static LanguageSigns of(char[] text, int from, int to) {
         LanguageSigns signs = new LanguageSigns();
+        int[] counts = signs.counts;
         byte previous = NO_LETTER;
         for (int i = from; i < to; i++) {
             byte kind = KINDS[text[i]];
-            if (kind >= SHARED) {
-                signs.characters++;
-                signs.functionWords += previous == FUNCTION_WORD ? 1 : 0;
-            }
-            switch (kind) {
-                case OTHER_LETTER -> signs.otherLetters++;
-                case KANA_OR_HANGUL -> signs.foreign += previous == KANA_OR_HANGUL ? 0 : 1;
-                case FOREIGN -> signs.foreign++;
-                case SIMPLIFIED_OR_JAPANESE -> signs.simplifiedOrJapanese++;
-                case TRADITIONAL -> signs.traditional++;
-                case CHINESE_ONLY -> signs.chineseOnly++;
-                default -> {}
+            counts[kind]++;
+            if (previous == FUNCTION_WORD && kind >= SHARED) {
+                signs.functionWords++;
+            } else if (kind == KANA_OR_HANGUL && previous != KANA_OR_HANGUL) {
+                signs.syllabaryRuns++;
             }
             previous = kind;
         }
         return signs;
     }
 
-    void add(LanguageSigns other) {
-        characters += other.characters;
-        otherLetters += other.otherLetters;
-        foreign += other.foreign;
-        simplifiedOrJapanese += other.simplifiedOrJapanese;
-        traditional += other.traditional;
-        chineseOnly += other.chineseOnly;
-        functionWords += other.functionWords;
-    }
-
     /** The number of Chinese characters, in whatever language. */
     long characters() {
+        long characters = 0;
+        for (int kind = SHARED; kind < counts.length; kind++) {
+            characters += counts[kind];
+        }
         return characters;
     }
 
     /** The number of letters of scripts such as Latin. */
     long otherLetters() {
-        return otherLetters;
+        return counts[OTHER_LETTER];
     }
 
     /** The signs of Chinese wording. */
     long chinese() {
-        return (long) chineseOnly + functionWords;
+        return (long) counts[CHINESE_ONLY] + functionWords;
     }
 
     /** The signs of another language. */
     long foreign() {
-        return foreign;
+        return (long) counts[FOREIGN] + syllabaryRuns;
     }
 
     /** The forms that suggest Japanese, because the text is not simplified Chinese, which has many forms of its own. */
     long japaneseForms() {
-        return Math.max(0, simplifiedOrJapanese - 2L * chineseOnly);
+        return Math.max(0, counts[SIMPLIFIED_OR_JAPANESE] - 2L * counts[CHINESE_ONLY]);
     }
 
     /** The traditional forms. They speak against today's Japanese, but not against Korean. */
     long traditional() {
-        return traditional;
+        return counts[TRADITIONAL];
     }
 
     private static byte[] kinds() {

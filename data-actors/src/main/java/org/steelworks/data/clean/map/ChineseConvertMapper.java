@@ -26,7 +26,6 @@ public final class ChineseConvertMapper implements Mapper {
 
     @Override
     public String map(String text) {
-        String converted = conversion.convert(text);
-        return careful && !converted.equals(text) ? ChinesePassages.map(text, conversion::convert) : converted;
+        return careful ? ChinesePassages.convert(text, conversion) : conversion.convert(text);
     }
 }
