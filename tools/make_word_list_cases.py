@@ -18,7 +18,8 @@ from unittest.mock import MagicMock
 MODULE = Path(__file__).resolve().parent.parent / "data-actors"
 OUT = MODULE / "src/test/resources/clean"
 MODEL = MODULE / "text/src/test/resources/perplexity/unigram.model"
-WORDS = "the The THE, of (of) a and mud MUD! Mud-pie pie pies rot r0t 42 ... Nettle nettle İ ΟΔΟΣ 的 一 烂 泥 是 烂泥 का और 😀".split()
+WORDS = "the The THE, of (of) a and mud MUD! Mud-pie pie pies rot r0t 42 ... Nettle nettle".split()
+WORDS += "İ ΟΔΟΣ 的 一 烂 泥 是 烂泥 का और 😀".split()
 SETTINGS: list[dict[str, Any]] = [
     {},
     {"lang": "zh"},
@@ -37,11 +38,20 @@ def load(data_juicer: Path) -> tuple[Any, Any, Any]:
         package = ModuleType(name)
         package.__path__ = [str(data_juicer.joinpath(*name.split(".")))]
         sys.modules[name] = package
-    for name in ("pydantic", "requests", "loguru", "zstandard", "data_juicer.utils.cache_utils", "data_juicer.utils.file_utils"):
+    for name in (
+        "pydantic",
+        "requests",
+        "loguru",
+        "zstandard",
+        "data_juicer.utils.cache_utils",
+        "data_juicer.utils.file_utils",
+    ):
         sys.modules[name] = MagicMock(PositiveInt=int)
     registry = MagicMock(register_module=lambda name: lambda operator: operator)
     pieces = importlib.import_module("sentencepiece").SentencePieceProcessor(model_file=str(MODEL))
-    sys.modules["data_juicer.ops.base_op"] = MagicMock(OPERATORS=registry, Filter=type("Filter", (), {"text_key": "text"}))
+    sys.modules["data_juicer.ops.base_op"] = MagicMock(
+        OPERATORS=registry, Filter=type("Filter", (), {"text_key": "text"})
+    )
     sys.modules["data_juicer.ops.op_fusion"] = MagicMock(INTER_WORDS=registry)
     sys.modules["data_juicer.utils.model_utils"] = MagicMock(get_model=lambda key: pieces if key else None)
     return (
@@ -57,7 +67,9 @@ def main(data_juicer: Path) -> None:
     draw = random.Random(5)
     texts = ["", "... 42", "mud", "mud pie"]
     for _ in range(16):
-        texts.append("".join(word + draw.choice("     \n\t\u00a0") for word in draw.choices(WORDS, k=draw.randint(3, 24))))
+        texts.append(
+            "".join(word + draw.choice("     \n\t\u00a0") for word in draw.choices(WORDS, k=draw.randint(3, 24)))
+        )
     lines = []
     for settings in SETTINGS:
         flagged = flagged_filter(flagged_words_dir=lists, **settings)

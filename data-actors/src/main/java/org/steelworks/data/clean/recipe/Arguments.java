@@ -43,7 +43,7 @@ final class Arguments {
     }
 
     long getLong(String name) {
-        return (Long) values.get(name);
+        return ((Number) values.get(name)).longValue();
     }
 
     double getDouble(String name) {

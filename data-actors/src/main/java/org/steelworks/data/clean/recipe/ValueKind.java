@@ -1,5 +1,6 @@
 package org.steelworks.data.clean.recipe;
 
+import java.util.Locale;
 import org.steelworks.core.recipe.YamlValue;
 
 /** The kinds of values that recipe keys and operator parameters take. */
@@ -42,8 +43,8 @@ public enum ValueKind {
         }
         Object value = scalar.value();
         return switch (this) {
-            case WHOLE -> value instanceof Long;
-            case WHOLE_OR_NOTHING -> value == null || value instanceof Long;
+            case WHOLE -> value instanceof Long || isWholeInScientificNotation(scalar);
+            case WHOLE_OR_NOTHING -> value == null || WHOLE.accepts(node);
             case NUMBER -> value instanceof Long || (value instanceof Double number && Double.isFinite(number));
             case NUMBER_OR_NOTHING -> value == null || NUMBER.accepts(node);
             case WHOLES, COMMAND -> false;
@@ -51,5 +52,13 @@ public enum ValueKind {
             case TEXT, TEXTS -> value instanceof String;
             case TEXT_OR_NOTHING -> value == null || value instanceof String;
         };
+    }
+
+    /** Data-Juicer's recipes have lengths such as {@code 2e5}. */
+    private static boolean isWholeInScientificNotation(YamlValue.Scalar scalar) {
+        return scalar.value() instanceof Double number
+                && scalar.text().toLowerCase(Locale.ROOT).contains("e")
+                && number == Math.rint(number)
+                && Math.abs(number) < Long.MAX_VALUE;
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.recipe;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -233,5 +234,14 @@ final class OperatorRecipeReaderTest {
                 catchThrowableOfType(IllegalArgumentException.class, () -> reader.bundled("steel-txt"));
 
         assertThat(error).hasMessageContaining("nearest is steel-text");
+    }
+
+    @Test
+    void shouldReadWholeNumbersInScientificNotation() {
+        String recipe = "process:\n  - text_length_filter: {max_len: %s}";
+        assertThat(reader.read("a.yaml", recipe.formatted("2e5")).recipe().maxDocumentChars())
+                .isEqualTo(200_000);
+        assertThatThrownBy(() -> reader.read("a.yaml", recipe.formatted("2.55e1")))
+                .hasMessageContaining("must be a whole number");
     }
 }
