@@ -228,6 +228,26 @@ class HubSystemTest {
         assertThat(Steel.hash(folder.resolve("hub@50"))).isEqualTo(Steel.hash(folder.resolve("local@50")));
     }
 
+    @Test
+    @Tag("long")
+    void shouldDecontaminateWithABenchmarkOnTheHub() throws Exception {
+        String question = "How many goats does the ferry carry across the river?";
+        byte[] row = ("{\"question\": \"" + question + "\", \"answer\": \"#### 4\"}\n").getBytes(UTF_8);
+        server.push("data", "6".repeat(40), Map.of("main/test.jsonl", row));
+        Files.writeString(
+                folder.resolve("texts.jsonl"), "{\"text\": \"" + question + "\"}\n{\"text\": \"The mill is old.\"}\n");
+        Files.writeString(
+                folder.resolve("clean.yaml"),
+                "{kind: prepare, prepare: {in: [texts.jsonl], recipe: steel-text-corrected, decontaminate: " + DATA
+                        + "}}");
+
+        for (String command : List.of(
+                "prepare clean.yaml --out a",
+                "prepare --in texts.jsonl --recipe steel-text-corrected --out b --decontaminate " + DATA)) {
+            assertThat(steel(0, command)).contains("benchmark " + REPO_ID + ": 1 document dropped");
+        }
+    }
+
     private String pushData(String digit) {
         byte[] rows = ("{\"question\": \"1+1\", \"answer\": \"#### 2\", \"text\": \"Version " + digit + "\"}\n")
                 .repeat(16)

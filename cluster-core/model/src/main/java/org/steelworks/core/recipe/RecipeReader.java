@@ -228,11 +228,11 @@ public final class RecipeReader {
         return runs;
     }
 
-    /** Returns the inputs of a preprocessing recipe. URLs stay as written, so that the output folder can pin them. */
-    public static List<String> prepareInputs(Path file, Overrides overrides) {
+    /** Returns the paths under a key of a preprocessing recipe. URLs stay as written, so that the output folder can pin them. */
+    public static List<String> preparePaths(Path file, Overrides overrides, String key) {
         Path folder = file.toAbsolutePath().normalize().getParent();
         return values(parse(text(file), file.toString()), file.toString(), folder, overrides, false)
-                .list("prepare.in", String.class);
+                .list(key, String.class);
     }
 
     static RecipeException inStage(int stageNumber, RecipeException cause) {

@@ -28,8 +28,8 @@ final class QuestionRule {
     /** A short question with a short answer is a fact that many texts state. */
     private static final int MIN_WEIGHT_WITH_CONTEXT = 40;
 
-    /** The weight that must remain without the words that any exam uses: about two nouns. */
-    private static final int MIN_TOPIC_WEIGHT = 12;
+    /** The weight that must remain without the words that any exam uses: a long noun, or two short ones. */
+    private static final int MIN_TOPIC_WEIGHT = 8;
 
     /** A wording that is asked with this many different sets of options does not identify a question. */
     private static final int COMMON_OPTION_SETS = 3;
@@ -43,6 +43,7 @@ final class QuestionRule {
             likely listed main most none not of on one option options paragraph passage pick please purpose question
             questions read right s select sentence sentences statement statements story summarizes supported text that the
             these this title to true two valid was what which why with would wrong you
+            alternatives always among assertions concerning considered generally necessarily regarding suggests
             """
                     .split("\\s+"));
 

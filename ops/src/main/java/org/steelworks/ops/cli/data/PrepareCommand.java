@@ -75,6 +75,15 @@ public final class PrepareCommand implements Callable<Integer> {
             description = "Leave this operator out of the recipe, for example a filter that drops good text.")
     private List<String> skippedOperators = new ArrayList<>();
 
+    @Option(
+            names = "--decontaminate",
+            arity = "1..*",
+            paramLabel = "PATH",
+            converter = DataArguments.PathOrUrl.class,
+            description = "Drop documents that contain a question of these benchmarks: files and folders that steel"
+                    + " eval reads, local or as s3:// URLs." + DataArguments.HELP)
+    private List<Path> benchmarks = new ArrayList<>();
+
     @Option(names = "--out", paramLabel = "D", description = "Output folder (default: prepare.out of RECIPE).")
     private Path out;
 
@@ -108,6 +117,7 @@ public final class PrepareCommand implements Callable<Integer> {
         List<Path> inputs = in;
         String operatorRecipe = operators;
         List<String> skipped = new ArrayList<>(skippedOperators);
+        List<Path> benchmarkPaths = new ArrayList<>();
         int tracedDocuments = 0;
         Path folder = out;
         TextFileOptions recipeTextFiles = TextFileOptions.DEFAULT;
@@ -123,9 +133,8 @@ public final class PrepareCommand implements Callable<Integer> {
                         recipe + ": its kind is " + resolved.spec().kind().key()
                                 + ", a recipe of kind prepare is needed");
             }
-            inputs = RecipeReader.prepareInputs(recipe, new Overrides(overrides, System.getenv())).stream()
-                    .map(Path::of)
-                    .toList();
+            inputs = recipePaths("prepare.in");
+            benchmarkPaths.addAll(recipePaths("prepare.decontaminate"));
             operatorRecipe = resolved.prepare().operators();
             skipped.addAll(resolved.prepare().skippedOperators());
             recipeTextFiles = recipeTextFiles.withOverrides(
@@ -153,34 +162,47 @@ public final class PrepareCommand implements Callable<Integer> {
         if (trace || traceSample != null) {
             tracedDocuments = PrepareSpec.documents(trace, traceSample == null ? 0 : traceSample);
         }
+        benchmarkPaths.addAll(benchmarks);
         try (LocalPrepare local = Invocation.of(spec).preprocessing()) {
             return clean(
                     local,
                     inputs,
-                    operatorRecipe,
-                    skipped,
+                    operators(operatorRecipe, skipped, benchmarkPaths, folder),
                     folder,
                     tracedDocuments,
                     inputOptions.withDefaults(recipeTextFiles));
         }
     }
 
-    private int clean(
-            LocalPrepare local,
-            List<Path> inputs,
-            String operatorRecipe,
-            List<String> skipped,
-            Path folder,
-            int tracedDocuments,
-            CorpusOptions options)
-            throws IOException {
-        CleaningRecipe cleaningRecipe = CleaningRecipe.of(operatorRecipe).without(skipped);
+    private List<Path> recipePaths(String key) {
+        return RecipeReader.preparePaths(recipe, new Overrides(overrides, System.getenv()), key).stream()
+                .map(Path::of)
+                .toList();
+    }
+
+    private CleaningRecipe operators(
+            String operatorRecipe, List<String> skipped, List<Path> benchmarkPaths, Path folder) throws IOException {
+        List<Path> local =
+                S3Arguments.local(spec, DataArguments.local(spec, benchmarkPaths, DataPart.Kind.ALL, folder));
+        PrepareRunner.requireInputs(local);
+        CleaningRecipe cleaningRecipe = CleaningRecipe.of(operatorRecipe, skipped, local, false);
         if (!cleaningRecipe.unusedKeys().isEmpty()) {
             spec.commandLine()
                     .getErr()
                     .println(operatorRecipe + ": these settings have no effect here: "
                             + String.join(", ", cleaningRecipe.unusedKeys()));
         }
+        return cleaningRecipe;
+    }
+
+    private int clean(
+            LocalPrepare local,
+            List<Path> inputs,
+            CleaningRecipe cleaningRecipe,
+            Path folder,
+            int tracedDocuments,
+            CorpusOptions options)
+            throws IOException {
         PrepareSpec prepareSpec = PrepareSpec.of(
                         InputNames.sets(
                                 S3Arguments.local(spec, DataArguments.local(spec, inputs, DataPart.Kind.TEXT, folder)),

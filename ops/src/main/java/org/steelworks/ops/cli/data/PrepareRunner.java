@@ -1,5 +1,6 @@
 package org.steelworks.ops.cli.data;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.steelworks.data.clean.contamination.BenchmarkHits;
 import org.steelworks.data.clean.flow.DropCounts;
 import org.steelworks.data.clean.flow.EmptyResultDiagnosis;
 import org.steelworks.data.clean.flow.InputSet;
@@ -85,6 +87,13 @@ final class PrepareRunner {
             node.put("text_bytes_dropped", report.text().droppedBytes());
             total.skipped().forEach(node.putObject("skipped")::put);
             total.leftOut().forEach(node.putObject("left_out")::put);
+            ArrayNode benchmarks = node.putArray("benchmarks");
+            report.benchmarks().forEach(hits -> benchmarks
+                    .addObject()
+                    .put("name", hits.name())
+                    .put("questions", hits.questions())
+                    .put("ignored", hits.ignored())
+                    .put("documents", hits.documents()));
             ObjectNode files = node.putObject("files");
             report.outputs().forEach(output -> files.put(output.file(), output.sha256()));
             node.put("out", out.toString());
@@ -105,6 +114,16 @@ final class PrepareRunner {
         }
         if (report.dropped() > 0) {
             stdout.println("dropped most: " + DropCounts.formatLargest(report));
+        }
+        for (BenchmarkHits hits : report.benchmarks()) {
+            stdout.println(String.format(
+                    Locale.ROOT,
+                    "benchmark %s: %,d %s dropped (%,d questions, %,d of them too short or common to look for)",
+                    DisplayName.of(hits.name()),
+                    hits.documents(),
+                    hits.documents() == 1 ? "document" : "documents",
+                    hits.questions(),
+                    hits.ignored()));
         }
         warning.forEach(stdout::println);
         if (!total.leftOut().isEmpty()) {

@@ -231,7 +231,7 @@ public final class OwnTextRun {
     }
 
     private PrepareReport clean(LocalNode node) throws IOException {
-        CleaningRecipe cleaning = CleaningRecipe.of(CLEANING_RECIPE).without(skippedOperators);
+        CleaningRecipe cleaning = CleaningRecipe.of(CLEANING_RECIPE, skippedOperators, List.of(), false);
         PrepareSpec prepare = PrepareSpec.of(
                         InputNames.sets(spec.in(), RawFormat.AUTO, TextField.TEXT, spec.texts(), cleaning),
                         dir.resolve("clean"),

@@ -67,22 +67,6 @@ public record CleaningRecipe(
                 bundled ? List.of() : parsed.unusedKeys());
     }
 
-    /**
-     * Returns a copy without the named operators.
-     *
-     * @throws org.steelworks.data.clean.recipe.OperatorRecipeException if the recipe has no such operator
-     */
-    public CleaningRecipe without(List<String> skipped) {
-        OperatorRecipeReader.RecipeFile remaining =
-                new OperatorRecipeReader.RecipeFile(operators, unusedKeys, digest, earlierDigests).without(skipped);
-        return new CleaningRecipe(
-                remaining.recipe(),
-                new RecipeText(text.file(), text.yaml(), skipped, text.decontamination(), text.confined()),
-                remaining.digest(),
-                remaining.earlierDigests(),
-                unusedKeys);
-    }
-
     private static String absolute(Path file) {
         return file.toAbsolutePath().normalize().toString();
     }
