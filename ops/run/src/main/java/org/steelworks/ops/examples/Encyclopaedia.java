@@ -79,6 +79,30 @@ record Encyclopaedia(World world) {
         return new Entry("词语", lines.toString(), List.of(), List.of());
     }
 
+    /** The English counterpart of {@link #lists}. It mixes the spellings of the names, so that they cluster too. */
+    Entry englishLists(CounterRandom random) {
+        StringBuilder lines = new StringBuilder();
+        for (World.Category category : random.sample(world.categories(), 5)) {
+            List<String> names = random.sample(category.members(), 6).stream()
+                    .map(thing -> random.pick(thing.name().enSpellings()))
+                    .toList();
+            lines.append("%s: %s\n"
+                    .formatted(String.join("/", names), category.name().en()));
+        }
+        return new Entry("Kinds", lines.toString(), List.of(), List.of());
+    }
+
+    /** The English counterpart of {@link #glossary}. */
+    Entry englishGlossary(CounterRandom random) {
+        StringBuilder lines = new StringBuilder();
+        for (World.Category category : random.sample(world.categories(), 12)) {
+            World.Name name = random.pick(category.members()).name();
+            lines.append("%s is %s.\n"
+                    .formatted(random.pick(name.enSpellings()), category.name().enWithArticle()));
+        }
+        return new Entry("Words", lines.toString(), List.of(), List.of());
+    }
+
     @SuppressWarnings("ReferenceEquality")
     Entry country(World.Country country, CounterRandom random) {
         String zh = country.name().zh();

@@ -10,7 +10,11 @@ import java.util.Locale;
  */
 record Passages(World world) {
     /** One question of a dialogue and its answer. */
-    record Turn(String question, String answer) {}
+    record Turn(String question, String answer) {
+        Turn withQuestion(String other) {
+            return new Turn(other, answer);
+        }
+    }
 
     private static final List<String> NUMBERS_ZH = List.of(
             "零", "一", "二", "三", "四", "五", "六", "七", "八", "九", "十", "十一", "十二", "十三", "十四", "十五", "十六", "十七", "十八");
@@ -112,6 +116,7 @@ record Passages(World world) {
         return String.join("\n", lines);
     }
 
+    /** A conversation with one wording for each question. {@link Dialogues} varies the same turns. */
     List<Turn> dialogue(CounterRandom random) {
         List<Turn> turns = new ArrayList<>();
         int count = 1 + random.nextInt(4);
@@ -133,10 +138,11 @@ record Passages(World world) {
     /**
      * Randomly keeps, replaces or drops the final punctuation mark, so that the model's answer does not depend on it.
      */
-    private static String varyPunctuation(String question, CounterRandom random) {
+    private static Turn varyPunctuation(Turn turn, CounterRandom random) {
+        String question = turn.question();
         String words = question.substring(0, question.length() - 1);
         int draw = random.nextInt(10);
-        return draw < 6 ? question : draw < 9 ? words + (question.endsWith("？") ? "?" : ".") : words;
+        return turn.withQuestion(draw < 6 ? question : draw < 9 ? words + (question.endsWith("？") ? "?" : ".") : words);
     }
 
     private Turn turn(CounterRandom random) {
@@ -144,38 +150,50 @@ record Passages(World world) {
         World.Thing thing = random.pick(category.members());
         World.Country country = random.pick(world.countries());
         return switch (random.nextInt(20)) {
-            case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 ->
-                new Turn(
-                        varyPunctuation(categoryQuestion(thing), random),
-                        "属于%s，说到它大家会想到%s。"
-                                .formatted(category.name().zh(), category.use().zh()));
-            case 13, 14 ->
-                new Turn(
-                        varyPunctuation("%s的首都在哪里？".formatted(country.name().zh()), random),
-                        "在%s。".formatted(country.capital().zh()));
-            case 15, 16 ->
-                new Turn(
-                        englishCategoryQuestion(thing),
-                        "It is %s, and people think of %s."
-                                .formatted(
-                                        category.name().enWithArticle(),
-                                        category.use().en()));
-            case 17 ->
-                new Turn(
-                        "Which city is the capital of %s?"
-                                .formatted(country.name().en()),
-                        "It is %s.".formatted(country.capital().en()));
-            default -> {
-                List<World.Thing> examples = random.sample(category.members(), 3);
-                yield new Turn(
-                        varyPunctuation("请举出三个%s的例子。".formatted(category.name().zh()), random),
-                        "可以举出的例子有%s、%s和%s。"
-                                .formatted(
-                                        examples.get(0).name().zh(),
-                                        examples.get(1).name().zh(),
-                                        examples.get(2).name().zh()));
-            }
+            case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 -> varyPunctuation(categoryTurn(category, thing), random);
+            case 13, 14 -> varyPunctuation(capitalTurn(country), random);
+            case 15, 16 -> englishCategoryTurn(category, thing);
+            case 17 -> englishCapitalTurn(country);
+            default -> varyPunctuation(examplesTurn(category, random), random);
         };
+    }
+
+    static Turn categoryTurn(World.Category category, World.Thing thing) {
+        return new Turn(
+                categoryQuestion(thing),
+                "属于%s，说到它大家会想到%s。"
+                        .formatted(category.name().zh(), category.use().zh()));
+    }
+
+    static Turn englishCategoryTurn(World.Category category, World.Thing thing) {
+        return new Turn(
+                englishCategoryQuestion(thing),
+                "It is %s, and people think of %s."
+                        .formatted(
+                                category.name().enWithArticle(), category.use().en()));
+    }
+
+    static Turn capitalTurn(World.Country country) {
+        return new Turn(
+                "%s的首都在哪里？".formatted(country.name().zh()),
+                "在%s。".formatted(country.capital().zh()));
+    }
+
+    static Turn englishCapitalTurn(World.Country country) {
+        return new Turn(
+                "Which city is the capital of %s?".formatted(country.name().en()),
+                "It is %s.".formatted(country.capital().en()));
+    }
+
+    static Turn examplesTurn(World.Category category, CounterRandom random) {
+        List<World.Thing> examples = random.sample(category.members(), 3);
+        return new Turn(
+                "请举出三个%s的例子。".formatted(category.name().zh()),
+                "可以举出的例子有%s、%s和%s。"
+                        .formatted(
+                                examples.get(0).name().zh(),
+                                examples.get(1).name().zh(),
+                                examples.get(2).name().zh()));
     }
 
     String program(CounterRandom random) {

@@ -29,23 +29,28 @@ public final class QuickstartCorpus {
 
     private static final int VARIANTS_PER_THING = 3;
     private static final int VARIANTS_PER_COUNTRY = 10;
-    private static final int LISTS = 1500;
-    private static final int GLOSSARIES = 1000;
+    private static final int LISTS = 1000;
+    private static final int ENGLISH_LISTS = 600;
+    private static final int GLOSSARIES = 600;
+    private static final int ENGLISH_GLOSSARIES = 1000;
     private static final int EXERCISES = 7000;
     private static final int ENGLISH_EXERCISES = 1000;
     private static final int WALKS = 400;
     private static final int ENGLISH_WALKS = 200;
     private static final int JOURNEYS = 200;
     private static final int SUMS = 120;
-    private static final int DIALOGUES = 5000;
+    private static final int DIALOGUES = 2400;
     private static final int PROGRAMS = 120;
     private static final int LOW_QUALITY_DOCUMENTS = 60;
     private static final int NEAR_DUPLICATE_PERCENT = 5;
+    /** The answers that may get a defect. A defect can take more tokens than the answer. */
+    private static final int NOISY_ANSWER_PERCENT = 20;
 
     private final long seed;
     private final World world = World.load();
     private final QuestionGenerator questionGenerator = new QuestionGenerator(world);
     private final Passages passages = new Passages(world);
+    private final Dialogues dialogues = new Dialogues(world);
 
     private QuickstartCorpus(long seed) {
         this.seed = seed;
@@ -164,6 +169,12 @@ public final class QuickstartCorpus {
         for (int i = 0; i < GLOSSARIES; i++) {
             lines.add(entry(encyclopaedia.glossary(random), random));
         }
+        for (int i = 0; i < ENGLISH_LISTS; i++) {
+            lines.add(entry(encyclopaedia.englishLists(random), random));
+        }
+        for (int i = 0; i < ENGLISH_GLOSSARIES; i++) {
+            lines.add(entry(encyclopaedia.englishGlossary(random), random));
+        }
         lines.add(bytes(JSON.createObjectNode().put("title", "没有摘要").putNull("summary")));
         lines.add(bytes(JSON.createObjectNode()
                 .put("title", "章节不是列表")
@@ -193,9 +204,12 @@ public final class QuickstartCorpus {
         for (int i = 0; i < DIALOGUES; i++) {
             ObjectNode node = JSON.createObjectNode();
             ArrayNode turns = node.putArray("conversations");
-            for (Passages.Turn turn : passages.dialogue(random)) {
+            for (Passages.Turn turn : dialogues.dialogue(random)) {
+                String answer = random.chance(NOISY_ANSWER_PERCENT)
+                        ? TextNoise.maybeCorrupt(turn.answer(), random)
+                        : turn.answer();
                 turns.addObject().put("from", "human").put("value", turn.question());
-                turns.addObject().put("from", "assistant").put("value", TextNoise.maybeCorrupt(turn.answer(), random));
+                turns.addObject().put("from", "assistant").put("value", answer);
             }
             node.put("id", String.valueOf(i));
             lines.add(bytes(node));

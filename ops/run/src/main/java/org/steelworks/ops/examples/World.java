@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.steelworks.core.io.Resources;
 
 /** The facts of the quickstart's synthetic world, read from the resource {@code quickstart/world.json}. */
@@ -18,6 +19,12 @@ record World(List<Subject> subjects, List<Category> categories, List<Country> co
         /** The English word with its article. */
         String enWithArticle() {
             return ("aeiou".indexOf(en.charAt(0)) < 0 ? "a " : "an ") + en;
+        }
+
+        /** The English word in lower case, capitalized, and in upper case. */
+        List<String> enSpellings() {
+            String upper = en.toUpperCase(Locale.ROOT);
+            return List.of(en, upper.charAt(0) + en.substring(1), upper);
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -64,6 +65,27 @@ class QuickstartCorpusTest {
         assertThat(corpus.files())
                 .extracting(f -> folder.relativize(f).toString())
                 .contains("raw/exercises/book-1.jsonl.gz", "raw/exercises/book-2.jsonl.zst", "exam/test/arts.csv");
+    }
+
+    @Test
+    void shouldAskAboutEveryThingOftenInBothLanguages() throws IOException {
+        Pattern question = Pattern.compile("\"human\",\"value\":\"(.*?)\"}");
+        List<String> questions = lines(corpus.raw().resolve("conversations/dialogues.json")).stream()
+                .flatMap(line -> question.matcher(line).results())
+                .map(match -> match.group(1).toLowerCase(Locale.ROOT))
+                .toList();
+
+        for (World.Category category : World.load().categories()) {
+            for (World.Thing thing : category.members()) {
+                for (String name : List.of(thing.name().zh(), thing.name().en())) {
+                    assertThat(questions.stream()
+                                    .filter(text -> text.contains(name))
+                                    .count())
+                            .as("questions about %s", name)
+                            .isGreaterThanOrEqualTo(6);
+                }
+            }
+        }
     }
 
     @Test

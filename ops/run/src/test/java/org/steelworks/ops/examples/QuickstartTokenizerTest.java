@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,26 @@ class QuickstartTokenizerTest {
                 assertThat(wordTokenizer.encode("\n" + name + "属于水果，")).contains(standaloneIds[0]);
             }
             assertThat(wordTokenizer.encode("D. 苹果\n答案是：A")).endsWith(wordTokenizer.encode("A"));
+        }
+    }
+
+    @Test
+    void shouldEncodeEverySpellingOfAnEnglishNounAsOneTokenWhereverItStands() throws IOException {
+        List<String> names = World.load().categories().stream()
+                .flatMap(category -> category.members().stream())
+                .flatMap(thing -> thing.name().enSpellings().stream())
+                .toList();
+        assertThat(names).contains("bicycle", "Bicycle", "BICYCLE");
+
+        try (Tokenizer wordTokenizer = tokenizer("words")) {
+            for (String name : names) {
+                int[] standaloneIds = wordTokenizer.encode(name);
+
+                assertThat(standaloneIds).as("%s", name).hasSize(1);
+                assertThat(wordTokenizer.encode("What is a " + name + "?"))
+                        .as("%s", name)
+                        .contains(standaloneIds[0]);
+            }
         }
     }
 

@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 
 /** The language in which the quickstart shows its model. The bundled corpus has both, so training does not depend on it. */
 enum DemoLanguage {
-    ENGLISH("Today"),
-    CHINESE("苹果是");
+    ENGLISH("The apple is"),
+    CHINESE("苹果属于");
 
     private final String prompt;
 

@@ -12,20 +12,20 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
 
 /**
- * The quickstart's model and recipe: 0.7 million parameters, trained on the bundled corpus for 800 steps of 1,024
+ * The quickstart's model and recipe: 0.6 million parameters, trained on the bundled corpus for 500 steps of 1,024
  * tokens. The batch is small because the model needs many optimizer steps to learn to recall the subject of a question.
+ * Muon needs fewer of them than AdamW. The embeddings get a higher rate, because each spelling of a name is rare.
  *
- * <p>That ability appears abruptly. With this corpus and learning rate, it appears in the first half of the run. At a
- * learning rate of 0.008, floating-point rounding differences decide whether it appears at all. After a change, compare
- * several seeds.
+ * <p>A sequence holds about five turns. With 64 tokens, a chat fails from its third English question on. Abilities appear
+ * abruptly in a model of this size, so compare several seeds after a change.
  */
 final class QuickstartRecipe {
     /** The number of leaves per step. */
     static final int LEAVES = 4;
 
-    static final int SEQUENCE_LENGTH = 64;
-    static final int STEPS = 800;
-    private static final int GLOBAL_BATCH = 16;
+    static final int SEQUENCE_LENGTH = 128;
+    static final int STEPS = 500;
+    private static final int GLOBAL_BATCH = 8;
     /** Lets a run resume in a new chapter if its folder comes from another machine or build. */
     private static final String OTHER_MACHINES_SETTING = "other_machines: chapter";
 
@@ -39,7 +39,7 @@ final class QuickstartRecipe {
                 .layers(2)
                 .maxPositions(512)
                 .heads(4, 4)
-                .feedForward(FeedForwardSpec.swiGlu(344))
+                .feedForward(FeedForwardSpec.swiGlu(160))
                 .tied(true)
                 .tokenIds(vocabSize - 3, vocabSize - 1)
                 .build();
@@ -88,8 +88,14 @@ final class QuickstartRecipe {
                   steps: %d
                   global_batch: %d
                   micro_batch: %d
-                  optimizer: {name: adamw, lr: 3.0e-3, betas: [0.9, 0.95], eps: 1.0e-8, weight_decay: 0.05, grad_clip: 1.0}
-                  schedule: {name: cosine, warmup_steps: 40, min_lr: 3.0e-4}
+                  optimizer:
+                    name: muon
+                    lr: 6.0e-3
+                    momentum: 0.8
+                    weight_decay: 0.1
+                    grad_clip: 1.0
+                    groups: [{match: "*embed_tokens*", lr_scale: 2}]
+                  schedule: {name: wsd, warmup_steps: 20, decay_fraction: 0.6}
                   %s
                   seed: %d
                   ignore_index: %d

@@ -126,7 +126,7 @@ public final class QuickstartRun {
                         "         " + chinese.correct() + " of " + quiz.questionCount()
                                 + " answers to such questions name the correct category in Chinese, and "
                                 + english.correct()
-                                + " in English. Most of the corpus is Chinese.",
+                                + " in English.",
                         "         The questions and the benchmark ask for facts from the training text. They test recall, not general knowledge.",
                         "Weights: sha256 " + trained.sha256()));
         NextSteps.of(dir, spec.workers())

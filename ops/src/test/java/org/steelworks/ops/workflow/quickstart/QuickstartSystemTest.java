@@ -5,14 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.eval.inference.LanguageModel;
+import org.steelworks.eval.inference.ModelDevice;
+import org.steelworks.ops.examples.QuickstartCorpus;
+import org.steelworks.ops.examples.QuickstartCorpus.Question;
 import org.steelworks.ops.workflow.text.FittedLine;
 
 /**
@@ -22,6 +29,10 @@ import org.steelworks.ops.workflow.text.FittedLine;
 @Timeout(1200)
 class QuickstartSystemTest {
     private static final int STEPS = 40;
+    private static final int MIN_RIGHT = 45;
+
+    /** The seeds that the manual reports. The long tier's own seed chooses one of them. */
+    private static final List<Long> MEASURED_SEEDS = List.of(QuickstartSpec.DEFAULT_SEED, 1L, 2L, 3L, 4L);
 
     @TempDir
     Path folder;
@@ -52,19 +63,41 @@ class QuickstartSystemTest {
         return output;
     }
 
+    /** The short form is {@link #shouldResumeInAMovedFolderWithOtherWorkersWithoutKillingAgain}. */
     @Test
     @Tag("long")
-    void shouldAnswerNearlyAllQuestionsAfterAFullRun() throws Exception {
-        QuickstartSpec spec = new QuickstartSpec(folder.resolve("full"), 2, 0, false, 0, 2L);
+    void shouldAnswerNearlyAllQuestionsInBothLanguagesAfterAFullRun() throws Exception {
+        long seed = MEASURED_SEEDS.get(Math.floorMod(Long.getLong("steel.seed", 0), MEASURED_SEEDS.size()));
+        QuickstartSpec spec = new QuickstartSpec(folder.resolve("full"), 2, 0, false, 0, seed);
 
         Path file = new QuickstartRun(spec, new RecordingConsole(new ArrayList<>(), "no such line")).run();
 
         JsonNode questions = new ObjectMapper().readTree(file.toFile()).path("questions");
         assertThat(questions.path("asked").asInt()).isEqualTo(50);
-        assertThat(questions.path("right").asInt()).isGreaterThanOrEqualTo(45);
-        assertThat(questions.path("right_in_english").asInt())
-                .as("a question that the quickstart can suggest")
-                .isPositive();
+        assertThat(List.of(
+                        questions.path("right").asInt(),
+                        questions.path("right_in_english").asInt()))
+                .as("right answers in Chinese and in English with --seed %d", seed)
+                .allMatch(right -> right >= MIN_RIGHT);
+        List<Question> english = QuickstartCorpus.englishQuestions(50, 1);
+        try (LanguageModel model = LanguageModel.load(folder.resolve("full/model"), null, ModelDevice.cpu(1))) {
+            assertAnswers(model, english, text -> text.toLowerCase(Locale.ROOT).replace("?", ""));
+            assertAnswers(model, english, text -> text.toUpperCase(Locale.ROOT));
+            assertAnswers(model, english, text -> text.replace("What is", "What type of object is"));
+            assertAnswers(model, QuickstartCorpus.questions(50, 1), text -> text.replace("请问", "")
+                    .replace("属于哪一类？", "是什么"));
+        }
+    }
+
+    private static void assertAnswers(LanguageModel model, List<Question> questions, UnaryOperator<String> rewording)
+            throws IOException {
+        ChatQuiz quiz = ChatQuiz.of(
+                model,
+                questions.stream()
+                        .map(question -> new Question(rewording.apply(question.text()), question.fact()))
+                        .toList());
+
+        assertThat(quiz.correct()).as("%s", quiz.example()).isGreaterThanOrEqualTo(MIN_RIGHT);
     }
 
     @Test
