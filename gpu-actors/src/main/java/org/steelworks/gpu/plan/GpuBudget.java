@@ -24,6 +24,9 @@ public record GpuBudget(int capability, long totalBytes, long freeBytes) {
     /** The assumed size of a process's CUDA context. */
     private static final long MAX_CUDA_CONTEXT_BYTES = GIB / 2;
 
+    /** The variable that tells a worker how many of its node's workers use its GPU. */
+    public static final String WORKERS_VARIABLE = "STEEL_WORKERS_PER_GPU";
+
     /** An idle GPU of the given size, assumed to support bf16. */
     public static GpuBudget ofSize(long bytes) {
         return new GpuBudget(MIN_BF16_CAPABILITY, bytes, bytes);

@@ -48,6 +48,13 @@ public final class CudaDriver {
         return count[0];
     }
 
+    /** The compute capabilities of the visible GPUs. */
+    public static List<Integer> capabilities() {
+        return IntStream.range(0, deviceCount())
+                .mapToObj(ordinal -> capability(device(ordinal)))
+                .toList();
+    }
+
     /** The UUIDs of the visible GPUs in CUDA's order, as {@code nvidia-smi} prints them. */
     public static List<String> uuids() {
         return IntStream.range(0, deviceCount()).mapToObj(CudaDriver::uuid).toList();

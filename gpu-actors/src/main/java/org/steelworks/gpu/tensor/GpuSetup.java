@@ -16,11 +16,8 @@ import java.util.stream.Stream;
  */
 public record GpuSetup(State state, int count, String name, String problem) {
     private static final String DRIVER_ADVICE = "install NVIDIA's driver 525 or newer";
-    /** Programs for CUDA 12.6 run on every driver for CUDA 12. */
+    /** Both builds run on every driver for CUDA 12 that knows the card. */
     private static final int MIN_DRIVER_CUDA_MAJOR = 12;
-    // The build has code for sm_50 to sm_90.
-    private static final int MIN_CAPABILITY = 50;
-    private static final int MAX_CAPABILITY = 90;
 
     public enum State {
         /** There is no GPU, or the user has hidden all. */
@@ -34,11 +31,16 @@ public record GpuSetup(State state, int count, String name, String problem) {
     /** Where the CUDA build of libtorch comes from. */
     public enum Build {
         NONE,
+        /** {@code steel gpu install} has installed a build for the first GPU. */
         INSTALLED,
         /** {@code PYTORCH_LIBRARY_PATH} names a CUDA build. */
         MANUAL,
         /** {@code PYTORCH_LIBRARY_PATH} names something else. */
         MANUAL_WITHOUT_CUDA;
+
+        public boolean isManual() {
+            return this == MANUAL || this == MANUAL_WITHOUT_CUDA;
+        }
 
         public static Build detect() {
             String manual = System.getenv(Libtorch.PATH_VARIABLE);
@@ -51,11 +53,7 @@ public record GpuSetup(State state, int count, String name, String problem) {
                         .anyMatch(folder -> Files.exists(folder.resolve("libtorch_cuda.so")));
                 return cuda ? MANUAL : MANUAL_WITHOUT_CUDA;
             }
-            return CudaInstallation.fromEnvironment()
-                            .filter(CudaInstallation::isInstalled)
-                            .isPresent()
-                    ? INSTALLED
-                    : NONE;
+            return CudaInstallation.forFirstGpu().isPresent() ? INSTALLED : NONE;
         }
     }
 
@@ -109,11 +107,9 @@ public record GpuSetup(State state, int count, String name, String problem) {
         if (Integer.parseInt(driverCudaVersion.split("\\.", 2)[0]) < MIN_DRIVER_CUDA_MAJOR) {
             problem = "the driver supports only CUDA " + driverCudaVersion + ", but libtorch needs CUDA 12; "
                     + DRIVER_ADVICE;
-        } else if (capability < MIN_CAPABILITY) {
+        } else if (CudaBuild.supporting(capability).isEmpty()) {
             problem = card + ", but libtorch needs at least 5.0; use the CPU or a newer GPU";
-        } else if (capability > MAX_CAPABILITY && build != Build.MANUAL) {
-            problem = card + ", which the CUDA 12.6 build of steel gpu install does not support;"
-                    + " follow \"Manual set-up\" in docs/guides/gpu.md";
+
         } else if (build == Build.MANUAL_WITHOUT_CUDA) {
             problem = Libtorch.PATH_VARIABLE + " names no CUDA build of libtorch; unset it and run steel gpu install";
         } else if (build == Build.NONE) {

@@ -42,7 +42,7 @@ public final class Libtorch {
     /** Loads the chosen build, unless it is loaded. */
     public static synchronized Engine load() {
         Engine engine = CUDA_BUILD_SELECTED.get() && !LOADED.get()
-                ? loadInstalled(CudaInstallation.fromEnvironment().orElseThrow())
+                ? loadInstalled(CudaInstallation.forFirstGpu().orElseThrow())
                 : Engine.getEngine("PyTorch");
         LOADED.set(true);
         return engine;

@@ -50,6 +50,7 @@ import org.steelworks.gpu.objective.CausalLmLoss;
 import org.steelworks.gpu.objective.TokenObjective;
 import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.plan.DevicePlan;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedGradient;
@@ -60,6 +61,7 @@ import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.StateSource;
+import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.PinnedMemory;
@@ -193,7 +195,7 @@ public final class RunDevice implements AutoCloseable {
         this.rewardFunction = rewardFunction;
         this.reference =
                 setup.needsInitialWeights() ? new ReferenceWeights(compute, decoder, precision, gradients) : null;
-        this.initialFreeBytes = compute.memory().freeBytes();
+        this.initialFreeBytes = ownShareOfMemory(compute);
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
         this.updater = new BucketUpdater(host, compute, train, memory, pins);
@@ -235,7 +237,20 @@ public final class RunDevice implements AutoCloseable {
         return new Fingerprint(items);
     }
 
-    /** The device's free memory before the weights were uploaded. The memory plan subtracts their size from it. */
+    /** Workers that share a GPU open their runs at the same time, so each of them would see all its memory as free. */
+    private static long ownShareOfMemory(KernelLibrary compute) {
+        long free = compute.memory().freeBytes();
+        int workers = Integer.parseInt(System.getProperty(
+                GpuBudget.WORKERS_VARIABLE, System.getenv().getOrDefault(GpuBudget.WORKERS_VARIABLE, "1")));
+        return workers > 1 && compute.memory().placement() == Placement.CUDA
+                ? Math.min(free, CudaDriver.memoryBytes() / workers)
+                : free;
+    }
+
+    /**
+     * This worker's share of the device's free memory, before the weights were uploaded. The memory plan subtracts their
+     * size from it.
+     */
     public long initialFreeBytes() {
         return initialFreeBytes;
     }

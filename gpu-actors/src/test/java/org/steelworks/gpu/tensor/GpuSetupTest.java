@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.gpu.tensor.GpuSetup.Build;
@@ -21,9 +22,31 @@ class GpuSetupTest {
     }
 
     @Test
-    void aNewerGpuNeedsManualSetup() {
-        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.INSTALLED).problem())
-                .contains("12.0", "Manual set-up");
+    void aCardUsesTheFirstInstalledBuildThatSupportsIt(@TempDir Path root) throws IOException {
+        install(root, CudaBuild.CU128);
+        assertThat(buildOf(root, 70)).isEmpty();
+        assertThat(buildOf(root, 90)).contains(CudaBuild.CU128);
+        install(root, CudaBuild.CU126);
+        assertThat(buildOf(root, 90)).contains(CudaBuild.CU126);
+        assertThat(buildOf(root, 100)).contains(CudaBuild.CU128);
+        assertThat(buildOf(root, 120)).contains(CudaBuild.CU128);
+    }
+
+    private static void install(Path root, CudaBuild build) throws IOException {
+        Files.createFile(Files.createDirectories(new CudaInstallation(root, build).libtorch())
+                .resolve("libtorch_cuda.so"));
+    }
+
+    private static Optional<CudaBuild> buildOf(Path root, int capability) {
+        return CudaInstallation.forCard(root, capability).map(CudaInstallation::build);
+    }
+
+    @Test
+    void aBlackwellCardIsUsable() {
+        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.NONE).problem())
+                .contains("steel gpu install");
+        assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.INSTALLED).ready())
+                .isTrue();
         assertThat(GpuSetup.of(1, "RTX 5090", 120, "12.8", Build.MANUAL).ready())
                 .isTrue();
     }

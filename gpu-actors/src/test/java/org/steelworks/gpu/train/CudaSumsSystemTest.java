@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,6 +20,7 @@ import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.StandIn;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.plan.GpuBudget;
 
 /**
  * Tests that partial gradient sums are offloaded to the host only if GPU memory is short. Counts the transfers on a
@@ -41,6 +43,7 @@ class CudaSumsSystemTest {
 
     @AfterEach
     void restoreTheGpu() {
+        System.clearProperty(GpuBudget.WORKERS_VARIABLE);
         StandIn.configure(StandIn.H800_CAPABILITY, StandIn.MEMORY_BYTES);
     }
 
@@ -61,6 +64,25 @@ class CudaSumsSystemTest {
             StandIn.Stats withLowMemory = runStep(host, reduceDtype, LEAVES);
             assertThat(withLowMemory.get("locked bytes down"))
                     .as("each leaf gradient is copied to the host")
+                    .isEqualTo((double) LEAVES * gradientBytes);
+        });
+    }
+
+    @Test
+    void shouldPlanWithItsShareOfAGpuThatTwoWorkersUse() {
+        TrainSpec.ReduceDtype fp32 = TrainSpec.ReduceDtype.FP32;
+        long gradientBytes = PARAMETER_COUNT * Float.BYTES;
+        OnDevice.run(host -> {
+            StandIn.configure(
+                    StandIn.H800_CAPABILITY,
+                    2 * (long) runStep(host, fp32, LEAVES).get("device bytes"));
+            assertThat(runStep(host, fp32, LEAVES).get("locked bytes down"))
+                    .as("alone")
+                    .isEqualTo((double) gradientBytes);
+
+            System.setProperty(GpuBudget.WORKERS_VARIABLE, "2");
+            assertThat(runStep(host, fp32, LEAVES).get("locked bytes down"))
+                    .as("beside another worker")
                     .isEqualTo((double) LEAVES * gradientBytes);
         });
     }

@@ -4,6 +4,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
+import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.ops.cli.cluster.VersionCommand;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.FailureMessage;
@@ -64,6 +65,7 @@ public final class SteelMain implements Runnable, Invocation {
     }
 
     public static void main(String[] arguments) {
+        CudaInstallation.selectRuntime();
         String refusal = ProcessLimits.refusal();
         if (!refusal.isEmpty()) {
             System.err.println("steel: " + refusal);

@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -238,6 +240,36 @@ class CudaCommandsSystemTest {
         });
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
+    }
+
+    @Test
+    void gpuInstallAsksForTheBuildThatTheCardNeeds() throws Exception {
+        HttpServer emptyIndex = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        emptyIndex.start();
+        try {
+            String url = "http://127.0.0.1:" + emptyIndex.getAddress().getPort();
+            unsetVariables.addAll(List.of(
+                    "PYTORCH_LIBRARY_PATH", "PYTORCH_FLAVOR", "PIP_EXTRA_INDEX_URL", "UV_INDEX", "UV_EXTRA_INDEX_URL"));
+            environment.putAll(Map.of(
+                    "STEEL_CUDA_DIR",
+                    folder.resolve("cuda").toString(),
+                    "PIP_CONFIG_FILE",
+                    "/dev/null",
+                    "PIP_INDEX_URL",
+                    url,
+                    "STEEL_TORCH_INDEX_URL",
+                    url,
+                    "STAND_IN_DRIVER",
+                    "12.8"));
+            for (Map.Entry<String, String> card :
+                    Map.of("h800", "12.6", "5090", "12.8").entrySet()) {
+                environment.put("STAND_IN_CARD", card.getKey());
+                assertThat(start("gpu", "install").waitFor()).as(output()).isEqualTo(1);
+                assertThat(output()).contains("does not offer nvidia_cublas_cu12-" + card.getValue());
+            }
+        } finally {
+            emptyIndex.stop(0);
+        }
     }
 
     /** Downloads the pinned libraries from the package index that pip would use. */

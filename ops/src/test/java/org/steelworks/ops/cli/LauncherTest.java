@@ -106,6 +106,21 @@ class LauncherTest {
     }
 
     @Test
+    void shouldPutTheInstalledCudaRuntimeBeforeAToolkitUnlessLibtorchIsGiven() throws Exception {
+        writeExecutable("jdk/bin/java", "echo \"$LD_LIBRARY_PATH\" | tr : '\\n'");
+        environment.putAll(Map.of("LD_LIBRARY_PATH", "/toolkit/lib64", "STEEL_CUDA_DIR", "/cuda"));
+        assertThat(jvmFlags(2, "version"))
+                .containsExactly(
+                        "/cuda/torch-2.7.1-cu126/runtime", "/cuda/torch-2.7.1-cu128/runtime", "/toolkit/lib64");
+
+        environment.put("PYTORCH_LIBRARY_PATH", "/opt/torch/lib");
+        assertThat(jvmFlags(2, "version")).startsWith("/toolkit/lib64");
+
+        environment.put("STEEL_CUDA_DIR", "/a:b");
+        assertThat(jvmFlags(2, "version")).containsExactly("/toolkit/lib64");
+    }
+
+    @Test
     void shouldKeepHeapsSmallOnOneOrTwoCores() throws Exception {
         for (int cores = 1; cores <= 2; cores++) {
             assertThat(jvmFlags(cores, "prepare")).contains("-Xmn64m", "-Xms128m", "-Xmx8192m");

@@ -1,9 +1,12 @@
 package org.steelworks.ops.cli.cluster;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
+import org.steelworks.gpu.tensor.CudaBuild;
+import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.ops.admin.cuda.CudaInstaller;
@@ -37,7 +40,7 @@ public final class GpuCommand implements Runnable {
 
     @Command(
             name = "install",
-            description = "Download and install libtorch for CUDA 12.6.",
+            description = "Download and install the CUDA build of libtorch that this machine's GPUs need.",
             mixinStandardHelpOptions = true,
             footer = {
                 "",
@@ -48,31 +51,66 @@ public final class GpuCommand implements Runnable {
             @Option(
                             names = "--force",
                             description = "Install even without a usable GPU, such as for a container image.")
-                    boolean force)
+                    boolean force,
+            @Option(
+                            names = "--cuda",
+                            paramLabel = "VERSION",
+                            description =
+                                    "12.6 or 12.8 (default: 12.8 for a card with a compute capability above 9.0, otherwise 12.6).")
+                    String cudaVersion)
             throws IOException {
-        CudaInstallation installation = CudaInstallation.fromEnvironment()
-                .filter(candidate -> !candidate.root().toString().matches(".*[:;].*"))
+        Path root = CudaInstallation.rootFromEnvironment()
+                .filter(candidate -> !candidate.toString().matches(".*[:;].*"))
                 .orElseThrow(() -> new CommandFailure(
                         CommandFailure.USAGE,
                         "set " + CudaInstallation.VARIABLE + " to a folder without : or ; in its path"));
         if (!force) {
             requireUsableGpu();
         }
-        CudaInstaller installer =
-                new CudaInstaller(installation, Wheel.pinned(), () -> Disk.freeBytes(installation.root()));
+        for (CudaBuild build : cudaVersion == null ? neededBuilds() : List.of(namedBuild(cudaVersion))) {
+            installBuild(new CudaInstallation(root, build));
+        }
+        spec.commandLine()
+                .getOut()
+                .println(
+                        GpuSetup.Build.detect().isManual()
+                                ? "PYTORCH_LIBRARY_PATH overrides them. To use them, unset it and PYTORCH_FLAVOR."
+                                : "Test the GPU with: steel doctor --gpu");
+        return 0;
+    }
+
+    private void installBuild(CudaInstallation installation) throws IOException {
+        CudaInstaller installer = new CudaInstaller(
+                installation, Wheel.pinned(installation.build()), () -> Disk.freeBytes(installation.root()));
         boolean intact = installer.isIntact();
         if (!intact) {
             try (InstallProgress progress = new InstallProgress(Invocation.of(spec))) {
-                installer.install(IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc")), progress);
+                installer.install(
+                        IndexSettings.read(HubSettings.ofProcess(), Path.of("/etc"), installation.build()), progress);
             }
         }
-        PrintWriter out = spec.commandLine().getOut();
-        out.println("The CUDA libraries are " + (intact ? "already" : "now") + " installed in " + installation.root());
-        out.println(
-                GpuSetup.Build.detect() == GpuSetup.Build.INSTALLED
-                        ? "Test the GPU with: steel doctor --gpu"
-                        : "PYTORCH_LIBRARY_PATH overrides them. To use them, unset it and PYTORCH_FLAVOR.");
-        return 0;
+        spec.commandLine()
+                .getOut()
+                .println("The CUDA libraries are " + (intact ? "already" : "now") + " installed in "
+                        + installation.root() + " (CUDA " + installation.build().cudaVersion() + ")");
+    }
+
+    /** Returns the preferred build of each visible card. A machine without a usable one gets the build on PyPI. */
+    private static List<CudaBuild> neededBuilds() {
+        return GpuSetup.detectForBuild(GpuSetup.Build.INSTALLED).ready()
+                ? CudaDriver.capabilities().stream()
+                        .flatMap(card -> CudaBuild.supporting(card).stream().limit(1))
+                        .distinct()
+                        .toList()
+                : List.of(CudaBuild.CU126);
+    }
+
+    private static CudaBuild namedBuild(String cudaVersion) {
+        return Stream.of(CudaBuild.values())
+                .filter(build -> build.cudaVersion().equals(cudaVersion))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        CommandFailure.USAGE, "--cuda " + cudaVersion + ": there is no such build; give 12.6 or 12.8"));
     }
 
     private static void requireUsableGpu() {

@@ -23,6 +23,9 @@ import org.steelworks.ops.remote.hub.PackageIndex;
  * Downloads wheels and unpacks their libraries. A partial installation is never used, and installing again resumes it.
  */
 public final class CudaInstaller {
+    /** The file with the number of bytes that were unpacked. */
+    private static final String SIZE_FILE = "unpacked-bytes";
+
     private static final String OTHER_DISK_HINT =
             "or set " + CudaInstallation.VARIABLE + " to a folder on another disk";
 
@@ -55,8 +58,12 @@ public final class CudaInstaller {
 
     /** Returns whether the libraries are installed, with no file missing or truncated. */
     public boolean isIntact() throws IOException {
+        Path size = installation.libraries().resolve(SIZE_FILE);
+        // Earlier releases wrote no such file. Their build has exact pinned sizes.
+        String expected = Files.isRegularFile(size) ? Files.readString(size) : Long.toString(unpackedBytes);
         return Files.exists(runtimeLink(installation.libraries()))
-                && bytesIn(installation.libraries()) == unpackedBytes;
+                && expected.equals(Long.toString(
+                        bytesIn(installation.libraries()) - size.toFile().length()));
     }
 
     public void install(List<PackageIndex> indexes, Progress progress) throws IOException {
@@ -136,7 +143,7 @@ public final class CudaInstaller {
                 HubException.Kind.FAILED,
                 String.join(
                         ", and ", failures.stream().map(HubException::reason).toList()),
-                failures.get(0).advice());
+                failures.get(wheel.isOnPypi() ? 0 : failures.size() - 1).advice());
     }
 
     private void unpack(Progress progress) throws IOException {
@@ -148,6 +155,7 @@ public final class CudaInstaller {
                 bytesDone += wheel.unpackedBytes();
                 progress.unpacked(bytesDone, unpackedBytes);
             }
+            Disk.sync(Files.writeString(staging.resolve(SIZE_FILE), Long.toString(bytesIn(staging))));
             Path link = runtimeLink(staging);
             Files.createDirectories(link.getParent());
             Files.createSymbolicLink(link, Path.of("../nvidia/cuda_runtime/lib/libcudart.so.12"));

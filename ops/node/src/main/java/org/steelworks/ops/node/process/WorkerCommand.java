@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.OomScore;
@@ -56,7 +57,14 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
         arguments.addAll(List.of("--udp", settings.udpHosts().get(slot)));
         arguments.addAll(List.of("--threads", Integer.toString(settings.threads())));
         Map<String, String> environment = new HashMap<>(WorkerJvm.environment(settings.threads()));
-        environment.putAll(CudaDevices.detect().environment(slot));
+        CudaDevices devices = CudaDevices.detect();
+        environment.putAll(devices.environment(slot));
+        if (devices.anyUsable()) {
+            environment.put(
+                    GpuBudget.WORKERS_VARIABLE,
+                    Integer.toString(
+                            devices.slotsOnDeviceOf(slot, settings.udpHosts().size())));
+        }
         return new WorkerCommand(arguments, environment, log);
     }
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.io.Disk;
+import org.steelworks.gpu.tensor.CudaBuild;
 import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.remote.hub.PackageIndex;
@@ -59,7 +60,7 @@ class CudaInstallerTest {
         wheelBytes = bytes.toByteArray();
         String sha256 =
                 HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(wheelBytes));
-        installation = new CudaInstallation(folder.resolve("cuda"));
+        installation = new CudaInstallation(folder.resolve("cuda"), CudaBuild.CU126);
         installer = new CudaInstaller(
                 installation, List.of(new Wheel(WHEEL_NAME, wheelBytes.length, 8, sha256)), () -> freeDiskBytes);
         server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -102,7 +103,8 @@ class CudaInstallerTest {
     }
 
     private List<PackageIndex> indexes() throws IOException {
-        return IndexSettings.read(new HubSettings(environment, Duration.ZERO), folder.resolve("etc"));
+        return IndexSettings.read(
+                new HubSettings(environment, Duration.ZERO), folder.resolve("etc"), installation.build());
     }
 
     private void install() throws IOException {
@@ -132,6 +134,44 @@ class CudaInstallerTest {
         assertThat(installer.isIntact()).isFalse();
         install();
         assertThat(installation.libraries().resolve(LIBRARY)).hasContent("code");
+    }
+
+    @Test
+    void takesTheBuildForBlackwellFromPyTorchsIndex() throws Exception {
+        String wheel = "torch-1+cu128-cp311-none-any.whl";
+        server.createContext("/cu128/torch/", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, 0);
+                exchange.getResponseBody()
+                        .write(("<a href=\"/files/" + wheel.replace("+", "%2B") + "#sha256=0\">a</a>")
+                                .getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        server.createContext("/files/" + wheel, this::serveWheel);
+        installation = new CudaInstallation(installation.root(), CudaBuild.CU128);
+        String sha256 =
+                HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(wheelBytes));
+        installer = new CudaInstaller(
+                installation, List.of(new Wheel(wheel, wheelBytes.length, 1000, sha256)), () -> freeDiskBytes);
+
+        environment.put("STEEL_TORCH_INDEX_URL", indexUrl);
+        assertInstallFails("does not offer " + wheel, "set STEEL_TORCH_INDEX_URL");
+        environment.put("STEEL_TORCH_INDEX_URL", indexUrl.replace("simple", "cu128"));
+        install();
+
+        assertThat(installation.libraries()).hasFileName("torch-2.7.1-cu128");
+        assertThat(installer.isIntact())
+                .as("although the pinned size is an estimate")
+                .isTrue();
+    }
+
+    @Test
+    void bothBuildsPinTheSamePackages() throws IOException {
+        assertThat(Wheel.pinned(CudaBuild.CU128))
+                .extracting(wheel -> wheel.name().split("-")[0])
+                .isEqualTo(Wheel.pinned(CudaBuild.CU126).stream()
+                        .map(wheel -> wheel.name().split("-")[0])
+                        .toList());
     }
 
     @Test

@@ -114,6 +114,14 @@ public record CudaDevices(List<String> names) {
                 : !names.get(0).startsWith("-");
     }
 
+    /** Returns how many of a node's slots have the device of this one. */
+    public int slotsOnDeviceOf(int slot, int slots) {
+        int devices = Math.max(1, names.size());
+        return (int) IntStream.range(0, slots)
+                .filter(other -> other % devices == slot % devices)
+                .count();
+    }
+
     /** The environment variables for a slot's worker. Devices are assigned to slots round-robin. */
     public Map<String, String> environment(int slot) {
         return names.isEmpty() ? Map.of() : Map.of(VARIABLE, names.get(slot % names.size()));

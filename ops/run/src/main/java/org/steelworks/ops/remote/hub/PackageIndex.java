@@ -132,7 +132,10 @@ public final class PackageIndex {
     }
 
     private HubException notOffered(String wheel, String detail) {
-        return failure(name() + " does not offer " + wheel + detail, "set " + setting + " to a full mirror of PyPI");
+        return failure(
+                name() + " does not offer " + wheel + detail,
+                "set " + setting
+                        + (wheel.contains("+") ? " to an index that has this file" : " to a full mirror of PyPI"));
     }
 
     private static HubException failure(String reason, String advice) {

@@ -23,6 +23,8 @@ class CudaDevicesTest {
         assertThat(devices.names()).containsExactly("0", "1");
         assertThat(devices.environment(0)).containsEntry("CUDA_VISIBLE_DEVICES", "0");
         assertThat(devices.environment(3)).containsEntry("CUDA_VISIBLE_DEVICES", "1");
+        assertThat(devices.slotsOnDeviceOf(2, 3)).isEqualTo(2);
+        assertThat(devices.slotsOnDeviceOf(1, 3)).isEqualTo(1);
     }
 
     @Test
