@@ -539,10 +539,10 @@ class DataCommandsTest {
         CliRun run =
                 CliRun.of("pack", "--in", in, "--tokenizer", tokenizer, "--out", folder.resolve("s"), "--block", 4);
         assertThat(run.exitCode()).as(run.err()).isZero();
-        assertThat(run.err()).contains("train.ignore_index: 261").contains("-100");
+        assertThat(run.err()).contains("end of each document, 261", "ignore no token");
         CliRun defaultTokenizerRun = CliRun.of(
                 "pack", "--in", in, "--tokenizer", TinyModel.tokenizer(), "--out", folder.resolve("u"), "--block", 4);
-        assertThat(defaultTokenizerRun.err()).doesNotContain("ignore_index");
+        assertThat(defaultTokenizerRun.err()).doesNotContain("ignore no token");
     }
 
     @Test

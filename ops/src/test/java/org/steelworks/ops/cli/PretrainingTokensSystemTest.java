@@ -146,6 +146,19 @@ class PretrainingTokensSystemTest {
                         .asBoolean())
                 .isTrue();
 
+        CliRun fork = CliRun.of(
+                "fork",
+                first,
+                "--at",
+                1,
+                "--dir",
+                folder.resolve("fork"),
+                "--set=train.optimizer.lr=1e-6",
+                "--set=train.validation_rule=spread");
+        assertThat(fork.exitCode()).as(fork.err()).isZero();
+        assertThat(fork.err()).contains("train.schedule.min_lr", "rises");
+        assertThat(folder.resolve("fork/recipe.resolved.yaml")).content().contains("validation_rule: spread");
+
         // The configuration is read again from its new place, and again names no token.
         Path moved = Files.copy(corpus.path("config.json"), corpus.path("moved.json"));
         Steel.ok(with(train, "--dir", first, "--resume", "--set=model.config=" + moved));

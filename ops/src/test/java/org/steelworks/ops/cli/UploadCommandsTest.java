@@ -173,7 +173,7 @@ class UploadCommandsTest {
 
     @Test
     void shouldRejectUploadsOverQuotaWithoutLeavingFiles() throws IOException {
-        Files.write(recipe.resolveSibling("shards/large.bin"), new byte[(32 << 20) - 6]);
+        Files.write(recipe.resolveSibling("shards/large.dat"), new byte[(32 << 20) - 6]);
         CliRun totalOverQuota = steel("submit", recipe);
         Files.write(recipe.resolveSibling("shards/more.bin"), new byte[1]);
         CliRun singleUploadOverQuota = steel("submit", recipe);
@@ -239,7 +239,7 @@ class UploadCommandsTest {
     void resumesWhenTheConnectionBreaks() throws Exception {
         byte[] content = new byte[12 << 20];
         new Random(1).nextBytes(content);
-        Files.write(recipe.resolveSibling("shards/large.bin"), content);
+        Files.write(recipe.resolveSibling("shards/large.dat"), content);
         AtomicLong sent = new AtomicLong();
         CliRun submitted;
         try (ServerSocket relay = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
@@ -248,7 +248,7 @@ class UploadCommandsTest {
         }
 
         assertThat(submitted.err()).contains("interrupted; trying to resume");
-        assertThat(shardsOf(ok(submitted)).resolve("large.bin")).hasBinaryContent(content);
+        assertThat(shardsOf(ok(submitted)).resolve("large.dat")).hasBinaryContent(content);
         assertThat(sent.get())
                 .as("bytes sent; starting again would take 22 MiB")
                 .isLessThan(18 << 20);

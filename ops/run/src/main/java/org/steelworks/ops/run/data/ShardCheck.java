@@ -35,6 +35,9 @@ public record ShardCheck(Recipe recipe, Path dir) implements ChildTask<List<Reci
     private static final String LENGTH = "data.sequence_length";
     private static final String TRAIN = "data.train";
 
+    /** Bounds the reads in a large folder of another tool's files. */
+    private static final int MAX_HEADERS = 20;
+
     /** @throws RecipeException if the recipe or one of its stages does not fit its shards */
     public static void require(Recipe recipe, Path dir) {
         List<RecipeProblem> problems = new ShardCheck(recipe, dir).problems();
@@ -118,8 +121,7 @@ public record ShardCheck(Recipe recipe, Path dir) implements ChildTask<List<Reci
 
         if (!Files.exists(path.resolve(ShardIndex.FILE))) {
             // A damaged shard is left to the run, because another data node may have a sound copy.
-            Optional<String> foreign =
-                    hasSoundFirstShard(path, blockLength) ? Optional.empty() : ForeignTokens.advice(path);
+            Optional<String> foreign = hasSoundShard(path, blockLength) ? Optional.empty() : ForeignTokens.advice(path);
             if (foreign.isPresent()) {
                 throw refusal(TRAIN, foreign.get(), "Then name the output folder here");
             }
@@ -140,25 +142,29 @@ public record ShardCheck(Recipe recipe, Path dir) implements ChildTask<List<Reci
                 List.of(new RecipeProblem(RecipeProblem.Code.CONTRADICTION, recipe.location(key), key, message, hint)));
     }
 
-    /** @throws InvalidShard if that shard is sound, but has another block length */
-    private static boolean hasSoundFirstShard(Path path, int blockLength) throws IOException {
-        Optional<Path> first;
+    /**
+     * Whether one of the first files has the header of a shard.
+     *
+     * @throws InvalidShard if that shard has another block length
+     */
+    private static boolean hasSoundShard(Path path, int blockLength) throws IOException {
+        List<Path> candidates;
         try (Stream<Path> files = Files.walk(path, 2)) {
-            first = files.filter(each -> each.toString().endsWith(".bin") && Files.isRegularFile(each))
-                    .findFirst();
+            candidates = files.filter(each -> each.toString().endsWith(".bin") && Files.isRegularFile(each))
+                    .limit(MAX_HEADERS)
+                    .toList();
         }
-        if (first.isEmpty()) {
-            return false;
+        for (Path file : candidates) {
+            ShardHeader header;
+            try (InputStream in = Files.newInputStream(file)) {
+                header = ShardHeader.decode(
+                        ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES)), Files.size(file), file.toString());
+            } catch (InvalidShard unsound) {
+                continue;
+            }
+            header.blocks(blockLength, file.toString());
+            return true;
         }
-        Path file = first.get();
-        ShardHeader header;
-        try (InputStream in = Files.newInputStream(file)) {
-            header = ShardHeader.decode(
-                    ByteBuffer.wrap(in.readNBytes(ShardHeader.BYTES)), Files.size(file), file.toString());
-        } catch (InvalidShard unsound) {
-            return false;
-        }
-        header.blocks(blockLength, file.toString());
-        return true;
+        return false;
     }
 }

@@ -18,6 +18,7 @@ import org.steelworks.data.growth.InvalidMixture;
 import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.files.RunDataFile;
+import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
@@ -106,6 +107,9 @@ final class ForkChanges {
                 .forEach(chapter ->
                         warnings.add("the fork does not inherit the chapter that its parent began after step "
                                 + chapter.step() + " (" + chapter.differs() + "), so their later steps may differ"));
+        SettingsRule.checkMinimumRate(recipe.training().train())
+                .map(SettingsRule.Warning::text)
+                .ifPresent(warnings::add);
         return warnings;
     }
 
