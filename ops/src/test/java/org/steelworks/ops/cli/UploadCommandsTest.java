@@ -175,7 +175,7 @@ class UploadCommandsTest {
     void shouldRejectUploadsOverQuotaWithoutLeavingFiles() throws IOException {
         Files.write(recipe.resolveSibling("shards/large.dat"), new byte[(32 << 20) - 6]);
         CliRun totalOverQuota = steel("submit", recipe);
-        Files.write(recipe.resolveSibling("shards/more.bin"), new byte[1]);
+        Files.write(recipe.resolveSibling("shards/more.dat"), new byte[1]);
         CliRun singleUploadOverQuota = steel("submit", recipe);
 
         for (CliRun refused : List.of(totalOverQuota, singleUploadOverQuota)) {
