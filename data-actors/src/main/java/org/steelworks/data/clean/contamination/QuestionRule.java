@@ -31,6 +31,9 @@ final class QuestionRule {
     /** The weight that must remain without the words that any exam uses: a long noun, or two short ones. */
     private static final int MIN_TOPIC_WEIGHT = 8;
 
+    /** So many words in a row are rare in a corpus, even if each of them is common. */
+    private static final int WORDS_WITHOUT_TOPIC = 14;
+
     /** A wording that is asked with this many different sets of options does not identify a question. */
     private static final int COMMON_OPTION_SETS = 3;
 
@@ -131,9 +134,11 @@ final class QuestionRule {
         char[] chars = text.toCharArray();
         int weight = 0;
         int start = 0;
+        int words = 0;
         for (int i = 0; i <= chars.length && weight < MIN_TOPIC_WEIGHT; i++) {
             if (i == chars.length || chars[i] <= ' ') {
                 String word = fold(text.substring(start, i));
+                words += word.isEmpty() ? 0 : 1;
                 boolean mayBeChinese = weight(word) > word.length();
                 weight += EXAM_WORDS.contains(word)
                         ? 0
@@ -141,7 +146,7 @@ final class QuestionRule {
                 start = i + 1;
             }
         }
-        return weight >= MIN_TOPIC_WEIGHT;
+        return weight >= MIN_TOPIC_WEIGHT || words >= WORDS_WITHOUT_TOPIC;
     }
 
     private static String fold(String text) {

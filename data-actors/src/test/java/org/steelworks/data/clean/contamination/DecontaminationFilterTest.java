@@ -85,6 +85,12 @@ final class DecontaminationFilterTest {
     }
 
     @Test
+    void shouldCountALongQuestionOfCommonWordsAlone() {
+        String text = "Which of these two is the one that you do not read, and why is it that one?";
+        assertThat(drops(filter(question(text, TOWNS)), text)).isTrue();
+    }
+
+    @Test
     void shouldCountAShortQuestionAfterItsPassageButNotThePassageAlone() {
         String passage = "The ferry was built in the year of the great flood.";
         DecontaminationFilter filter = filter(new Question("quiz", "", List.of("Why?"), passage, List.of()));
