@@ -218,6 +218,7 @@ public final class PackRun {
                 tokenizer.vocabularySize(),
                 padTokenId(),
                 eosTokenId(),
+                tokenizer.bos().orElse(-1),
                 counts.documents(),
                 journal.shards());
         List<String> notes = new ArrayList<>(inputs.notes());

@@ -65,9 +65,12 @@ public record PackedWith(
     }
 
     private static PackedWith read(Path folder, boolean nested) throws IOException {
-        ShardIndex index = ShardIndex.read(folder);
+        return of(folder.toString(), ShardIndex.read(folder), nested);
+    }
+
+    public static PackedWith of(String folder, ShardIndex index, boolean nested) {
         return new PackedWith(
-                folder.toString(),
+                folder,
                 index.blockLength(),
                 index.vocabularySize(),
                 index.tokenizerDigest(),

@@ -3,6 +3,7 @@ package org.steelworks.ops.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.ops.cli.OwnCorpus.END;
 import static org.steelworks.ops.cli.OwnCorpus.PADDING;
+import static org.steelworks.ops.cli.OwnCorpus.START;
 import static org.steelworks.ops.cli.OwnCorpus.edit;
 import static org.steelworks.ops.cli.OwnCorpus.id;
 
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 
 /** Tests what the commands say about a pretraining run's tokens before it starts. */
 class PretrainingTokensTest {
@@ -78,6 +80,17 @@ class PretrainingTokensTest {
         assertThat(Steel.ok(
                         "config", "print", recipe, "--set", "data.train=[{path: ends}]", "--set", "data.validation=[]"))
                 .contains("ignore_index: -100  # derived");
+    }
+
+    @Test
+    void theIndexDescribesTheTokensWithoutTheTokenizersFiles() throws IOException {
+        edit(tokenizer.resolve("tokenizer_config.json"), json -> json.put("bos_token", START));
+        Disk.delete(corpus.pack("bare", tokenizer, 5).resolve("tokenizer"));
+        CliRun plan = CliRun.of("plan", recipe, "--set", "data.train=[{path: bare}]", "--set", "data.validation=[]");
+        assertThat(plan.out())
+                .containsPattern("begin token +" + id(tokenizer, START))
+                .containsPattern("end token +" + id(tokenizer, END));
+        assertThat(plan.err()).contains("model.tokenizer", "exports will have none");
     }
 
     @Test

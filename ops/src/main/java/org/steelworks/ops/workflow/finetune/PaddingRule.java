@@ -3,7 +3,6 @@ package org.steelworks.ops.workflow.finetune;
 import java.util.Arrays;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
-import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.text.tokens.SpecialTokens;
 import org.steelworks.text.tokens.Tokenizer;
 
@@ -36,19 +35,14 @@ final class PaddingRule {
                         .max();
     }
 
-    /** Returns the value of {@code train.ignore_index}. */
-    static int ignoreIndex(ShardIndex shards) {
-        return shards.padId() == shards.eosId() ? NO_TOKEN : shards.padId();
-    }
-
-    /** Whether the last token is alone in its block. Such a block has no target, so its mean loss is not a number. */
+    /** Whether the last token is alone in its block. Such a block has no target. */
     static boolean leavesLoneToken(long tokens, int blockLength) {
         return tokens % blockLength == 1;
     }
 
     /**
      * Returns the largest block length up to {@code preferred} that leaves no lone token. The last held-out block must
-     * also not be nearly empty, because validation may weigh it like a full one.
+     * also not be nearly empty, because the validation rule {@code first} weighs it like a full one.
      */
     static int blockLength(long trainTokens, long heldOutTokens, int preferred) {
         int length = preferred;

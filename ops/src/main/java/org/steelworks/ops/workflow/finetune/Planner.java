@@ -31,6 +31,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.DataLayout;
 import org.steelworks.data.finetune.example.ExampleSplit;
+import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.ModelDevice;
 import org.steelworks.gpu.plan.OverheadPlan;
@@ -256,7 +257,9 @@ final class Planner {
         DocumentSplit.Shards shards =
                 split.pack(modelDir, model.maxPositions(), reader.userDraft().count("data.sequence_length"));
         ShardIndex index = shards.train();
-        draft = draft.with("train.ignore_index", PaddingRule.ignoreIndex(index)).with("train.loss.normalize", "token");
+        int ignoreIndex = PackedWith.ignoreIndex(List.of(PackedWith.of(DocumentSplit.TRAIN_SHARDS, index, false)))
+                .orElseThrow();
+        draft = draft.with("train.ignore_index", ignoreIndex).with("train.loss.normalize", "token");
         log.accept(String.format(
                 Locale.ROOT,
                 "Data:   plain text with %,d tokens, so continued pretraining; %s held out%s",

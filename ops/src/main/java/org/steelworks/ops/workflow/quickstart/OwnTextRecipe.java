@@ -117,7 +117,6 @@ final class OwnTextRecipe {
                   optimizer: {lr: 1.0e-4}
                   schedule: {name: cosine, warmup_steps: 2, min_lr: 1.0e-5}
                   precision: fp32
-                  ignore_index: -100
                 """,
                         PRETRAINED,
                         PRETRAINED_SEQUENCE,
@@ -167,7 +166,6 @@ final class OwnTextRecipe {
                   schedule: {name: wsd, warmup_steps: %d, decay_steps: %d, decay_fraction: 0.6, min_lr: %.1e}
                   %s
                   seed: %d
-                  ignore_index: %d             # the tokenizer's padding token
                   loss: {normalize: token}
                   validate_every: %d
                 checkpoint: {every_steps: %d, keep: %d}
@@ -187,7 +185,6 @@ final class OwnTextRecipe {
                 learningRate / 50,
                 device.recipeKeys(),
                 seed,
-                model.vocabSize() - 3,
                 hasValidationSet ? interval : 0,
                 interval,
                 // With several epochs, any checkpoint may have the lowest validation loss, so keep more of them.

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.shard.ShardIndex;
@@ -70,9 +71,9 @@ class QuickstartRecipesTest {
                 Files.readString(recipe)
                         .replace(OwnTextRecipe.PRETRAINED, "tiny")
                         .replace("config: tiny", "config: tiny/config.json"));
-        assertThat(read(recipe).train().ignoreIndex())
-                .as("that model pads with its end token")
-                .isNegative();
+        assertThat(AutoKeys.isOpen(QuickstartPipeline.readRecipe(recipe), AutoKeys.IGNORE_INDEX))
+                .as("the shards decide which token is padding")
+                .isTrue();
     }
 
     @ParameterizedTest(name = "seed {0}")
