@@ -1,6 +1,7 @@
 package org.steelworks.data.clean.contamination;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -96,8 +97,9 @@ public final class DecontaminationFilter implements Filter {
     public Verdict evaluate(String text, String unmapped) {
         char[] folded = FoldedText.of(text);
         SortedSet<Integer> phrases = index.find(folded);
-        if (!text.equals(unmapped)) {
-            phrases.addAll(index.find(FoldedText.of(unmapped)));
+        char[] foldedUnmapped = text.equals(unmapped) ? folded : FoldedText.of(unmapped);
+        if (!Arrays.equals(folded, foldedUnmapped)) {
+            phrases.addAll(index.find(foldedUnmapped));
         }
         if (phrases.isEmpty()) {
             return RANGE.evaluate(0);
