@@ -1,6 +1,7 @@
 package org.steelworks.ops.examples;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * One multiple-choice question.
@@ -31,6 +32,18 @@ record ExamItem(World.Subject subject, String question, List<String> options, in
                 .append("的单项选择题，请直接给出正确答案的选项。\n\n题目：")
                 .append(question);
         return appendOptions(out).append("\n答案是：").toString();
+    }
+
+    /**
+     * Names the wrong options in a random order, each with its letter. An answer alone gives a small model too few
+     * examples of which letter belongs to an option.
+     */
+    String wrongOptionLetters(CounterRandom random) {
+        List<String> pairs = IntStream.range(0, options.size())
+                .filter(option -> option != answer)
+                .mapToObj(option -> options.get(option) + "：" + letter(option))
+                .toList();
+        return String.join("、", random.shuffled(pairs));
     }
 
     /** The question and its options as a user message. */

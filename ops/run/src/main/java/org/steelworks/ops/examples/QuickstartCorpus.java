@@ -221,7 +221,8 @@ public final class QuickstartCorpus {
         List<byte[]> lines = new ArrayList<>();
         for (int i = 0; i < EXERCISES; i++) {
             ExamItem item = questionGenerator.exercise(random);
-            lines.add(text(TextNoise.maybeCorrupt(item.prompt() + item.letter() + "\n" + item.explanation(), random)));
+            String solution = String.join("\n", item.letter(), item.explanation(), item.wrongOptionLetters(random));
+            lines.add(text(TextNoise.maybeCorrupt(item.prompt() + solution, random)));
         }
         for (int i = 0; i < ENGLISH_EXERCISES; i++) {
             ExamItem item = questionGenerator.englishExercise(random);

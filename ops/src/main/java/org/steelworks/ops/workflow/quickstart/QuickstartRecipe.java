@@ -12,7 +12,7 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.data.shard.ShardIndex;
 
 /**
- * The quickstart's model and recipe: 0.6 million parameters, trained on the bundled corpus for 500 steps of 1,024
+ * The quickstart's model and recipe: 0.6 million parameters, trained on the bundled corpus for 550 steps of 1,024
  * tokens. The batch is small because the model needs many optimizer steps to learn to recall the subject of a question.
  * Muon needs fewer of them than AdamW. The embeddings get a higher rate, because each spelling of a name is rare.
  *
@@ -24,7 +24,7 @@ final class QuickstartRecipe {
     static final int LEAVES = 4;
 
     static final int SEQUENCE_LENGTH = 128;
-    static final int STEPS = 500;
+    static final int STEPS = 550;
     private static final int GLOBAL_BATCH = 8;
     /** Lets a run resume in a new chapter if its folder comes from another machine or build. */
     private static final String OTHER_MACHINES_SETTING = "other_machines: chapter";

@@ -30,6 +30,8 @@ import org.steelworks.ops.workflow.text.FittedLine;
 class QuickstartSystemTest {
     private static final int STEPS = 40;
     private static final int MIN_RIGHT = 45;
+    /** A model that tells only one of the four letters from the others scores about 0.5. */
+    private static final double MIN_BENCHMARK = 0.6;
 
     /** The seeds that the manual reports. The long tier's own seed chooses one of them. */
     private static final List<Long> MEASURED_SEEDS = List.of(QuickstartSpec.DEFAULT_SEED, 1L, 2L, 3L, 4L);
@@ -72,7 +74,11 @@ class QuickstartSystemTest {
 
         Path file = new QuickstartRun(spec, new RecordingConsole(new ArrayList<>(), "no such line")).run();
 
-        JsonNode questions = new ObjectMapper().readTree(file.toFile()).path("questions");
+        JsonNode summary = new ObjectMapper().readTree(file.toFile());
+        assertThat(summary.path("eval").path("cmmlu").asDouble())
+                .as("the benchmark with --seed %d", seed)
+                .isGreaterThan(MIN_BENCHMARK);
+        JsonNode questions = summary.path("questions");
         assertThat(questions.path("asked").asInt()).isEqualTo(50);
         assertThat(List.of(
                         questions.path("right").asInt(),
