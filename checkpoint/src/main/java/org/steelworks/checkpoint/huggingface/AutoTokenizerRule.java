@@ -11,7 +11,7 @@ import org.steelworks.core.spec.ModelSpec;
  * obeys. Some of transformers' tokenizer classes build their own pipeline, and the model type may choose the class.
  *
  * @param config the content of {@code tokenizer_config.json}
- * @param pipeline the normalizer, pre-tokenizer and post-processor of {@code tokenizer.json}; missing without that file
+ * @param pipeline the content of {@code tokenizer.json} apart from its model; missing without that file
  */
 public record AutoTokenizerRule(JsonNode config, JsonNode pipeline) {
     /** The class that obeys {@code tokenizer.json} in both versions. */

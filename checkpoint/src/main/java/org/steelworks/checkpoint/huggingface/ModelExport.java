@@ -129,7 +129,7 @@ public final class ModelExport {
                 "generation_config.json",
                 json(usage.generationConfigOrDefault(HuggingFaceConfig.generationConfig(spec, settings.doSample()))));
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
+            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), spec, usage.chat()));
         }
         String baseName = HubName.ofSnapshot(base).map(HubName::toString).orElse(base.toString());
         smallFiles.put(
@@ -191,7 +191,7 @@ public final class ModelExport {
                     Resources.bytes(ModelExport.class, "/export/" + HuggingFaceConfig.MODELLING_FILE));
         }
         if (settings.tokenizer() != null) {
-            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), usage.chat()));
+            smallFiles.putAll(TokenizerFiles.read(settings.tokenizer(), spec, usage.chat()));
         }
         String card = settings.card()
                 .text(

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.core.digest.CanonicalJson;
+import org.steelworks.core.spec.ModelSpec;
 
 /**
  * Collects the tokenizer files for an export. The chat template is written to both {@code chat_template.jinja} and
@@ -27,12 +28,14 @@ public final class TokenizerFiles {
     private static final String CONFIG = "tokenizer_config.json";
     private static final String SPECIAL_TOKENS_FILE = "special_tokens_map.json";
     private static final String TEMPLATE = "chat_template.jinja";
+    private static final String ADDED_TOKENS = "added_tokens";
+    private static final String EOS_KEY = "eos_token";
     private static final String TEMPLATE_KEY = "chat_template";
     private static final List<String> COPIED_FILES =
             List.of(TOKENIZER, "vocab.json", "merges.txt", "added_tokens.json", SPECIAL_TOKENS_FILE, TEMPLATE);
     private static final List<String> SPECIAL_KEYS = List.of(
             "bos_token",
-            "eos_token",
+            EOS_KEY,
             "unk_token",
             "sep_token",
             "pad_token",
@@ -43,7 +46,7 @@ public final class TokenizerFiles {
     /** Older tokenizers have these files instead of {@code tokenizer.json}. Transformers loads either form. */
     private static final List<String> LEGACY_VOCAB_FILES = List.of("vocab.json", "merges.txt");
 
-    private static final Set<String> STEPS = Set.of("normalizer", "pre_tokenizer", "post_processor");
+    private static final Set<String> STEPS = Set.of(ADDED_TOKENS, "normalizer", "pre_tokenizer", "post_processor");
 
     private TokenizerFiles() {}
 
@@ -77,7 +80,7 @@ public final class TokenizerFiles {
      *
      * @param chat overrides the tokenizer's chat template, or null
      */
-    static Map<String, byte[]> read(Path folder, InferenceDefaults.Chat chat) throws IOException {
+    static Map<String, byte[]> read(Path folder, ModelSpec model, InferenceDefaults.Chat chat) throws IOException {
         if (!LEGACY_VOCAB_FILES.stream().allMatch(name -> Files.isRegularFile(folder.resolve(name)))) {
             requireFile(folder, TOKENIZER);
         }
@@ -89,7 +92,15 @@ public final class TokenizerFiles {
             }
         }
         ObjectNode config = config(folder.resolve(CONFIG));
-        autoTokenizer(folder).complete(config);
+        AutoTokenizerRule rule = autoTokenizer(folder);
+        rule.complete(config);
+        if (model.hasRecordedIds() && !namesEndToken(folder, config)) {
+            for (JsonNode token : rule.pipeline().path(ADDED_TOKENS)) {
+                if (token.path("id").asInt(-1) == model.eosId()) {
+                    config.set(EOS_KEY, token.path("content"));
+                }
+            }
+        }
         if (chat != null) {
             files.put(TEMPLATE, chat.template().getBytes(StandardCharsets.UTF_8));
             config.put(InferenceDefaults.END_KEY, chat.endToken());
@@ -103,6 +114,12 @@ public final class TokenizerFiles {
         files.put(CONFIG, (config.toPrettyString() + "\n").getBytes(StandardCharsets.UTF_8));
         files.computeIfAbsent(SPECIAL_TOKENS_FILE, name -> specialTokens(config));
         return files;
+    }
+
+    private static boolean namesEndToken(Path folder, ObjectNode config) throws IOException {
+        Path map = folder.resolve(SPECIAL_TOKENS_FILE);
+        return config.hasNonNull(EOS_KEY)
+                || (Files.isRegularFile(map) && config(map).hasNonNull(EOS_KEY));
     }
 
     private static byte[] specialTokens(ObjectNode config) {

@@ -37,7 +37,8 @@ class AutoTokenizerRuleTest {
     }
 
     private JsonNode exportedConfig() throws IOException {
-        return Mappers.JSON.readTree(TokenizerFiles.read(folder, null).get("tokenizer_config.json"));
+        return Mappers.JSON.readTree(
+                TokenizerFiles.read(folder, model("llama"), null).get("tokenizer_config.json"));
     }
 
     @Test

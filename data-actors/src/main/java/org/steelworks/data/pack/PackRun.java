@@ -41,7 +41,7 @@ public final class PackRun {
     private final Consumer<String> notices;
 
     private PackRun(PackSpec spec, Tokenizer tokenizer, InputFiles inputs, Consumer<String> notices)
-            throws InvalidTokenizer {
+            throws IOException {
         this.spec = spec;
         this.tokenizer = tokenizer;
         this.inputs = inputs;
@@ -193,15 +193,12 @@ public final class PackRun {
         }
     }
 
-    private int eosTokenId() throws InvalidTokenizer {
-        return tokenizer
-                .specialTokens()
-                .eos()
-                .orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
+    private int eosTokenId() throws IOException {
+        return tokenizer.endOfText().orElseThrow(() -> missingSpecialToken("eos_token", "ends each document"));
     }
 
     /** Returns the pad token ID, or the EOS ID if the tokenizer has none, as with Llama and Mistral. */
-    private int padTokenId() throws InvalidTokenizer {
+    private int padTokenId() throws IOException {
         return spec.padId().orElse(tokenizer.specialTokens().pad().orElse(eosTokenId()));
     }
 

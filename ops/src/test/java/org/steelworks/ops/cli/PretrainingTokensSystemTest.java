@@ -9,6 +9,7 @@ import static org.steelworks.ops.cli.OwnCorpus.edit;
 import static org.steelworks.ops.cli.OwnCorpus.id;
 import static org.steelworks.ops.cli.Steel.JSON;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +110,33 @@ class PretrainingTokensSystemTest {
                 .as(train.toString())
                 .isCloseTo(meanLoss(export, heldOut, ignored), within(TOLERANCE));
         return true;
+    }
+
+    @Test
+    void aTokenizerThatNamesNoEndTokenLikeGpt2sGivesAnExportThatDoes() throws IOException {
+        OwnCorpus corpus = new OwnCorpus(folder, new Random(3));
+        Path tokenizer = corpus.tokenizer("mine", 280, false);
+        edit(tokenizer.resolve("tokenizer.json"), json -> {
+            JsonNode endOfText = json.at("/added_tokens/0");
+            json.putArray("added_tokens").add(endOfText);
+        });
+        Files.writeString(tokenizer.resolve("tokenizer_config.json"), "{}");
+        Files.deleteIfExists(tokenizer.resolve("special_tokens_map.json"));
+        corpus.pack("shards", tokenizer, 10);
+        Path heldOut = corpus.pack("held-out", tokenizer, 3);
+        corpus.config("config.json", "llama", 280);
+        Path export = corpus.path("export");
+
+        Steel.ok("train", corpus.recipe(), "--dir", corpus.path("run"));
+        Steel.ok("export", corpus.path("run"), "--out", export);
+
+        assertThat(endIds(export)).containsExactly(id(tokenizer, "<|endoftext|>"));
+        assertThat(JSON.readTree(export.resolve("tokenizer_config.json").toFile())
+                        .path("eos_token")
+                        .asText())
+                .isEqualTo("<|endoftext|>");
+        Steel.ok("eval", export, "--tasks", "ppl", "--data", heldOut, "--out", corpus.path("eval"));
+        Steel.ok("config", "validate", corpus.recipe(), "--set=model.init=" + export);
     }
 
     @Test

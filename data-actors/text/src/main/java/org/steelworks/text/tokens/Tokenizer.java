@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.IntStream;
@@ -27,6 +28,8 @@ import org.steelworks.text.chat.template.value.MarkedText;
  * native memory until {@link #close}.
  */
 public final class Tokenizer implements AutoCloseable {
+    private static final String GPT2_END = "<|endoftext|>";
+
     private final TokenizerFolder folder;
     private final TokenizerIdentity identity;
     private final TokenEngine engine;
@@ -132,15 +135,24 @@ public final class Tokenizer implements AutoCloseable {
 
     /**
      * Returns the end-of-document token: {@code eos_token}, or else the {@code eos_token_id} of the model's config.json
-     * if that is a special token.
+     * if that is a special token, or else {@code <|endoftext|>} if no other special token exists. GPT-2's files name no
+     * {@code eos_token}.
      */
     public OptionalInt endOfText() throws IOException {
-        if (specialTokens().eos().isPresent() || !folder.has("config.json")) {
+        if (specialTokens().eos().isPresent()) {
             return specialTokens().eos();
         }
-        JsonNode eosIds = folder.readObject("config.json").path("eos_token_id");
-        int id = (eosIds.isArray() ? eosIds.path(0) : eosIds).asInt(-1);
-        return specialTokens().byText().containsValue(id) ? OptionalInt.of(id) : OptionalInt.empty();
+        Map<String, Integer> special = specialTokens().byText();
+        if (folder.has("config.json")) {
+            JsonNode eosIds = folder.readObject("config.json").path("eos_token_id");
+            int id = (eosIds.isArray() ? eosIds.path(0) : eosIds).asInt(-1);
+            if (special.containsValue(id)) {
+                return OptionalInt.of(id);
+            }
+        }
+        return special.size() == 1 && special.containsKey(GPT2_END)
+                ? OptionalInt.of(special.get(GPT2_END))
+                : OptionalInt.empty();
     }
 
     /** The length of {@link #promptPrefix} if the IDs start with it, and otherwise 0. */

@@ -107,24 +107,30 @@ final class TokenizerIdentity {
     /** A SHA-256 digest of everything that affects encoding and decoding, in canonical form. */
     synchronized String digest() {
         if (digest.isEmpty()) {
-            digest = digest(DefinitionForms.canonical(definition.frame()));
+            digest = digest(DefinitionForms.canonical(definition.frame()), special.eos());
         }
         return digest;
     }
 
-    /** Whether a digest matches any equivalent serialization of this tokenizer. */
+    /**
+     * Whether a digest matches any equivalent serialization of this tokenizer. The digest of the same tokenizer without
+     * an {@code eos_token} also matches, because an export adds that key.
+     */
     boolean matchesDigest(String other) {
         return digest().equals(other)
-                || DefinitionForms.all(definition.frame()).stream().skip(1).anyMatch(form -> digest(form)
-                        .equals(other));
+                || DefinitionForms.all(definition.frame()).stream().skip(1).anyMatch(form -> digest(form, special.eos())
+                        .equals(other))
+                || (special.eos().isPresent()
+                        && digest(DefinitionForms.canonical(definition.frame()), OptionalInt.empty())
+                                .equals(other));
     }
 
-    private String digest(ObjectNode form) {
+    private String digest(ObjectNode form, OptionalInt eos) {
         ObjectNode hashed = TokenizerFolder.JSON.createObjectNode();
         hashed.setAll(form);
         hashed.remove(EXCLUDED_KEYS);
         hashed.put("pad", special.pad().orElse(-1));
-        hashed.put("eos", special.eos().orElse(-1));
+        hashed.put("eos", eos.orElse(-1));
         try {
             MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
             definition.write(hashed, new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
