@@ -6,6 +6,5 @@ train:
   global_batch: 8
   micro_batch: 4
   precision: fp32
-  ignore_index: -100
   optimizer: {lr: 5.0e-3}
   schedule: {name: constant, warmup_steps: 10}
