@@ -96,6 +96,8 @@ class OwnTextSystemTest {
         CliRun run = CliRun.of(
                 "train",
                 project.resolve("own-text.yaml").toString(),
+                "--set=model.tokenizer=tokenizer",
+                "--set=train.steps=1",
                 "--dir",
                 project.resolve("run").toString());
 

@@ -28,6 +28,10 @@ class ValidationSystemTest {
     @Test
     void validationLossOfFrozenWeightsEqualsTheMeanTrainingLoss() throws IOException {
         Path recipe = recipe("validation: [{path: shards}]", 2 * STEPS);
+        // This rule scores the blocks that the sequential order trains on.
+        Files.writeString(
+                recipe,
+                Files.readString(recipe).replace("  validate_every", "  validation_rule: first\n  validate_every"));
         Path run = folder.resolve("still");
         train(recipe, run, 1, "train.optimizer.lr=1.0e-30");
 

@@ -22,7 +22,7 @@ public sealed interface Input {
     /** The server of an experiment tracker. */
     record Tracker(String key, String url) implements Input {}
 
-    /** The command of a reward or of a cleaning filter. */
+    /** The command of a reward or of a document filter. */
     record Program(RecipeResource.Program command) implements Input {
         @Override
         public String key() {

@@ -97,7 +97,7 @@ final class TokenSourceReader {
         try {
             return Optional.of(KnownTokenizer.read(folder));
         } catch (IOException e) {
-            // No recipe key names this folder, so the run goes on without it.
+            // No recipe key names this folder, so the run continues without it.
             LOG.debug("{} has no usable tokenizer", folder, e);
             return Optional.empty();
         }
