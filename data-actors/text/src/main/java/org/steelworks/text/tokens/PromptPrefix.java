@@ -21,9 +21,8 @@ final class PromptPrefix {
      */
     static int[] of(TokenizerFolder folder, TokenizerDefinition definition) throws IOException {
         JsonNode config = folder.config();
-        // In transformers 4, add_bos_token of the Llama classes replaces the post-processor of tokenizer.json. Version
-        // 5
-        // saves the choice in the post-processor alone. The generic class ignores the key.
+        // In transformers 4, add_bos_token of the Llama classes replaces the post-processor of tokenizer.json.
+        // Version 5 saves the choice in the post-processor alone. The generic class ignores the key.
         if (config.path("tokenizer_class").asText().matches("(Code)?LlamaTokenizer(Fast)?")
                 && config.hasNonNull("add_bos_token")) {
             return config.path("add_bos_token").asBoolean() ? new int[] {bos(folder, config, definition)} : new int[0];
