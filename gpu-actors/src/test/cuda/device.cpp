@@ -1,6 +1,8 @@
 // The state of the stand-in, and the functions through which tests read and change it.
 #include "device.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -56,6 +58,34 @@ bool Ranges::overlaps(const void* start, size_t bytes) const {
     return holds(start) || (next != sizes.end() && next->first < first + bytes);
 }
 
+cudaError_t Device::retain_context(int ordinal) {
+    Context& context = contexts[ordinal];
+    if (settings.exclusive && context.references == 0) {
+        const std::string path = file_in_folder("context-" + visible_devices().at(ordinal));
+        context.lock_file = open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0666);
+        if (context.lock_file < 0) {
+            stop_process(path + " cannot be opened");
+        }
+        if (flock(context.lock_file, LOCK_EX | LOCK_NB) != 0) {
+            close(context.lock_file);
+            return cudaErrorDevicesUnavailable;
+        }
+    }
+    context.references++;
+    return cudaSuccess;
+}
+
+cudaError_t Device::release_context(int ordinal) {
+    Context& context = contexts[ordinal];
+    if (context.references == 0) {
+        return cudaErrorDeviceUninitialized;
+    }
+    if (--context.references == 0 && settings.exclusive) {
+        close(context.lock_file);
+    }
+    return cudaSuccess;
+}
+
 size_t Device::free_bytes() const {
     const size_t total = settings.card.memory_bytes;
     return total - std::min(total, settings.foreign_bytes + allocated.bytes());
@@ -107,6 +137,13 @@ Device* DeviceLock::operator->() const {
     return &only_device();
 }
 
+cudaError_t use_context() {
+    DeviceLock device;
+    const cudaError_t error = device->runtime_has_context ? cudaSuccess : device->retain_context(0);
+    has_context = device->runtime_has_context = error == cudaSuccess;
+    return error;
+}
+
 int device_count() {
     return DeviceLock()->poll_fault() == cudaErrorNoDevice ? 0 : static_cast<int>(visible_devices().size());
 }
@@ -120,6 +157,7 @@ const char* error_text(int error) {
         case cudaErrorNoKernelImageForDevice: return "no kernel image is available for execution on the device";
         case cudaErrorDeviceUninitialized: return "invalid device context";
         case cudaErrorInvalidDevice: return "invalid device ordinal";
+        case cudaErrorDevicesUnavailable: return "CUDA-capable device(s) is/are busy or unavailable";
         case cudaErrorNoDevice: return "no CUDA-capable device is detected";
         case cudaErrorECCUncorrectable: return "uncorrectable ECC error encountered";
         case cudaErrorIllegalAddress: return "an illegal memory access was encountered";

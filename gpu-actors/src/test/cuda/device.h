@@ -39,6 +39,13 @@ struct Kernel {
     bool logged = false;
 };
 
+// A process's primary context on one device. It exists while it has references.
+struct Context {
+    int references = 0;
+    // The locked file that keeps other processes off an exclusive device.
+    int lock_file = -1;
+};
+
 struct Device {
     Settings settings = read_settings();
     Ranges allocated;
@@ -52,7 +59,13 @@ struct Device {
     cudaError_t fault = cudaSuccess;
     // When the queued matrix products end.
     std::chrono::steady_clock::time_point busy_until;
+    std::map<int, Context> contexts;
+    // The runtime takes one reference to the first device's context, and never releases it.
+    bool runtime_has_context = false;
 
+    // Fails if the device is exclusive and another process has a context on it.
+    cudaError_t retain_context(int ordinal);
+    cudaError_t release_context(int ordinal);
     size_t free_bytes() const;
     void launched(Kernel& kernel, unsigned grid_x);
     // Queues the time of a matrix product, and logs the idle time before it.
@@ -73,6 +86,9 @@ private:
 
 // As with a real driver, a thread has a context only after it has used the runtime.
 extern thread_local bool has_context;
+
+// Gives the calling thread the first device's context, as the runtime does in every call that needs one.
+cudaError_t use_context();
 
 // The number of visible devices. The driver lists them all, but a process computes only on the first.
 int device_count();

@@ -52,7 +52,13 @@ EXPORT CUresult cuDeviceGetAttribute(int* value, CUdevice_attribute attribute, C
 }
 
 EXPORT CUresult cuMemGetInfo_v2(size_t* free, size_t* total) {
-    return has_context ? static_cast<CUresult>(cudaMemGetInfo(free, total)) : CUDA_ERROR_INVALID_CONTEXT;
+    if (!has_context) {
+        return CUDA_ERROR_INVALID_CONTEXT;
+    }
+    DeviceLock device;
+    *total = device->settings.card.memory_bytes;
+    *free = device->free_bytes();
+    return CUDA_SUCCESS;
 }
 
 EXPORT CUresult cuDeviceTotalMem_v2(size_t* bytes, CUdevice) {
@@ -71,8 +77,14 @@ EXPORT CUresult cuCtxGetCurrent(CUcontext* context) {
     return CUDA_SUCCESS;
 }
 
-EXPORT CUresult cuDevicePrimaryCtxRetain(CUcontext* context, CUdevice) { return cuCtxGetCurrent(context); }
-EXPORT CUresult cuDevicePrimaryCtxRelease_v2(CUdevice) { return CUDA_SUCCESS; }
+EXPORT CUresult cuDevicePrimaryCtxRetain(CUcontext* context, CUdevice device) {
+    cuCtxGetCurrent(context);
+    return static_cast<CUresult>(DeviceLock()->retain_context(device));
+}
+
+EXPORT CUresult cuDevicePrimaryCtxRelease_v2(CUdevice device) {
+    return static_cast<CUresult>(DeviceLock()->release_context(device));
+}
 
 EXPORT CUresult cuCtxSetCurrent(CUcontext context) {
     has_context = context != nullptr;

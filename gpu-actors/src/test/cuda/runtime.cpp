@@ -52,6 +52,7 @@ cudaDeviceProp properties() {
     p.sharedMemPerBlockOptin = card().shared_bytes;
     p.sharedMemPerMultiprocessor = p.sharedMemPerBlockOptin + 1024;
     p.unifiedAddressing = 1;
+    p.computeMode = DeviceLock()->settings.exclusive ? cudaComputeModeExclusiveProcess : cudaComputeModeDefault;
     return p;
 }
 
@@ -112,7 +113,9 @@ EXPORT cudaError_t __cudaPopCallConfiguration(dim3* grid, dim3* block, size_t* s
 }
 
 EXPORT cudaError_t cudaLaunchKernel(const void* function, dim3 grid, dim3 block, void**, size_t shared, cudaStream_t) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     if (!can_launch(grid, block, shared)) {
         return report(cudaErrorInvalidConfiguration);
     }
@@ -163,7 +166,9 @@ EXPORT cudaError_t cudaGetDevice(int* index) {
 }
 
 EXPORT cudaError_t cudaSetDevice(int index) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     return report(index == 0 ? cudaSuccess : cudaErrorInvalidDevice);
 }
 
@@ -179,6 +184,7 @@ EXPORT cudaError_t cudaDeviceGetAttribute(int* value, cudaDeviceAttr attribute, 
         case cudaDevAttrComputeCapabilityMinor: *value = p.minor; break;
         case cudaDevAttrMultiProcessorCount: *value = p.multiProcessorCount; break;
         case cudaDevAttrMaxGridDimX: *value = p.maxGridSize[0]; break;
+        case cudaDevAttrComputeMode: *value = p.computeMode; break;
         case cudaDevAttrWarpSize: *value = p.warpSize; break;
         case cudaDevAttrMaxRegistersPerBlock: *value = p.regsPerBlock; break;
         case cudaDevAttrMaxThreadsPerBlock: *value = p.maxThreadsPerBlock; break;
@@ -208,7 +214,9 @@ EXPORT cudaError_t cudaDriverGetVersion(int* version) {
 // An allocation has two halves. The caller gets the first, which is inaccessible, so a host that touches device memory
 // crashes. The second holds the values. It takes no host memory while the stand-in only counts.
 EXPORT cudaError_t cudaMalloc(void** start, size_t bytes) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     DeviceLock device;
     if (device->poll_fault() != cudaSuccess) {
         return report(device->fault);
@@ -227,7 +235,9 @@ EXPORT cudaError_t cudaMalloc(void** start, size_t bytes) {
 }
 
 EXPORT cudaError_t cudaFree(void* start) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     if (start == nullptr) {
         return cudaSuccess;
     }
@@ -244,7 +254,9 @@ EXPORT void* stand_in_values(const void* device_address) {
 }
 
 EXPORT cudaError_t cudaMemGetInfo(size_t* free, size_t* total) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     DeviceLock device;
     *total = device->settings.card.memory_bytes;
     *free = device->free_bytes();
@@ -252,6 +264,9 @@ EXPORT cudaError_t cudaMemGetInfo(size_t* free, size_t* total) {
 }
 
 EXPORT cudaError_t cudaHostAlloc(void** start, size_t bytes, unsigned) {
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     if (posix_memalign(start, 4096, bytes) != 0) {
         return report(cudaErrorMemoryAllocation);
     }
@@ -260,7 +275,9 @@ EXPORT cudaError_t cudaHostAlloc(void** start, size_t bytes, unsigned) {
 }
 
 EXPORT cudaError_t cudaMemcpyAsync(void* to, const void* from, size_t bytes, cudaMemcpyKind kind, cudaStream_t) {
-    has_context = true;
+    if (const cudaError_t error = use_context()) {
+        return report(error);
+    }
     if (kind == cudaMemcpyDeviceToHost) {
         wait_for_products();
     }

@@ -68,11 +68,19 @@ long read_product_time() {
     return std::stol(time);
 }
 
+bool read_exclusive() {
+    const std::string value = variable("STAND_IN_EXCLUSIVE", "0");
+    if (value != "0" && (value != "1" || getenv("STAND_IN_FOLDER") == nullptr)) {
+        stop_process("STAND_IN_EXCLUSIVE=" + value + " is invalid: give 0, or 1 together with STAND_IN_FOLDER");
+    }
+    return value == "1";
+}
+
 }  // namespace
 
 Settings read_settings() {
     return {read_card(), read_bytes("STAND_IN_USED_MIB", 0), read_driver_version(), read_computes(),
-            read_product_time()};
+            read_product_time(), read_exclusive()};
 }
 
 std::vector<std::string> visible_devices() {

@@ -23,6 +23,8 @@ struct Settings {
     bool computes;
     // The time for which each matrix product occupies the device.
     long product_microseconds;
+    // Whether only one process at a time may have a context on a device.
+    bool exclusive;
 };
 
 // Ends the process if a variable has an invalid value.
