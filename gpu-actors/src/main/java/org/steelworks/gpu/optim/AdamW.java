@@ -34,6 +34,12 @@ public final class AdamW implements Optimizer {
         }
     }
 
+    /** The bytes that the kernel reads and writes for each element. */
+    public static int trafficPerElement(Step step) {
+        // It reads the weight, the gradient and both moments, and writes all but the gradient. Clipping copies that.
+        return (step.clipFactor() == 1 ? 7 : 9) * Float.BYTES;
+    }
+
     /** Updates weights and moments of one bucket. */
     public void apply(BucketState state, Step step, List<UpdatePlan.Range> ranges) {
         // The kernel counts steps in fp32. Beyond 2^24 the bias correction is 1 in fp64 for any usable beta.

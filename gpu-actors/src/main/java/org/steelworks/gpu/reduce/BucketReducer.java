@@ -18,6 +18,7 @@ import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.HostTraffic;
 
 /**
  * Reduces a gradient bucket: adds all members' partial sums (subtree roots) in leaf tree order, then divides once by
@@ -104,6 +105,7 @@ public final class BucketReducer implements AutoCloseable {
                 rootBuffers.put(node, view.bytes());
             }
             T result = work.apply(rootBuffers);
+            HostTraffic.count(HostTraffic.Pass.SUM, bucket, (rootBuffers.size() + 1L) * roots.bytesOf(bucket));
             return views.stream().allMatch(RemoteItem.View::intact) ? Optional.of(result) : Optional.empty();
         } finally {
             views.forEach(RemoteItem.View::close);

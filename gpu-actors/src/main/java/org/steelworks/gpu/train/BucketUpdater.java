@@ -7,7 +7,9 @@ import java.util.function.IntConsumer;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.GradientUpcast;
 import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.optim.UpdatePlan;
@@ -62,10 +64,25 @@ public final class BucketUpdater {
             }
             optimizer.update(unit, bucket -> state(bucket, gradient), step, plan);
             Arrays.stream(unit).forEach(this::refreshBf16Weights);
+            if (optimizer instanceof AdamW) {
+                HostTraffic.count(HostTraffic.Pass.UPDATE, unit[0], trafficOf(unit[0], gradient, step));
+            }
             boolean valid = Arrays.stream(unit).allMatch(gradient::isValid);
             Arrays.stream(unit).forEach(valid ? onBucketUpdated : invalidBuckets::set);
         }
         return invalidBuckets;
+    }
+
+    /** The bytes that the upcast, AdamW and the downcast of a bucket read and write. */
+    private long trafficOf(int bucket, ReducedGradient gradient, Optimizer.Step step) {
+        long elements = memory.buckets().bucket(bucket).length();
+        long fp32Bytes = elements * Float.BYTES;
+        long gradientBytes = gradient.bytes(bucket).remaining();
+        return (gradientBytes < fp32Bytes ? gradientBytes + fp32Bytes : 0)
+                + elements * AdamW.trafficPerElement(step)
+                + (memory.hasBf16Copy(bucket)
+                        ? fp32Bytes + memory.computeWeight(bucket).remaining()
+                        : 0);
     }
 
     private Optimizer.BucketState state(int bucket, ReducedGradient gradient) {

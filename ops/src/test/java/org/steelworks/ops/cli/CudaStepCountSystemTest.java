@@ -1,0 +1,73 @@
+package org.steelworks.ops.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code bench/gpu_step.py}, and compares its counts with what the model's shape implies. */
+@Tag("cuda")
+class CudaStepCountSystemTest {
+    /** Steel-LLM's parameters, in billions. */
+    private static final double PARAMETERS = 1.122_922_770;
+
+    /** Those of the embedding, which are fp32 in the compute weights. */
+    private static final double EMBEDDING = 151_936 * 1792 / 1e9;
+
+    private static final double WEIGHTS_GB = 2 * PARAMETERS + 2 * EMBEDDING;
+
+    /** Norm weights and token ids are left out of the expected values. */
+    private static final double PERCENT = 0.1;
+
+    @Test
+    void shouldCountAStepOfSteelLlm(@TempDir Path folder) throws Exception {
+        Path json = folder.resolve("step.json");
+        Path errors = folder.resolve("errors");
+        Process process = new ProcessBuilder(
+                        "python3",
+                        "bench/gpu_step.py",
+                        "--json",
+                        "--set=train.reduce_dtype=bf16",
+                        "--class-path=" + System.getProperty("java.class.path"))
+                .directory(Path.of(System.getProperty("steel.home")).toFile())
+                .redirectOutput(json.toFile())
+                .redirectError(errors.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor(15, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
+        }
+        assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
+        JsonNode step = new ObjectMapper().readTree(json.toFile());
+
+        double gradientGb = 2 * PARAMETERS;
+        assertCount(step, "/part_gb/pcie", 8 * (WEIGHTS_GB + gradientGb));
+        assertCount(step, "/part_gb/host_sums", (8 + 1) * gradientGb);
+        // Two holders each upcast (2 + 4 bytes), run AdamW (7 x 4) and round the matrices (4 + 2).
+        assertCount(step, "/part_gb/update", 2 * (34 * PARAMETERS + 6 * (PARAMETERS - EMBEDDING)));
+        // The primary and six readers each copy the weights.
+        assertCount(step, "/part_gb/weight_copies", 7 * 2 * WEIGHTS_GB);
+        // 18 layers have two causal products each, for 8 x 32 heads that flash attention pads to 64.
+        assertCount(step, "/attention_forward_tflop", 18 * 2 * 8 * 32 * 64 * 2048.0 * 2048 / 1e12);
+        assertCount(step, "/days", 1_080_000 * step.required("step_seconds").asDouble() / 86_400);
+        assertCount(
+                step,
+                "/llama_1b/steelworks/matmul_tflop",
+                step.requiredAt("/llama_1b/transformers/matmul_tflop").asDouble());
+        assertThat(step.required("elementwise_gb").asDouble()).isPositive();
+        assertThat(step.required("idle_seconds").asDouble()).isPositive();
+    }
+
+    private static void assertCount(JsonNode step, String pointer, double expected) {
+        assertThat(step.requiredAt(pointer).asDouble()).as(pointer).isCloseTo(expected, withinPercentage(PERCENT));
+    }
+}
