@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 public final class CudaDriver {
     static final int SUCCESS = 0;
     private static final int OUT_OF_MEMORY = 2;
-    private static final int DEVICE_UNAVAILABLE = 46;
+    static final int DEVICE_UNAVAILABLE = 46;
 
     private static final String DRIVER = "libcuda.so.1";
     /** libtorch has loaded it already. */
@@ -25,8 +25,12 @@ public final class CudaDriver {
 
     // Values of CUdevice_attribute.
     private static final int MULTIPROCESSORS = 16;
+    private static final int COMPUTE_MODE = 20;
     private static final int CAPABILITY_MAJOR = 75;
     private static final int CAPABILITY_MINOR = 76;
+
+    /** A value of CUcomputemode. */
+    private static final int EXCLUSIVE_PROCESS = 3;
 
     private CudaDriver() {}
 
@@ -88,6 +92,11 @@ public final class CudaDriver {
         return attribute(MULTIPROCESSORS, device());
     }
 
+    /** Whether the compute mode is exclusive-process. */
+    static boolean isExclusive() {
+        return attribute(COMPUTE_MODE, device()) == EXCLUSIVE_PROCESS;
+    }
+
     public static long memoryBytes() {
         return memoryBytes(device());
     }
@@ -100,7 +109,7 @@ public final class CudaDriver {
 
     /**
      * Returns the free GPU memory after creating this process's CUDA context, or 0 if the GPU is too full or busy to
-     * create one.
+     * create one. A context that did not exist before is destroyed again.
      */
     static long freeBytes() {
         return freeBytes(device());

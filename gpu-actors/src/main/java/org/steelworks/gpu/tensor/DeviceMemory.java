@@ -40,6 +40,7 @@ public final class DeviceMemory implements AutoCloseable {
             return new DeviceMemory(placement, (PtNDManager) engine.newBaseManager(Device.cpu()));
         }
         CudaLibtorch.prepare(engine);
+        ExclusiveGpu.acquire();
         return new DeviceMemory(placement, (PtNDManager) engine.newBaseManager(Device.gpu(0)));
     }
 

@@ -32,6 +32,17 @@ public final class GpuProbe {
                 .toList();
     }
 
+    /**
+     * Like {@link #require}, for a process that leaves the GPU to its workers: it keeps no CUDA context.
+     *
+     * @throws DeviceMissingException if libtorch cannot use a GPU
+     */
+    public static GpuBudget requireForWorkers() {
+        Libtorch.choose(Placement.CUDA);
+        CudaLibtorch.prepare(Libtorch.load());
+        return measure(0);
+    }
+
     private static GpuBudget measure(int ordinal) {
         int device = CudaDriver.device(ordinal);
         return new GpuBudget(

@@ -34,6 +34,7 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.plan.MemoryRule;
 import org.steelworks.gpu.tensor.DeviceFault;
+import org.steelworks.gpu.tensor.ExclusiveGpu;
 import org.steelworks.gpu.tensor.Libtorch;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
@@ -151,6 +152,19 @@ public final class WorkerEngine implements AutoCloseable {
         if (runId.equals(run)) {
             leaveRun();
         }
+        // The device thread first finishes opening or closing the run.
+        var unused = device.submit("look for a held GPU", ExclusiveGpu::isHeld).thenAccept(held -> {
+            if (held) {
+                loop.execute(this::releaseGpu);
+            }
+        });
+    }
+
+    /** An idle worker must not keep an evaluation or a command off an exclusive GPU. */
+    private void releaseGpu() {
+        if (engine == null && openingRun == null) {
+            onFatalError.accept(new RestartNeeded("release its exclusive GPU"));
+        }
     }
 
     private void enterRun(RunSetup setup, Member member) {
@@ -205,7 +219,7 @@ public final class WorkerEngine implements AutoCloseable {
     /** Returns the host kernels, loading the libtorch build that the placement needs. */
     private KernelLibrary kernels(Placement placement) {
         if (Libtorch.needsNewProcess(placement)) {
-            throw new OtherLibtorchNeeded(placement.device());
+            throw new RestartNeeded("load libtorch for device " + placement.device());
         }
         if (library == null) {
             Libtorch.choose(placement);
@@ -264,8 +278,7 @@ public final class WorkerEngine implements AutoCloseable {
 
     private void opened(RunSetup setup, Member member, Opened opened, Throwable error) {
         Optional<DeviceFault> fault = DeviceFault.of(error);
-        if (error instanceof OtherLibtorchNeeded
-                || (fault.isPresent() && !fault.get().outOfMemory())) {
+        if (error instanceof RestartNeeded || (fault.isPresent() && !fault.get().outOfMemory())) {
             onFatalError.accept(error);
             return;
         }

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.history.LocalReplay;
 import org.steelworks.ops.run.history.StepFiles;
+import org.steelworks.ops.run.replay.Replay;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Arguments of the form {@code RUN@STEP}. */
@@ -25,9 +27,21 @@ public final class StepArguments {
             return argument;
         }
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
-            return StepFiles.model(name.get(), false, () -> createTempFolder(argument), progress);
+            return new WriteModel(name.get(), createTempFolder(argument)).replayBeforeWorkers(progress);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    private record WriteModel(StepName name, Path folder) implements LocalReplay<Path> {
+        @Override
+        public String activity() {
+            return "replaying " + name.run() + " to step " + name.step();
+        }
+
+        @Override
+        public Path replay(Replay.Listener listener) throws IOException {
+            return StepFiles.model(name, false, () -> folder, listener);
         }
     }
 

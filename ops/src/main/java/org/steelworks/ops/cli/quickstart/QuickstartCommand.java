@@ -13,6 +13,7 @@ import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubData;
 import org.steelworks.data.clean.flow.DroppedText;
 import org.steelworks.gpu.plan.GpuBudget;
+import org.steelworks.gpu.tensor.ExclusiveGpu;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.DataArguments;
 import org.steelworks.ops.cli.console.Invocation;
@@ -135,8 +136,9 @@ public final class QuickstartCommand implements Callable<Integer> {
         }
         Path folder = dir == null ? Path.of("quickstart") : dir;
         List<GpuBudget> gpus = gpus(folder);
-        // A second worker would use the second GPU, which may be a different model.
-        int defaultWorkers = gpus.size() == 1 && CudaDevices.detect().names().size() > 1 ? 1 : 2;
+        // A second worker would use the second GPU, which may be a different model, or be locked out of the first.
+        int defaultWorkers =
+                gpus.size() == 1 && (CudaDevices.detect().names().size() > 1 || ExclusiveGpu.isPresent()) ? 1 : 2;
         QuickstartSpec run = new QuickstartSpec(
                 folder, workers == null ? defaultWorkers : workers, kills == null ? 1 : kills, resume, port, seed);
         new QuickstartRun(run, console)
@@ -184,6 +186,7 @@ public final class QuickstartCommand implements Callable<Integer> {
     private static QuickstartDevice assignGpus(List<GpuBudget> gpus, int workers, QuickstartConsole console) {
         QuickstartDevice chosen = QuickstartDevice.of(gpus, workers);
         if (!gpus.isEmpty()) {
+            LocalDevices.requireRoomFor(workers);
             console.println(LocalDevices.describe(Math.min(workers, gpus.size()), gpus.get(0), chosen.precision()));
         }
         return chosen;

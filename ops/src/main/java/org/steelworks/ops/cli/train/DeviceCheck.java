@@ -1,38 +1,29 @@
 package org.steelworks.ops.cli.train;
 
 import java.io.PrintWriter;
-import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.RunSpec;
-import org.steelworks.gpu.kernel.DeviceSettings;
-import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.gpu.kernel.KernelLibrary;
-import org.steelworks.gpu.model.SteelDecoder;
+import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.plan.TrainingFit;
 import org.steelworks.gpu.tensor.DeviceMissingException;
-import org.steelworks.gpu.tensor.GpuProbe;
-import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.WorkerNeeds;
+import org.steelworks.ops.workflow.train.LocalDevices;
 
-/** Checks that this machine's GPU supports a run, before a node starts. */
+/** Checks that this machine's GPU supports a run, before a node starts. Keeps no CUDA context. */
 final class DeviceCheck {
     private DeviceCheck() {}
 
-    /** @throws DeviceMissingException without a GPU that supports the run's model and precision */
-    static GpuBudget requireGpu(RunSpec.Training run) {
-        try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
-            return thread.call("look for the device", () -> {
-                try (KernelLibrary library = KernelLibrary.open(Placement.CUDA)) {
-                    new SteelDecoder(
-                                    library,
-                                    ParameterTable.of(run.model().spec()),
-                                    run.train().precision())
-                            .close();
-                }
-                return GpuProbe.require();
-            });
-        }
+    /** @throws DeviceMissingException without GPUs that support the run's model, precision and workers */
+    static GpuBudget requireGpu(RunSpec.Training run, int workers) {
+        GpuBudget gpu = LocalDevices.firstGpu();
+        int headSize = run.model().spec().attention().headSize();
+        CudaSupportRule.unsupportedReason(headSize, run.train().precision(), gpu.capability())
+                .ifPresent(reason -> {
+                    throw new DeviceMissingException(reason);
+                });
+        LocalDevices.requireRoomFor(workers);
+        return gpu;
     }
 
     /** Refuses a run that cannot fit, and warns of one that probably does not. */

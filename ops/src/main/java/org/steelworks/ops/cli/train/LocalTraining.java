@@ -134,7 +134,7 @@ public final class LocalTraining {
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), maxLocalWorkers(recipe));
         if (recipe.training().train().device() == TrainSpec.Device.CUDA) {
-            GpuBudget firstGpu = DeviceCheck.requireGpu(recipe.training());
+            GpuBudget firstGpu = DeviceCheck.requireGpu(recipe.training(), slots);
             if (!containsRun(folder)) {
                 // Other GPUs may have more free memory than the first, and each worker checks its own GPU.
                 DeviceCheck.requireMemory(

@@ -131,7 +131,7 @@ final class StepCosts implements FinetuneRule.Machine {
 
     private double measureStepSeconds(RunSpec.Training run, Workload workload, int workers) {
         return (kind == RunKind.GRPO ? GRPO_PROBE_CORRECTION : PROBE_CORRECTION)
-                * new ThroughputProbe(run, workload)
+                * ThroughputProbe.beforeWorkers(run, workload)
                         .repeatUntilStable()
                         .plan(WorkerLayout.local(workers), null)
                         .stepSeconds();

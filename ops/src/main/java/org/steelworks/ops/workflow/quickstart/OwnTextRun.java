@@ -342,7 +342,7 @@ public final class OwnTextRun {
                 return 0;
             }
             RunSpec.Training probe = probeSpec(probeDir, index, size, 1);
-            return new ThroughputProbe(probe, Workload.full(probe))
+            return ThroughputProbe.beforeWorkers(probe, Workload.full(probe))
                             .plan(WorkerLayout.local(spec.workers()), null)
                             .tokensPerSecond()
                     / PROBE_CORRECTION;

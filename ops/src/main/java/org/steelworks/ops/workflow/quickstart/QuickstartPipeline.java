@@ -22,6 +22,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.eval.inference.LanguageModel;
@@ -31,6 +32,9 @@ import org.steelworks.ops.node.wiring.JobFollower;
 import org.steelworks.ops.node.wiring.LocalNode;
 import org.steelworks.ops.node.wiring.NodeFailure;
 import org.steelworks.ops.node.wiring.TrainJob;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.workflow.train.LocalDevices;
@@ -127,9 +131,11 @@ final class QuickstartPipeline {
      */
     Trained trainAndExport(Recipe recipe, String prompt, Sampling sampling, ModelCard card, Stages.Work<Long> training)
             throws Exception {
-        String untrainedSample =
-                stages.run(Stage.SAMPLE_BEFORE, () -> Stages.samples(untrained(recipe), List.of(prompt), sampling)
-                        .get(0));
+        ModelDevice device = LocalDevices.forInference(recipe.training());
+        SampleUntrained sample =
+                new SampleUntrained(recipe.training(), dir.resolve("tokenizer"), device, prompt, sampling);
+        String untrainedSample = stages.run(Stage.SAMPLE_BEFORE, () -> ChildTasks.beforeWorkers(device.isGpu())
+                .run(sample));
         console.println("  untrained model: " + Stages.toSingleLine(untrainedSample));
         long step = stages.run(Stage.TRAIN, training);
         CheckpointFolder checkpoint = checkpoints().open(step);
@@ -138,19 +144,32 @@ final class QuickstartPipeline {
                 stages.run(Stage.EXPORT, () -> stages.export(checkpoint, card, !sampling.greedy())),
                 sha256,
                 untrainedSample,
-                LocalDevices.forInference(recipe.training()));
+                device);
     }
 
     CheckpointCatalog checkpoints() throws IOException {
         return new CheckpointCatalog(new DirectoryStore(dir.resolve("run/checkpoints")));
     }
 
-    private LanguageModel untrained(Recipe recipe) throws IOException {
-        return LanguageModel.untrained(
-                recipe.training().model().spec(),
-                recipe.training().train().seed(),
-                dir.resolve("tokenizer"),
-                LocalDevices.forInference(recipe.training()));
+    private record SampleUntrained(
+            RunSpec.Training spec, Path tokenizer, ModelDevice device, String prompt, Sampling sampling)
+            implements ChildTask<String> {
+        @Override
+        public Kind kind() {
+            return Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "sampling from the untrained model";
+        }
+
+        @Override
+        public String run(TaskProgress progress) throws IOException {
+            LanguageModel model =
+                    LanguageModel.untrained(spec.model().spec(), spec.train().seed(), tokenizer, device);
+            return Stages.samples(model, List.of(prompt), sampling).get(0);
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
+import org.steelworks.gpu.tensor.ExclusiveGpu;
 import org.steelworks.gpu.tensor.GpuProbe;
 import org.steelworks.gpu.tensor.GpuSetup;
 import org.steelworks.gpu.tensor.Placement;
@@ -35,12 +36,31 @@ public final class LocalDevices {
             throw new DeviceMissingException("device cuda: " + setup.problem() + ", or start a run with --device cpu");
         }
 
+        GpuBudget first = firstGpu();
+        // different GPU models give different numerical results, so they cannot share a run
+        return GpuProbe.all().stream()
+                .takeWhile(gpu -> gpu.capability() == first.capability() && gpu.totalBytes() == first.totalBytes())
+                .toList();
+    }
+
+    /**
+     * Measures the first GPU, and keeps no CUDA context.
+     *
+     * @throws DeviceMissingException if libtorch cannot use a GPU
+     */
+    public static GpuBudget firstGpu() {
         try (DeviceThread thread = DeviceThread.start(Placement.CUDA, DeviceSettings.DEFAULT)) {
-            GpuBudget first = thread.call("measure the GPU", GpuProbe::require);
-            // different GPU models give different numerical results, so they cannot share a run
-            return GpuProbe.all().stream()
-                    .takeWhile(gpu -> gpu.capability() == first.capability() && gpu.totalBytes() == first.totalBytes())
-                    .toList();
+            return thread.call("measure the GPU", GpuProbe::requireForWorkers);
+        }
+    }
+
+    /** @throws DeviceMissingException if two of so many workers would share a GPU that admits only one process */
+    public static void requireRoomFor(int workers) {
+        int gpus = GpuSetup.detect().count();
+        if (workers > gpus && ExclusiveGpu.isPresent()) {
+            throw new DeviceMissingException("device cuda: " + workers + " workers would share " + gpus
+                    + (gpus == 1 ? " GPU" : " GPUs") + ", but exclusive-process mode admits only one process per GPU."
+                    + " Give --workers " + gpus + ", or " + ExclusiveGpu.SHARING_ADVICE);
         }
     }
 

@@ -250,9 +250,9 @@ final class SlotProcess {
             return;
         }
         timers.cancel(STARTUP_TIMER);
-        if (ended.exitCode() == WorkerProcess.EXIT_SWITCH_LIBTORCH && wasUp()) {
-            // The process has not registered with its run yet, so no training state is lost.
-            context.getLog().info("worker {} restarts to load another build of libtorch", worker);
+        if (ended.exitCode() == WorkerProcess.EXIT_RESTART && wasUp()) {
+            // The process is not a member of any run, so no training state is lost.
+            context.getLog().info("worker {} restarts to load another build of libtorch or to release its GPU", worker);
             processRef = null;
             processActorPath = null;
             start();

@@ -129,10 +129,10 @@ public final class WorkerProcess {
     public static final int EXIT_NODE_LOST = 75;
 
     /**
-     * Exit code of a process that is replaced because its next run needs another build of libtorch. This is not a
-     * failure.
+     * Exit code of a process that is replaced between runs, to load another build of libtorch or to release its GPU.
+     * This is not a failure.
      */
-    public static final int EXIT_SWITCH_LIBTORCH = 77;
+    public static final int EXIT_RESTART = 77;
 
     /**
      * Whether the exit code indicates a crash of the process itself, rather than a kill, a GPU fault or a lost node.

@@ -36,6 +36,7 @@ import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.node.Node;
 import org.steelworks.core.node.NodeSettings;
 import org.steelworks.core.schedule.Policy;
+import org.steelworks.gpu.tensor.ExclusiveGpu;
 import org.steelworks.ops.admin.join.ClusterWatch;
 import org.steelworks.ops.jobs.train.TrainingSettings;
 import org.steelworks.ops.node.http.HttpServer;
@@ -240,8 +241,9 @@ public final class LocalNode implements AutoCloseable {
         values.put("steel.node.roles", List.of("control", "data", "gpu"));
         values.put("steel.http.port", options.httpPort());
         if (options.deferResume()) {
-            // A single-command node runs no other jobs, so its tasks need no process isolation.
-            values.put(TaskSettings.ISOLATED, false);
+            // A single-command node runs no other jobs, so its tasks need no process isolation. A replay in this
+            // process would keep the workers off an exclusive GPU, though.
+            values.put(TaskSettings.ISOLATED, ExclusiveGpu.isPresent());
         }
         values.putAll(options.settings());
         return JoinedNode.withBlockingThreads(

@@ -27,7 +27,7 @@ import org.steelworks.gpu.state.SnapshotSink;
 import org.steelworks.gpu.state.StateSource;
 import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.gpu.tensor.DeviceFault;
-import org.steelworks.gpu.worker.OtherLibtorchNeeded;
+import org.steelworks.gpu.worker.RestartNeeded;
 import org.steelworks.gpu.worker.WorkerDependencies;
 import org.steelworks.gpu.worker.WorkerEngine;
 import org.steelworks.ops.node.process.ProcessLimits;
@@ -141,9 +141,9 @@ public final class WorkerMain {
 
     /** Halts the process after an error that leaves the engine in an unknown state. The node restarts it. */
     private static void fail(Throwable cause) {
-        if (cause instanceof OtherLibtorchNeeded) {
+        if (cause instanceof RestartNeeded) {
             LOG.info("{}", cause.getMessage());
-            Runtime.getRuntime().halt(WorkerProcess.EXIT_SWITCH_LIBTORCH);
+            Runtime.getRuntime().halt(WorkerProcess.EXIT_RESTART);
         }
         LOG.error("this worker ends", cause);
         DeviceFault.of(cause).ifPresent(fault -> {

@@ -11,6 +11,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.gpu.tensor.ExclusiveGpu;
 
 /** Runs tasks in child JVMs, within the limits of {@code steel.tasks}. Thread-safe. */
 public final class ChildTasks {
@@ -36,6 +37,16 @@ public final class ChildTasks {
         Map<ChildTask.Kind, TaskPool> pools = new EnumMap<>(ChildTask.Kind.class);
         limits.forEach((kind, settings) -> pools.put(kind, POOLS.computeIfAbsent(settings, TaskPool::new)));
         return new ChildTasks(pools);
+    }
+
+    /**
+     * Returns the runner for a command's own computations before it starts workers. The command would hold an {@link
+     * ExclusiveGpu} until it exits, so it leaves work on such a GPU to a child.
+     *
+     * @param usesGpu whether the tasks may compute on the GPU
+     */
+    public static ChildTasks beforeWorkers(boolean usesGpu) {
+        return usesGpu && ExclusiveGpu.isPresent() ? of(TaskSettings.ofCommand()) : IN_PROCESS;
     }
 
     /** Keeps a warm process for this kind of task, so that the next task does not wait for JVM start-up. */
@@ -110,7 +121,8 @@ public final class ChildTasks {
                 : pools.get(first.kind()).open(first);
     }
 
-    static InterruptedIOException interrupted(ChildTask<?> task) {
+    /** Restores the thread's interrupt, and returns the exception that reports it. */
+    public static InterruptedIOException interrupted(ChildTask<?> task) {
         Thread.currentThread().interrupt();
         return new InterruptedIOException(task.activity() + " was interrupted");
     }

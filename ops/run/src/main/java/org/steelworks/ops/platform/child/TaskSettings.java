@@ -2,6 +2,7 @@ package org.steelworks.ops.platform.child;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -26,6 +27,11 @@ public record TaskSettings(String section, long memoryMb, int parallel) {
         return node.getBoolean(ISOLATED)
                 ? Stream.of(ChildTask.Kind.values()).collect(Collectors.toMap(kind -> kind, kind -> from(node, kind)))
                 : Map.of();
+    }
+
+    /** The limits in a process without a node. */
+    static Map<ChildTask.Kind, TaskSettings> ofCommand() {
+        return from(ConfigFactory.load());
     }
 
     private static TaskSettings from(Config node, ChildTask.Kind kind) {

@@ -17,6 +17,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
@@ -48,7 +49,25 @@ public final class RunOrigin {
 
     /** Prepares a run whose workers are on this machine. Rejects a fork that they could not replay. */
     public static void prepareLocally(Recipe recipe, Path dir, Replay.Listener listener) throws IOException {
-        prepare(recipe, dir, false, true, listener);
+        Prepare task = new Prepare(recipe, dir);
+        if (recipe.training().train().device() == TrainSpec.Device.CUDA && !RunInputCopies.hasStarted(dir)) {
+            task.replayBeforeWorkers(listener);
+        } else {
+            task.replay(listener);
+        }
+    }
+
+    private record Prepare(Recipe recipe, Path dir) implements LocalReplay<Path> {
+        @Override
+        public String activity() {
+            return "preparing " + dir;
+        }
+
+        @Override
+        public Path replay(Replay.Listener listener) throws IOException {
+            prepare(recipe, dir, false, true, listener);
+            return dir;
+        }
     }
 
     private static void prepare(Recipe recipe, Path dir, boolean confined, boolean local, Replay.Listener listener)

@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.plan;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +31,9 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.train.RunDevice;
 import org.steelworks.gpu.train.StepSpecs;
 import org.steelworks.gpu.train.TrainStep;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.run.finetune.Workload;
 
@@ -85,6 +89,33 @@ public final class ThroughputProbe {
         this.times = measure(run, shape, concurrency);
         this.generationSeconds =
                 objective == null || objective.kind() != RunKind.GRPO ? 0 : GenerationProbe.measure(run, shape);
+    }
+
+    /** Runs the measurement for a command that starts workers afterwards. See {@link ChildTasks#beforeWorkers}. */
+    public static ThroughputProbe beforeWorkers(RunSpec.Training run, Workload workload) {
+        try {
+            return ChildTasks.beforeWorkers(run.train().device() == TrainSpec.Device.CUDA)
+                    .run(new Measure(run, workload));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private record Measure(RunSpec.Training spec, Workload workload) implements ChildTask<ThroughputProbe> {
+        @Override
+        public Kind kind() {
+            return Kind.JOB;
+        }
+
+        @Override
+        public String activity() {
+            return "measuring the step time";
+        }
+
+        @Override
+        public ThroughputProbe run(TaskProgress progress) {
+            return new ThroughputProbe(spec, workload);
+        }
     }
 
     /** Repeats a multi-threaded CPU measurement until it stops improving. While the JIT compiler or another program takes a core, a multi-threaded step can be several times slower. */
