@@ -36,7 +36,8 @@ public final class KernelLibrary implements AutoCloseable {
             "lora.ts",
             "memory.ts",
             "muon.ts",
-            "objective.ts");
+            "objective.ts",
+            "timing.ts");
 
     private final DeviceMemory memory;
     private final PtSymbolBlock module;

@@ -1,7 +1,10 @@
 package org.steelworks.gpu.selftest;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
@@ -42,6 +45,12 @@ public final class TrainingRate {
     private static final int TIMED_PASSES = 4;
     private static final int PATTERN_WORDS = 100_002;
 
+    /**
+     * @param layerSeconds the time of one pass without its head: the layers and the embedding
+     * @param headSeconds the time of the final norm, the LM head and the cross-entropy in one pass
+     */
+    public record Times(double tokensPerSecond, double layerSeconds, double headSeconds) {}
+
     private TrainingRate() {}
 
     /** Creates benchmark weights cheaply by repeating a random pattern. */
@@ -57,11 +66,11 @@ public final class TrainingRate {
     }
 
     /**
-     * Returns the tokens per second for micro-batches of shape [rows, length].
+     * Times micro-batches of shape [rows, length].
      *
      * @param nanoTime a monotonic clock in nanoseconds
      */
-    public static double measure(
+    public static Times measure(
             KernelLibrary library,
             FlatVectors weights,
             TrainSpec.Precision precision,
@@ -77,19 +86,46 @@ public final class TrainingRate {
         try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, pretraining);
                 DeviceVectors deviceWeights = decoder.bindWithoutLoading(weights);
                 DeviceVectors gradient = decoder.deviceOnlyGradient()) {
+            Consumer<SectionListener> pass = timer -> decoder.forwardBackward(
+                    batch, deviceWeights, loss, new GradientTarget(gradient, true, 1), 0, timer, () -> false);
+            int head = weights.table().sections() - 1;
             // Each pass waits for its loss, so the time between two losses is one whole pass. The first one warms up.
-            long[] lossTimestampsNs = new long[TIMED_PASSES + 2];
-            for (int pass = 0; pass < lossTimestampsNs.length; pass++) {
-                int passIndex = pass;
-                SectionListener timer = section -> {
-                    if (section == weights.table().sections() - 1) {
-                        lossTimestampsNs[passIndex] = nanoTime.getAsLong();
+            List<Long> lossTimestampsNs = new ArrayList<>();
+            for (int i = 0; i < TIMED_PASSES + 2; i++) {
+                pass.accept(section -> {
+                    if (section == head) {
+                        lossTimestampsNs.add(nanoTime.getAsLong());
                     }
-                };
-                decoder.forwardBackward(
-                        batch, deviceWeights, loss, new GradientTarget(gradient, true, 1), 0, timer, () -> false);
+                });
             }
-            return 1e9 * TIMED_PASSES * rows * length / (lossTimestampsNs[TIMED_PASSES + 1] - lossTimestampsNs[1]);
+            long timedNs = lossTimestampsNs.get(TIMED_PASSES + 1) - lossTimestampsNs.get(1);
+            return splitAtHead(
+                    1e9 * TIMED_PASSES * rows * length / timedNs, pass, head, new DeviceClock(library, nanoTime));
         }
+    }
+
+    /** Runs further passes, because waiting for the device around the head slows them down a little. */
+    private static Times splitAtHead(
+            double tokensPerSecond, Consumer<SectionListener> pass, int head, DeviceClock clock) {
+        double[] layerSeconds = new double[DeviceClock.TRIALS];
+        double[] headSeconds = new double[DeviceClock.TRIALS];
+        for (int trial = 0; trial < DeviceClock.TRIALS; trial++) {
+            long[] headNs = new long[2];
+            long startNs = clock.nowNs();
+            pass.accept(new SectionListener() {
+                @Override
+                public void beforeForward(int section) {
+                    headNs[0] = section == head ? clock.nowNs() : headNs[0];
+                }
+
+                @Override
+                public void onGradient(int section) {
+                    headNs[1] = section == head ? clock.nowNs() : headNs[1];
+                }
+            });
+            headSeconds[trial] = (headNs[1] - headNs[0]) / 1e9;
+            layerSeconds[trial] = (clock.nowNs() - startNs) / 1e9 - headSeconds[trial];
+        }
+        return new Times(tokensPerSecond, DeviceClock.median(layerSeconds), DeviceClock.median(headSeconds));
     }
 }

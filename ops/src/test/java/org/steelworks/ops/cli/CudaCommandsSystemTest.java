@@ -1,6 +1,7 @@
 package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -240,6 +242,48 @@ class CudaCommandsSystemTest {
         });
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
+        assertWorkOfAStep(report.at("/speed/step/parts"));
+        assertThat(output).containsPattern("attention, backward +[0-9.]+ s +43.3 TFLOP at +[0-9.]+ TFLOP/s");
+    }
+
+    @Test
+    void doctorWaitsForASmallGpuAndScalesItsTimesToAWholeStep() throws Exception {
+        environment.putAll(Map.of("STAND_IN_MODE", "count", "STAND_IN_CARD", "t4", "STAND_IN_PRODUCT_US", "500"));
+        Path file = folder.resolve("report.json");
+
+        assertFails(start("doctor", "--gpu", "--report", file));
+
+        JsonNode speed = JSON.readTree(file.toFile()).path("speed");
+        int rows = speed.path("micro_batch").asInt();
+        assertThat(rows).as(output()).isBetween(1, 4);
+        JsonNode parts = speed.at("/step/parts");
+        assertWorkOfAStep(parts);
+        // Only a clock that waits for the device sees the time of its products. A busy machine can only add to it.
+        // A layer has 9 products and a chunk of the head has one, and each has two more in the backward pass.
+        double secondsPerProduct = 64.0 / rows * 500e-6;
+        assertThat(parts.at("/layer_products/seconds").asDouble())
+                .isGreaterThanOrEqualTo(18 * 9 * 3 * secondsPerProduct);
+        assertThat(parts.at("/head_products/seconds").asDouble()).isGreaterThanOrEqualTo(3 * secondsPerProduct);
+    }
+
+    /** The expected amounts have three digits, hence the tolerance. */
+    private static void assertWorkOfAStep(JsonNode parts) {
+        Percentage rounding = withinPercentage(0.5);
+        assertThat(parts).hasSize(11).allSatisfy(part -> assertThat(
+                        part.path("seconds").asDouble(-1))
+                .isNotNegative());
+        assertThat(parts.at("/layer_products/flops").asDouble()
+                        + parts.at("/head_products/flops").asDouble())
+                .as("eight times what the stand-in counts in the cuBLAS calls of a real micro-batch")
+                .isCloseTo(8 * 49.6e12, rounding);
+        assertThat(parts.at("/attention_forward/flops").asDouble())
+                .as("FlashAttention's count for causal attention")
+                .isEqualTo(64 * 18 * (4.0 * 2048 * 2048 * 32 * 56 / 2));
+        JsonNode copy = parts.path("copy_down");
+        assertThat(copy.path("bytes").asDouble()).as("a gradient in bf16").isCloseTo(2 * 1.12e9, rounding);
+        assertThat(copy.path("bytes_per_second").asDouble()
+                        * copy.path("seconds").asDouble())
+                .isCloseTo(2 * 1.12e9, rounding);
     }
 
     @Test

@@ -54,7 +54,7 @@ public final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--gpu",
             description = "Test the first NVIDIA GPU instead: compare all kernels and model families with the CPU,"
-                    + " measure tokens per second, and write a report.")
+                    + " measure tokens per second, time each part of a step, and write a report.")
     private boolean gpu;
 
     @Option(

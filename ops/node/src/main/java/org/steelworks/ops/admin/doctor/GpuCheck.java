@@ -10,13 +10,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
-import org.steelworks.core.model.FlopCount;
-import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
-import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.CudaSupportRule;
 import org.steelworks.gpu.selftest.SelfTest;
@@ -25,7 +22,6 @@ import org.steelworks.gpu.selftest.SelfTestRule;
 import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceFault;
-import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
@@ -33,10 +29,6 @@ import org.steelworks.ops.platform.version.ProductVersion;
 
 /** Runs the checks of {@code steel doctor --gpu} on the first visible GPU. */
 public final class GpuCheck {
-    /** The micro-batch size of Steel-LLM's pretraining. */
-    private static final int MICRO_BATCH = 8;
-
-    private static final int SEQUENCE_LENGTH = 2048;
     private static final int PINNED_TEST_BYTES = 16 << 20;
     private static final String SEND_REPORT = "please open an issue with the report";
 
@@ -95,7 +87,7 @@ public final class GpuCheck {
                 fastest = precision;
             }
         }
-        measureThroughput(gpu, fastest);
+        new SpeedCheck(cpu, gpu, fastest, report.putObject("speed"), this::addFinding).run();
     }
 
     /**
@@ -145,46 +137,6 @@ public final class GpuCheck {
             }
             addFinding(Finding.missing("self-test", name + "a kernel failed; the report has its error", SEND_REPORT));
         }
-    }
-
-    /** Measures training throughput with the largest micro-batch that fits, up to Steel-LLM's. */
-    private void measureThroughput(KernelLibrary gpu, TrainSpec.Precision precision) {
-        double peakFlops = GemmRate.measure(gpu, precision, System::nanoTime);
-        ObjectNode speedReport = report.putObject("speed").put("precision", precision.key());
-        speedReport.put("peak_flops", peakFlops);
-        FlatVectors weights = TrainingRate.weights(ParameterTable.of(TrainingRate.STEEL_LLM), precision);
-        for (int batchSize = MICRO_BATCH; batchSize >= 1; batchSize /= 2) {
-            try {
-                double tokensPerSecond =
-                        TrainingRate.measure(gpu, weights, precision, batchSize, SEQUENCE_LENGTH, System::nanoTime);
-                double mfu = tokensPerSecond
-                        / SEQUENCE_LENGTH
-                        * FlopCount.ofSequence(TrainingRate.STEEL_LLM, SEQUENCE_LENGTH)
-                        / peakFlops;
-                speedReport
-                        .put("micro_batch", batchSize)
-                        .put("tokens_per_second", tokensPerSecond)
-                        .put("mfu", mfu);
-                addFinding(Finding.ok(
-                        "speed",
-                        String.format(
-                                Locale.ROOT,
-                                "%,.0f tokens/s forward and backward (Steel-LLM 1.12 B, %s, %d x %d), %.0f %% of %.0f TFLOP/s",
-                                tokensPerSecond,
-                                precision.key(),
-                                batchSize,
-                                SEQUENCE_LENGTH,
-                                100 * mfu,
-                                peakFlops / 1e12)));
-                return;
-            } catch (RuntimeException e) {
-                if (DeviceFault.of(e).filter(DeviceFault::outOfMemory).isEmpty()) {
-                    throw e;
-                }
-            }
-        }
-        addFinding(Finding.warning(
-                "speed", "not measured: a model of 1.12 B parameters does not fit this GPU", "train smaller models"));
     }
 
     private void addFinding(Finding finding) {
