@@ -111,6 +111,12 @@ EXPORT cublasStatus_t cublasSetMathMode(cublasHandle_t, cublasMath_t mode) {
     return mode == CUBLAS_TF32_TENSOR_OP_MATH ? CUBLAS_STATUS_NOT_SUPPORTED : OK;
 }
 
+// cuBLAS's header calls this before a bf16 product.
+EXPORT cublasStatus_t cublasGetMathMode(cublasHandle_t, cublasMath_t* mode) {
+    *mode = CUBLAS_DEFAULT_MATH;
+    return OK;
+}
+
 // ---- cuBLASLt, which libtorch uses for a product with a bias
 
 EXPORT cublasStatus_t cublasLtMatrixLayoutCreate(cublasLtMatrixLayout_t* layout, cudaDataType type, uint64_t rows,

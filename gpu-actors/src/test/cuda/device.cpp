@@ -161,6 +161,8 @@ const char* error_text(int error) {
         case cudaErrorNoDevice: return "no CUDA-capable device is detected";
         case cudaErrorECCUncorrectable: return "uncorrectable ECC error encountered";
         case cudaErrorIllegalAddress: return "an illegal memory access was encountered";
+        case cudaErrorIllegalInstruction: return "an illegal instruction was encountered";
+        case cudaErrorMisalignedAddress: return "misaligned address";
         default: return "unknown error";
     }
 }

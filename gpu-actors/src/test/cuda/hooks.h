@@ -12,6 +12,9 @@ void* stand_in_values(const void* device_address);
 // How many kernels the calling thread has launched.
 long stand_in_thread_launches();
 
+// The same without the kernels that NVRTC compiled, which compute their own values.
+long stand_in_thread_library_launches();
+
 void stand_in_count(const char* name, double amount);
 }
 #pragma GCC visibility pop

@@ -165,7 +165,7 @@ public:
         inside_operator = true;
         const auto leave = c10::make_scope_exit([] {
             inside_operator = false;
-            explained_launches = stand_in_thread_launches();
+            explained_launches = stand_in_thread_library_launches();
         });
         if (stand_in_computes()) {
             compute(op, keys, *stack);
@@ -176,7 +176,7 @@ public:
 
 private:
     void compute(const c10::OperatorHandle& op, c10::DispatchKeySet keys, Values& stack) const {
-        TORCH_CHECK(stand_in_thread_launches() == explained_launches, "stand-in: a kernel before ", op.schema().name(),
+        TORCH_CHECK(stand_in_thread_library_launches() == explained_launches, "stand-in: a kernel before ", op.schema().name(),
                     " was not computed, because its operator has no CPU form");
         const Values arguments = torch::jit::last(stack, op.schema().arguments().size()).vec();
         cuda.callBoxed(op, keys, &stack);
@@ -186,7 +186,7 @@ private:
             poison(results[0]);
         } else if (method == Method::ATTENTION) {
             attend(op, arguments, results);
-        } else if (method == Method::TRANSFER || stand_in_thread_launches() > explained_launches) {
+        } else if (method == Method::TRANSFER || stand_in_thread_library_launches() > explained_launches) {
             compute_on_cpu(op, arguments, method == Method::CPU_IN_FP32, results);
         }
         stack.insert(stack.end(), results.begin(), results.end());
