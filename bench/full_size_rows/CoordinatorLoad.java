@@ -40,6 +40,7 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.ModelConfigReader;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
@@ -311,7 +312,8 @@ final class CoordinatorLoad {
             WorkerId worker = member.worker();
             Endpoint endpoint = new Endpoint(worker.node(), 1 + worker.slot(), worker.node() + ":7711");
             Fingerprint fingerprint = new Fingerprint(Map.of("device", "stand-in"));
-            send(new WorkerProtocol.Offered(RUN, member, fingerprint, endpoint, generation(), 1, WorkerMemory.UNKNOWN));
+            send(new WorkerProtocol.Offered(
+                    RUN, member, fingerprint, endpoint, generation(), 1, WorkerMemory.UNKNOWN, Reason.NONE));
         }
 
         private void report(StepNotice notice) {

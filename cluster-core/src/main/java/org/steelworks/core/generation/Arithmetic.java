@@ -5,6 +5,7 @@ import java.util.Map;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The numerics version, which fixes the order of a run's floating-point operations. All versions are mathematically
@@ -23,10 +24,12 @@ public enum Arithmetic {
     /** SFT computes logits only for target tokens, in every model. */
     V3,
     /** SFT computes the common prefix of a micro-batch's examples once, and no padding. */
-    V4;
+    V4,
+    /** A GPU run may use the fused kernels. */
+    V5;
 
     /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
-    public static final Arithmetic NEWEST = V4;
+    public static final Arithmetic NEWEST = V5;
 
     static final String FINGERPRINT_KEY = "arithmetic";
 
@@ -83,6 +86,11 @@ public enum Arithmetic {
         return isAtLeast(V4);
     }
 
+    /** Whether a GPU run follows {@code train.kernels}, and records its kernels in the fingerprint. */
+    public boolean choosesKernels() {
+        return isAtLeast(V5);
+    }
+
     /**
      * Runs before V3 did not record whether the LM head skipped masked tokens. This rule infers it and must never
      * change.
@@ -98,15 +106,16 @@ public enum Arithmetic {
      *
      * @param objective null for pretraining
      */
-    public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective) {
+    public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective, TrainSpec.Device device) {
         return switch (this) {
             case V1 -> V1;
             case V2 -> objective != null && objective.kind() != RunKind.SFT ? V2 : V1;
             case V3 ->
                 objective != null && objective.kind() == RunKind.SFT && !V2.skipsMaskedLogits(model)
                         ? V3
-                        : V2.forRun(model, objective);
-            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective);
+                        : V2.forRun(model, objective, device);
+            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective, device);
+            case V5 -> device == TrainSpec.Device.CUDA ? V5 : V4.forRun(model, objective, device);
         };
     }
 

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Everything besides recipe and data that affects a run's exact results: library build, device type, threads, kernels,
@@ -16,8 +17,18 @@ import org.steelworks.core.reason.ReasonCode;
  * @param items names and values, sorted by name
  */
 public record Fingerprint(Map<String, String> items) {
+    /** The item that says which set of kernels a GPU run uses. */
+    public static final String KERNEL_SET = "kernels.set";
+
     public Fingerprint {
         items = java.util.Collections.unmodifiableMap(new TreeMap<>(items));
+    }
+
+    /** The kernels that computed the run. A fingerprint that names none is that of the stock kernels. */
+    public TrainSpec.Kernels kernelSet() {
+        return TrainSpec.Kernels.FUSED.key().equals(items.get(KERNEL_SET))
+                ? TrainSpec.Kernels.FUSED
+                : TrainSpec.Kernels.STOCK;
     }
 
     /** Describes the first item that differs, or returns empty if all are equal. */

@@ -150,6 +150,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 SlotProtocol.PlanReceived.class,
                 WorkerProtocol.OpenLinks.class,
                 TrainSpec.ValidationRule.class,
+                TrainSpec.Kernels.class,
                 ValidationLosses.Batch.class);
     }
 }

@@ -37,7 +37,7 @@ public record RunSetup(
         implements WireMessage {
 
     public RunSetup {
-        arithmetic = arithmetic.forRun(model, objective);
+        arithmetic = arithmetic.forRun(model, objective, train.device());
     }
     /** Creates a setup with one thread per worker. */
     public RunSetup(
@@ -85,11 +85,24 @@ public record RunSetup(
         return train.device() == TrainSpec.Device.CUDA && nodeThreads == 1 ? threads : nodeThreads;
     }
 
+    /** The kernels that a worker must use, or AUTO if it chooses them. */
+    public TrainSpec.Kernels kernels() {
+        return arithmetic.choosesKernels() ? train.kernels() : TrainSpec.Kernels.STOCK;
+    }
+
+    public RunSetup withKernels(TrainSpec.Kernels kernels) {
+        return with(arithmetic.choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
+    }
+
     public RunSetup withArithmetic(Arithmetic newArithmetic) {
+        return with(train, newArithmetic);
+    }
+
+    private RunSetup with(TrainSpec newTrain, Arithmetic newArithmetic) {
         return new RunSetup(
                 run,
                 model,
-                train,
+                newTrain,
                 sequenceLength,
                 init,
                 checkpoints,
@@ -117,11 +130,13 @@ public record RunSetup(
     }
 
     /**
-     * Returns a copy with the {@link Arithmetic} settings recorded in the fingerprint, or this setup if the fingerprint
-     * is null.
+     * Returns a copy with the {@link Arithmetic} version and the kernels that the fingerprint records, or this setup if
+     * the fingerprint is null.
      */
     public RunSetup withArithmeticOf(Fingerprint fingerprint) {
-        return fingerprint == null ? this : withArithmetic(Arithmetic.of(fingerprint));
+        return fingerprint == null
+                ? this
+                : withArithmetic(Arithmetic.of(fingerprint)).withKernels(fingerprint.kernelSet());
     }
 
     /** Whether every worker needs the initial weights at each step, as a reference model or as LoRA's frozen base. */

@@ -93,6 +93,7 @@ public final class WorkerProtocol {
      *
      * @param inGeneration the worker's current generation, or 0 if it has none
      * @param peakFlops the device's peak FLOP/s, or NaN if unknown
+     * @param fallback why the worker has chosen the stock kernels instead of the fused ones, or empty
      */
     public record Offered(
             RunId run,
@@ -101,8 +102,13 @@ public final class WorkerProtocol {
             Endpoint endpoint,
             long inGeneration,
             double peakFlops,
-            WorkerMemory memory)
-            implements FromMember {}
+            WorkerMemory memory,
+            Reason fallback)
+            implements FromMember {
+        public Offered withFallback(Reason reason) {
+            return new Offered(run, member, fingerprint, endpoint, inGeneration, peakFlops, memory, reason);
+        }
+    }
 
     /**
      * The answer to a repeated EnterRun while the worker is still allocating the run's memory. Only the worker's node

@@ -89,13 +89,14 @@ final class Chapters {
     }
 
     /**
-     * Returns the setup to send to workers. A request for a new chapter may select a newer {@code Arithmetic}. The
-     * workers' fingerprints then differ from the run's, which starts the chapter.
+     * Returns the setup to send to workers. A request for a new chapter may select a newer {@code Arithmetic}, and
+     * lets the workers choose their kernels again. If their fingerprints then differ from the run's, the chapter starts.
      */
     RunSetup setup() {
         RunSetup current = assignment.setup().withArithmeticOf(chapter.fingerprint());
         return resumed && mismatchedWorkers.chapterRequested()
                 ? current.withArithmetic(current.arithmetic().inRequestedChapter())
+                        .withKernels(assignment.setup().train().kernels())
                 : current;
     }
 

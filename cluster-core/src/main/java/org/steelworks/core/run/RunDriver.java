@@ -280,6 +280,9 @@ final class RunDriver implements CoordinatorPort {
 
     private void onWorkerMessage(ActorRef<ToSlot> slot, WorkerProtocol.FromWorker message) {
         if (message instanceof WorkerProtocol.Offered offered && offered.run().equals(run)) {
+            if (!roster.acceptsKernels(slot, offered)) {
+                return;
+            }
             chapters.startPendingRollback(offered.fingerprint());
             if (chapters.isSwitching() && !stateMachine.isRegistered(offered.member())) {
                 // The worker registers again when its slot is next claimed.

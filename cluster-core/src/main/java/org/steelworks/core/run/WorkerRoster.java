@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,9 @@ final class WorkerRoster {
     private final Logger log;
     private final RunId run;
     private final PendingJoins joins = new PendingJoins();
+    /** The claimed slots whose workers have failed the test of the fused kernels. */
+    private final Set<ActorRef<ToSlot>> fellBack = new HashSet<>();
+
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
     private long allRefusedSinceNs = -1;
@@ -169,16 +173,46 @@ final class WorkerRoster {
         }
     }
 
+    /** Applies {@link KernelSetRule} to an offer, and returns whether the coordinator continues with it. */
+    boolean acceptsKernels(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered) {
+        boolean failed = !offered.fallback().isEmpty();
+        boolean undecided = chapters.current().fingerprint() == null;
+        if (undecided && failed) {
+            fellBack.add(slot);
+        }
+        KernelSetRule.Decision decision = KernelSetRule.decide(
+                chapters.setup().kernels(),
+                offered.fingerprint().kernelSet(),
+                failed,
+                !undecided || (failed && fellBack.containsAll(slots.claims())));
+        if (decision == KernelSetRule.Decision.REOPEN) {
+            release(slot, "the run has other kernels");
+        }
+        return decision == KernelSetRule.Decision.PROCEED;
+    }
+
     void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
         if (chapters.isSwitching()) {
             return;
         }
+        boolean first = chapters.current().fingerprint() == null;
         Optional<Reason> difference = chapters.checkFingerprint(offered.fingerprint(), hasRecordedSteps);
         if (difference.isPresent()) {
             chapters.mismatchedWorkers().refused(slot, offered.fingerprint());
             ChapterRule.Decision decision = chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs());
-            refuse(slot, offered.member(), difference.get().and(decision.reason()));
+            Reason cause = offered.fallback().isEmpty()
+                    ? difference.get()
+                    : ReasonCode.FUSED_KERNELS_FAILED.of(offered.fallback()).and(difference.get());
+            refuse(slot, offered.member(), cause.and(decision.reason()));
             return;
+        }
+        if (first && !offered.fallback().isEmpty()) {
+            events.accept(RunNotice.of(
+                    RunNotice.Type.KERNELS,
+                    machine.generationNumber(),
+                    "",
+                    0,
+                    ReasonCode.STOCK_KERNELS.of(offered.fallback())));
         }
         Member currentMember = slots.memberOf(slot);
         if (currentMember != null

@@ -15,6 +15,7 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.TestModels;
 
 class ArithmeticTest {
@@ -35,10 +36,12 @@ class ArithmeticTest {
         ObjectiveSpec objective =
                 kind == null ? null : RecipeReader.objective(kind, List.of()).withSampleLength(8);
 
-        assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(expectedForExistingRun);
-        assertThat(Arithmetic.NEWEST.forRun(model, objective)).isEqualTo(expectedForNewRun);
-        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective)).isEqualTo(expectedForExistingRun);
-        assertThat(expectedForNewRun.inRequestedChapter().forRun(model, objective))
+        assertThat(Arithmetic.V2.forRun(model, objective, TrainSpec.Device.CPU)).isEqualTo(expectedForExistingRun);
+        assertThat(Arithmetic.NEWEST.forRun(model, objective, TrainSpec.Device.CPU))
+                .isEqualTo(expectedForNewRun);
+        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective, TrainSpec.Device.CPU))
+                .isEqualTo(expectedForExistingRun);
+        assertThat(expectedForNewRun.inRequestedChapter().forRun(model, objective, TrainSpec.Device.CPU))
                 .isEqualTo(expectedForNewRun);
         assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(expectedForNewRun)))
                 .isEqualTo(expectedForNewRun);
@@ -53,15 +56,17 @@ class ArithmeticTest {
         List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.allLinear(qwen2, 2, 2)));
         ObjectiveSpec sft = new ObjectiveSpec(8, new ObjectiveSpec.Sft());
 
-        assertThat(models)
-                .allMatch(model -> Arithmetic.NEWEST.forRun(model, sft).skipsMaskedLogits(model));
+        assertThat(models).allMatch(model -> Arithmetic.NEWEST
+                .forRun(model, sft, TrainSpec.Device.CPU)
+                .skipsMaskedLogits(model));
         assertThat(models.stream().map(Arithmetic.V1::skipsMaskedLogits)).containsExactly(false, false, true, true);
     }
 
     @ParameterizedTest
     @CsvSource({"qwen2, V3", "llama, V1"})
     void shouldNotSharePrefixesInRunsPreparedWithV3(String family, Arithmetic expected) {
-        Arithmetic version = Arithmetic.V3.forRun(dense(family), new ObjectiveSpec(8, new ObjectiveSpec.Sft()));
+        Arithmetic version = Arithmetic.V3.forRun(
+                dense(family), new ObjectiveSpec(8, new ObjectiveSpec.Sft()), TrainSpec.Device.CPU);
 
         assertThat(version).isEqualTo(expected);
         assertThat(version.inRequestedChapter().sharesExamplePrefixes()).isFalse();

@@ -89,7 +89,7 @@ class HeartbeatCostTest {
         SlotProtocol.Heard offers() {
             Endpoint endpoint = new Endpoint(member.worker().node(), 1, "");
             return says(new WorkerProtocol.Offered(
-                    RUN, member, new Fingerprint(Map.of()), endpoint, 0, 1, WorkerMemory.UNKNOWN));
+                    RUN, member, new Fingerprint(Map.of()), endpoint, 0, 1, WorkerMemory.UNKNOWN, Reason.NONE));
         }
     }
 

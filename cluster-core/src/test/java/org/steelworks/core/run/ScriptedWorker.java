@@ -223,7 +223,8 @@ final class ScriptedWorker {
                 new Endpoint("m", 1 + id.slot(), ""),
                 currentGeneration,
                 1e9,
-                WorkerMemory.UNKNOWN));
+                WorkerMemory.UNKNOWN,
+                Reason.NONE));
     }
 
     private void sendToCoordinator(WorkerProtocol.FromWorker message) {

@@ -9,8 +9,10 @@ import ai.djl.pytorch.jni.IValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.gpu.kernel.fused.FusedOperators;
 import org.steelworks.gpu.tensor.DeviceFault;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -22,12 +24,15 @@ public final class Kernel {
     private final Thread owner;
     private final DeviceMemory memory;
     private final PtSymbolBlock module;
+    /** Null for the stock kernels. */
+    private final FusedOperators operators;
 
-    Kernel(String name, DeviceMemory memory, PtSymbolBlock module) {
+    Kernel(String name, DeviceMemory memory, PtSymbolBlock module, FusedOperators operators) {
         this.name = name;
         this.owner = Thread.currentThread();
         this.memory = memory;
         this.module = module;
+        this.operators = operators;
     }
 
     public String name() {
@@ -78,7 +83,8 @@ public final class Kernel {
                 values.add(IValue.listFrom(
                         tensorList.stream().map(DeviceTensor::array).toArray(PtNDArray[]::new)));
             }
-            try (IValue result = ModuleCall.run(module, name, values.toArray(IValue[]::new))) {
+            Supplier<IValue> call = () -> ModuleCall.run(module, name, values.toArray(IValue[]::new));
+            try (IValue result = operators == null ? call.get() : operators.during(call, IValue::close)) {
                 DeviceProgress.advance();
                 return result.toNDList(memory.manager());
             }

@@ -11,7 +11,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.kernel.fused.FusedOperators;
+import org.steelworks.gpu.kernel.fused.FusedSource;
 import org.steelworks.gpu.kernel.source.KernelArchive;
 import org.steelworks.gpu.kernel.source.KernelSource;
 import org.steelworks.gpu.tensor.DeviceMemory;
@@ -39,7 +43,33 @@ public final class KernelLibrary implements AutoCloseable {
             "objective.ts",
             "timing.ts");
 
+    /** The TorchScript files of the resource folder {@code fused}. */
+    static final List<String> FUSED_FILES =
+            List.of("head.ts", "known_answers.ts", "layer.ts", "lora.ts", "operators.ts");
+
+    /** The stock kernels that the fused set replaces, with the names of their replacements. */
+    private static final Map<String, String> FUSED_NAMES = Map.ofEntries(
+            Map.entry("added", "add_residual"),
+            Map.entry("apart_backward", "fused_attention_backward"),
+            Map.entry("apart_forward", "fused_attention_forward"),
+            Map.entry("attention_backward", "fused_attention_backward"),
+            Map.entry("attention_forward", "fused_attention_forward"),
+            Map.entry("dense_backward", "fused_dense_backward"),
+            Map.entry("dense_forward", "fused_dense_forward"),
+            Map.entry("head_chunk", "fused_head_chunk"),
+            Map.entry("head_loss", "fused_head_loss"),
+            Map.entry("head_norm", "fused_head_norm"),
+            Map.entry("head_norm_backward", "fused_head_norm_backward"),
+            Map.entry("head_seen", "fused_head_seen"),
+            Map.entry("head_weighted", "fused_head_weighted"),
+            Map.entry("lora_backward", "fused_lora_backward"),
+            Map.entry("lora_forward", "fused_lora_forward"),
+            Map.entry("mixture_forward", "fused_mixture_forward"));
+
     private final DeviceMemory memory;
+    /** Null for the stock kernels. */
+    private final FusedOperators operators;
+
     private final PtSymbolBlock module;
     private final KernelSource source;
     private final Map<String, Kernel> kernels = new HashMap<>();
@@ -48,7 +78,8 @@ public final class KernelLibrary implements AutoCloseable {
     /** A one-element tensor that selects the target device of {@code copy_like}. */
     private final DeviceTensor deviceTemplate;
 
-    private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source) {
+    private KernelLibrary(DeviceMemory memory, PtSymbolBlock module, KernelSource source, FusedOperators operators) {
+        this.operators = operators;
         this.memory = memory;
         this.module = module;
         this.source = source;
@@ -74,12 +105,42 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** Opens a library with the given source instead of the bundled kernels. */
     public static KernelLibrary open(Placement placement, KernelSource source) {
-        DeviceMemory memory = DeviceMemory.of(placement);
+        return open(DeviceMemory.of(placement), source, null);
+    }
+
+    /**
+     * Compiles the fused kernels for the GPU, and loads them beside the stock kernels that they do not replace.
+     *
+     * @throws DeviceMissingException if there is no GPU, or the kernels cannot be compiled or loaded
+     */
+    public static KernelLibrary openFused() {
+        return openFused(fusedKernelSource(), fusedSource());
+    }
+
+    /** Opens a library with the given sources instead of the bundled kernels. */
+    public static KernelLibrary openFused(KernelSource source, FusedSource cuda) {
+        DeviceMemory memory = DeviceMemory.of(Placement.CUDA);
+        FusedOperators operators;
+        try {
+            // The first use of the GPU gives this thread its context.
+            memory.zeros(1).close();
+            operators = new FusedOperators(cuda);
+        } catch (RuntimeException | LinkageError e) {
+            memory.close();
+            throw e;
+        }
+        return open(memory, source, operators);
+    }
+
+    private static KernelLibrary open(DeviceMemory memory, KernelSource source, FusedOperators operators) {
         try {
             PtSymbolBlock module = JniUtils.loadModule(
                     memory.manager(), new ByteArrayInputStream(KernelArchive.bytes(source)), true, false);
-            return new KernelLibrary(memory, module, source);
+            return new KernelLibrary(memory, module, source, operators);
         } catch (IOException | RuntimeException e) {
+            if (operators != null) {
+                operators.close();
+            }
             memory.close();
             throw new IllegalStateException("libtorch does not accept the kernels " + FILES + ": " + e.getMessage(), e);
         }
@@ -87,27 +148,57 @@ public final class KernelLibrary implements AutoCloseable {
 
     /** The kernel resources. */
     public static KernelSource kernelSource() {
-        Map<String, String> files = new HashMap<>();
-        for (String file : FILES) {
-            files.put(file, read(file));
-        }
+        return KernelSource.of(stockFiles());
+    }
+
+    /** The kernel resources with those of the fused set. */
+    public static KernelSource fusedKernelSource() {
+        Map<String, String> files = stockFiles();
+        FUSED_FILES.forEach(file -> files.put("fused/" + file, read("fused/" + file)));
         return KernelSource.of(files);
     }
 
-    private static String read(String file) {
-        try (InputStream in = KernelLibrary.class.getResourceAsStream("/kernels/" + file)) {
+    /** The CUDA resources of the fused set. */
+    public static FusedSource fusedSource() {
+        return new FusedSource(read("fused/device.cu") + read("fused/kernels.cu"));
+    }
+
+    private static Map<String, String> stockFiles() {
+        Map<String, String> files = new HashMap<>();
+        FILES.forEach(file -> files.put(file, read("kernels/" + file)));
+        return files;
+    }
+
+    /** Reads a resource of the kernels. */
+    public static String read(String file) {
+        try (InputStream in = KernelLibrary.class.getResourceAsStream("/" + file)) {
             if (in == null) {
-                throw new IllegalStateException("resource kernels/" + file + " is missing from the class path");
+                throw new IllegalStateException("resource " + file + " is missing from the class path");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new UncheckedIOException("resource kernels/" + file + " cannot be read", e);
+            throw new UncheckedIOException("resource " + file + " cannot be read", e);
         }
     }
 
-    /** Returns the named kernel. An unknown name is detected only when the kernel is called. */
+    /** Returns the named kernel, or its fused replacement. An unknown name is detected only when the kernel is called. */
     public Kernel kernel(String name) {
-        return kernels.computeIfAbsent(name, n -> new Kernel(n, memory, module));
+        return kernels.computeIfAbsent(name, n -> new Kernel(resolve(n), memory, module, operators));
+    }
+
+    /** Returns the name of the method that computes a kernel in this library. */
+    public String resolve(String name) {
+        return operators == null ? name : FUSED_NAMES.getOrDefault(name, name);
+    }
+
+    /** The source of the fused kernels, or empty if this library has the stock kernels. */
+    public Optional<FusedSource> fused() {
+        return Optional.ofNullable(operators).map(FusedOperators::source);
+    }
+
+    /** The set that this library has: FUSED or STOCK. */
+    public TrainSpec.Kernels set() {
+        return operators == null ? TrainSpec.Kernels.STOCK : TrainSpec.Kernels.FUSED;
     }
 
     /** Returns a zero-copy host tensor over the buffer, which must outlive the tensor. */
@@ -157,6 +248,9 @@ public final class KernelLibrary implements AutoCloseable {
     @Override
     public void close() {
         module.close();
+        if (operators != null) {
+            operators.close();
+        }
         memory.close();
     }
 }

@@ -2,6 +2,7 @@ package org.steelworks.gpu.model;
 
 import java.util.Map;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.TrainSpec;
@@ -34,12 +35,22 @@ public final class FingerprintItems {
         Placement placement = library.memory().placement();
         KernelEquivalences equivalences =
                 placement == Placement.CUDA ? KernelEquivalences.forGpu() : KernelEquivalences.forCpu();
-        items.put("kernels", equivalences.name(library.source(), TrainingKernels.of(model, objective, arithmetic)));
+        items.put(
+                "kernels",
+                equivalences.name(
+                        library.source(),
+                        TrainingKernels.of(model, objective, arithmetic).stream()
+                                .map(library::resolve)
+                                .toList()));
+        if (placement == Placement.CUDA && arithmetic.choosesKernels()) {
+            items.put(Fingerprint.KERNEL_SET, library.set().key());
+        }
+        library.fused().ifPresent(source -> items.put("kernels.source", source.digest()));
         if (train.optimizer().muon() != null) {
             items.put("kernels.muon", equivalences.name(library.source(), Muon.KERNELS));
         }
         arithmetic.recordIn(items);
-        items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), placement)));
+        items.put("head.chunk_rows", Integer.toString(Head.chunkRows(model.vocabSize(), library, train.precision())));
         items.put("gradient.squares", GradientMean.SQUARES_ORDER);
         items.put("precision", train.precision().key());
         items.put("micro_batch", train.microBatch() + "x" + length);

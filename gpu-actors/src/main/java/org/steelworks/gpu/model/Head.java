@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.gpu.kernel.HostCopy;
@@ -31,6 +32,13 @@ final class Head {
     private static final int CUDA_ROWS = 4096;
 
     /** The number of rows per chunk. It affects the summation order, so it is part of the fingerprint. */
+    static int chunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision) {
+        // The fused kernels keep logits in bf16, so twice the rows take less memory than a chunk of the stock kernels.
+        boolean narrow = library.fused().isPresent() && precision == TrainSpec.Precision.BF16_MIXED;
+        return (narrow ? 2 : 1) * chunkRows(vocabSize, library.memory().placement());
+    }
+
+    /** The number of rows per chunk of the stock kernels, for which memory is planned. */
     static int chunkRows(int vocabSize, Placement placement) {
         if (placement == Placement.CUDA) {
             return CUDA_ROWS;
@@ -73,7 +81,8 @@ final class Head {
             ModelSpec spec,
             DeviceTensor dims,
             DeviceTensor eps,
-            DeviceTensor narrow) {
+            DeviceTensor narrow,
+            TrainSpec.Precision precision) {
         this.library = library;
         this.weightCast = weightCast;
         this.memory = library.memory();
@@ -81,7 +90,7 @@ final class Head {
         this.eps = eps;
         this.narrow = narrow;
         this.norm = library.kernel("head_norm");
-        this.chunkRows = chunkRows(spec.vocabSize(), memory.placement());
+        this.chunkRows = chunkRows(spec.vocabSize(), library, precision);
     }
 
     /** Converts a tied LM head to bf16 once and caches it until {@link #dropCachedLmHead}. */

@@ -53,7 +53,8 @@ final class Network implements AutoCloseable {
                 spec,
                 dims,
                 eps,
-                constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)));
+                constants.own(memory.integers(weightCast.isMixedPrecision() ? 1 : 0)),
+                precision);
         this.embeddingForward = library.kernel("embedding_forward");
         this.embeddingBackward = library.kernel("embedding_backward");
     }

@@ -19,7 +19,7 @@ import org.steelworks.core.spec.TrainSpec;
  * @param hasReference whether each worker also holds the initial weights as a reference model
  * @param rolloutBatchSize the number of answers generated in one batch, or 0 without rollouts
  */
-record PassShape(
+public record PassShape(
         int rows,
         int length,
         long tokens,
@@ -34,7 +34,7 @@ record PassShape(
      * @param objective null for pretraining
      * @param length the sequence length
      */
-    static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
+    public static PassShape of(ModelSpec model, TrainSpec train, ObjectiveSpec objective, int length) {
         boolean hasReference = objective != null && objective.needsReferenceModel();
         if (objective != null && objective.kind() == RunKind.GRPO) {
             ObjectiveSpec.Grpo grpo = objective.grpo();

@@ -73,6 +73,15 @@ public record SelfTestCase(
         return new SelfTestCase(model.family(), ParameterTable.of(scaledDown(model)), precision, passes);
     }
 
+    /** Creates the case of a process that scores DPO's reference model. */
+    public static SelfTestCase ofScorer(ModelSpec model, TrainSpec.Precision precision) {
+        return new SelfTestCase(
+                model.family(),
+                ParameterTable.of(scaledDown(model)),
+                precision,
+                EnumSet.of(Pass.WEIGHTED, Pass.GROUPS));
+    }
+
     /** Adapts a case from {@link #ofRun} to the run's arithmetic version. */
     public SelfTestCase withArithmetic(Arithmetic runArithmetic) {
         Set<Pass> all = EnumSet.copyOf(passes);

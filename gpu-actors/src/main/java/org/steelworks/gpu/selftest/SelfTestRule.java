@@ -63,18 +63,20 @@ public final class SelfTestRule {
             if (!batchInvariant) {
                 return Optional.of("the bits of a generated sequence depend on the other sequences of its batch");
             }
-            return toleranceViolation('"' + worstResult + '"', maxRelativeError, tolerance)
+            return toleranceViolation('"' + worstResult + '"', "the CPU's", maxRelativeError, tolerance)
                     .or(() -> toleranceViolation(
-                            "the norm of \"" + norm.result + '"', norm.relativeError, NORM_TOLERANCE));
+                            "the norm of \"" + norm.result + '"', "the CPU's", norm.relativeError, NORM_TOLERANCE));
         }
 
-        private static Optional<String> toleranceViolation(String subject, double actual, double allowed) {
+        private static Optional<String> toleranceViolation(
+                String subject, String reference, double actual, double allowed) {
             return actual <= allowed
                     ? Optional.empty()
                     : Optional.of(String.format(
                             Locale.ROOT,
-                            "%s differs from the CPU's by %.1f %%, and at most %.1f %% is allowed",
+                            "%s differs from %s by %.1f %%, and at most %.1f %% is allowed",
                             subject,
+                            reference,
                             100 * actual,
                             100 * allowed));
         }
@@ -94,7 +96,6 @@ public final class SelfTestRule {
         Deviation distance = maxDeviation(first, cpu, SelfTestRule::distance);
         Deviation norm = maxDeviation(first, cpu, (actual, expected) -> Math.abs(norm(actual) - norm(expected)));
         Digest128 digest = digest(first);
-        double tolerance = precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
         boolean batchInvariant = Arrays.equals(first.get(UNBATCHED_LOGITS), first.get(BATCHED_LOGITS));
         return new Verdict(
                 digest,
@@ -102,8 +103,23 @@ public final class SelfTestRule {
                 batchInvariant,
                 distance.relativeError,
                 distance.result,
-                tolerance,
+                tolerance(precision),
                 norm);
+    }
+
+    /** Describes how the fused kernels' results differ from the stock kernels', unless they are within the tolerances. */
+    static Optional<String> disagreement(
+            Map<String, float[]> fused, Map<String, float[]> stock, TrainSpec.Precision precision) {
+        Deviation distance = maxDeviation(fused, stock, SelfTestRule::distance);
+        return Verdict.toleranceViolation(
+                "in a real micro-batch, the " + distance.result,
+                "the stock kernels'",
+                distance.relativeError,
+                tolerance(precision));
+    }
+
+    private static double tolerance(TrainSpec.Precision precision) {
+        return precision == TrainSpec.Precision.FP32 ? FP32_TOLERANCE : BF16_TOLERANCE;
     }
 
     private static Deviation maxDeviation(

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  */
 public final class CudaDriver {
     static final int SUCCESS = 0;
-    private static final int OUT_OF_MEMORY = 2;
+    static final int OUT_OF_MEMORY = 2;
     static final int DEVICE_UNAVAILABLE = 46;
 
     private static final String DRIVER = "libcuda.so.1";

@@ -15,6 +15,12 @@ public record DeviceFault(String text) {
     private static final Pattern MESSAGE =
             Pattern.compile("(?m)(CUDA (?:out of memory|error:|driver error:).*?)\\.?(?: Including | Of the |$)");
 
+    /** The errors that a wrong kernel causes on a sound GPU. */
+    private static final Pattern OF_A_KERNEL =
+            Pattern.compile("illegal|misaligned|launch failure|invalid program counter");
+
+    private static final String IN_FUSED_TEST = " in the test of the fused kernels";
+
     private static final CompletableFuture<DeviceFault> FATAL = new CompletableFuture<>();
 
     /** The fault that caused a failure, if there is one. */
@@ -44,6 +50,16 @@ public record DeviceFault(String text) {
     /** Whether this is an out-of-memory error. After any other fault, CUDA is unusable until the process exits. */
     public boolean outOfMemory() {
         return text.contains("out of memory") || text.contains("_ALLOC_FAILED");
+    }
+
+    /** Marks this fault as one of the fused kernels, if a kernel can have caused it. */
+    public DeviceFault blamingFusedKernels() {
+        return OF_A_KERNEL.matcher(text).find() ? new DeviceFault(text + IN_FUSED_TEST) : this;
+    }
+
+    /** Whether the fused kernels crashed in their test, so that the next process should not try them. */
+    public boolean blamesFusedKernels() {
+        return text.endsWith(IN_FUSED_TEST);
     }
 
     /** Returns a user-facing description of the fault and its remedy. */

@@ -41,11 +41,24 @@ public final class Libtorch {
 
     /** Loads the chosen build, unless it is loaded. */
     public static synchronized Engine load() {
+        System.setProperty("ai.djl.pytorch.native_helper", NativeLoader.class.getName());
         Engine engine = CUDA_BUILD_SELECTED.get() && !LOADED.get()
                 ? loadInstalled(CudaInstallation.forFirstGpu().orElseThrow())
                 : Engine.getEngine("PyTorch");
         LOADED.set(true);
         return engine;
+    }
+
+    /** Loads libtorch's files for DJL, which finds this class through a system property. */
+    public static final class NativeLoader {
+        private NativeLoader() {}
+
+        /** Skips the one file that needs NVRTC. Nothing here uses that file, so the stock kernels work without NVRTC. */
+        public static void load(String file) {
+            if (!file.endsWith("libcaffe2_nvrtc.so")) {
+                System.load(file);
+            }
+        }
     }
 
     private static Engine loadInstalled(CudaInstallation installation) {

@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -41,7 +40,6 @@ import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
-import org.steelworks.gpu.model.FingerprintItems;
 import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.MicroBatchLoss;
@@ -56,8 +54,6 @@ import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedGradient;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
-import org.steelworks.gpu.selftest.SelfTest;
-import org.steelworks.gpu.selftest.SelfTestCase;
 import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.StateSource;
@@ -90,7 +86,7 @@ public final class RunDevice implements AutoCloseable {
     private final BucketReducer reducer;
     private final BucketUpdater updater;
     private final StateSource source;
-    private final Fingerprint fingerprint;
+
     private final int validationSequences;
 
     /** The number of distinct samples in a validation that weighs batches by their targets, otherwise 0. */
@@ -114,8 +110,7 @@ public final class RunDevice implements AutoCloseable {
     private final PinnedMemory pinnedMemory;
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
-    /** The kernel library that this object opened and must close, or null. */
-    private KernelLibrary ownedKernels;
+    private final RunKernels kernels;
 
     /**
      * Opens a run on the device named in its recipe. See {@link #RunDevice the constructor}.
@@ -129,20 +124,14 @@ public final class RunDevice implements AutoCloseable {
             StateSource source,
             BufferSource gradients,
             RewardFunction rewardFunction) {
-        Placement placement = Placement.of(setup.train().device());
-        if (placement == host.memory().placement()) {
-            return new RunDevice(host, host, setup, source, gradients, rewardFunction);
-        }
-        if (placement == Placement.CUDA) {
+        if (setup.train().device() == TrainSpec.Device.CUDA) {
             requireGpuMemory(setup);
         }
-        KernelLibrary compute = KernelLibrary.open(placement);
+        RunKernels kernels = RunKernels.open(host, setup);
         try {
-            RunDevice device = new RunDevice(host, compute, setup, source, gradients, rewardFunction);
-            device.ownedKernels = compute;
-            return device;
+            return new RunDevice(host, kernels, setup, source, gradients, rewardFunction);
         } catch (RuntimeException e) {
-            compute.close();
+            kernels.close();
             throw e;
         }
     }
@@ -176,12 +165,23 @@ public final class RunDevice implements AutoCloseable {
             StateSource source,
             BufferSource gradients,
             RewardFunction rewardFunction) {
+        this(host, RunKernels.of(compute, setup), setup, source, gradients, rewardFunction);
+    }
+
+    private RunDevice(
+            KernelLibrary host,
+            RunKernels kernels,
+            RunSetup setup,
+            StateSource source,
+            BufferSource gradients,
+            RewardFunction rewardFunction) {
         TrainSpec train = setup.train();
         ParameterTable table = ParameterTable.of(setup.model());
         BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
-        this.compute = compute;
+        this.kernels = kernels;
+        this.compute = kernels.library();
         this.precision = train.precision();
-        this.fingerprint = fingerprint(host, compute, setup);
+
         this.bf16Downcaster = new WeightDowncast(host);
         this.memory = new RunMemory(table, buckets, train.precision());
         this.pinnedMemory = PinnedMemory.of(compute.memory().placement());
@@ -211,30 +211,9 @@ public final class RunDevice implements AutoCloseable {
 
     /** Computes the fingerprint that {@link #open} would produce, without allocating the run's memory. */
     public static Fingerprint fingerprint(KernelLibrary host, RunSetup setup) {
-        Placement placement = Placement.of(setup.train().device());
-        if (placement == host.memory().placement()) {
-            return fingerprint(host, host, setup);
+        try (RunKernels kernels = RunKernels.open(host, setup)) {
+            return kernels.fingerprint();
         }
-        try (KernelLibrary compute = KernelLibrary.open(placement)) {
-            return fingerprint(host, compute, setup);
-        }
-    }
-
-    /**
-     * Computes a run's fingerprint on these kernels. On a GPU, this also runs the self-test and includes its digest,
-     * which catches numerical differences that the other items miss.
-     */
-    private static Fingerprint fingerprint(KernelLibrary host, KernelLibrary compute, RunSetup setup) {
-        Map<String, String> items = FingerprintItems.of(
-                compute, setup.model(), setup.train(), setup.objective(), setup.sequenceLength(), setup.arithmetic());
-        if (compute.memory().placement() == Placement.CUDA) {
-            SelfTestCase test = SelfTestCase.ofRun(setup.model(), setup.train().precision(), setup.objective());
-            items.put(
-                    "cuda.self_test",
-                    SelfTest.requirePass(host, compute, test.withArithmetic(setup.arithmetic()))
-                            .hex());
-        }
-        return new Fingerprint(items);
     }
 
     /** Workers that share a GPU open their runs at the same time, so each of them would see all its memory as free. */
@@ -333,7 +312,11 @@ public final class RunDevice implements AutoCloseable {
     }
 
     public Fingerprint fingerprint() {
-        return fingerprint;
+        return kernels.fingerprint();
+    }
+
+    public RunKernels kernels() {
+        return kernels;
     }
 
     /** Measures the device's peak FLOP/s. See {@link GemmRate}. */
@@ -529,8 +512,6 @@ public final class RunDevice implements AutoCloseable {
         }
         decoder.close();
         pinnedMemory.close();
-        if (ownedKernels != null) {
-            ownedKernels.close();
-        }
+        kernels.close();
     }
 }

@@ -121,7 +121,8 @@ final class StepEngine implements StepPort {
                 dataPlane.endpoint(),
                 idle ? 0 : machine.generation(),
                 peakFlops,
-                memory);
+                memory,
+                runDevice.kernels().fallback());
     }
 
     // ---- from the coordinator

@@ -152,8 +152,11 @@ class CudaKernelsSystemTest {
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
         OnDevice.run(Placement.CUDA, gpu -> {
-            try (SteelDecoder decoder =
-                            new SteelDecoder(gpu, table, BF16_MIXED, Arithmetic.NEWEST.forRun(table.spec(), null));
+            try (SteelDecoder decoder = new SteelDecoder(
+                            gpu,
+                            table,
+                            BF16_MIXED,
+                            Arithmetic.NEWEST.forRun(table.spec(), null, TrainSpec.Device.CUDA));
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
                     DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 StandIn.resetCounters();

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 
+import java.util.EnumSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.EditedKernels;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -25,9 +28,28 @@ class CudaValuesSystemTest {
     private static final double BF16_TOLERANCE = 0.03;
 
     @ParameterizedTest
-    @EnumSource
-    void everyPassOfEveryModelFamilyMatchesTheCpu(TrainSpec.Precision precision) {
-        assertCloseToTheCpu(SelfTestCase.all(precision));
+    @CsvSource({"FP32, STOCK", "BF16_MIXED, STOCK", "FP32, FUSED", "BF16_MIXED, FUSED"})
+    void everyPassOfEveryModelFamilyMatchesTheCpu(TrainSpec.Precision precision, TrainSpec.Kernels set) {
+        assertCloseToTheCpu(SelfTestCase.all(precision), set);
+    }
+
+    /** Steel-LLM's feed-forward blocks have no adapter, but the gradient passes through them. Qwen3 has QK-norm. */
+    @ParameterizedTest
+    @CsvSource({"FP32, STOCK", "FP32, FUSED", "BF16_MIXED, FUSED"})
+    void loraOnEveryModelFamilyMatchesTheCpu(TrainSpec.Precision precision, TrainSpec.Kernels set) {
+        assertCloseToTheCpu(
+                SelfTestCase.all(precision).stream()
+                        .filter(test -> !test.table().spec().hasLora())
+                        .map(test -> {
+                            ModelSpec model = test.table().spec();
+                            return new SelfTestCase(
+                                    test.name(),
+                                    ParameterTable.of(model.withLora(LoraSpec.allLinear(model, 8, 8))),
+                                    precision,
+                                    EnumSet.of(SelfTestCase.Pass.EXAMPLES));
+                        })
+                        .toList(),
+                set);
     }
 
     @ParameterizedTest
@@ -35,7 +57,9 @@ class CudaValuesSystemTest {
     void matchesTheCpuForUnusualHeadSizes(int headSize, TrainSpec.Precision precision) {
         StandIn.resetCounters();
 
-        assertCloseToTheCpu(List.of(CudaKernelsSystemTest.caseWithHeadSize(headSize, precision)));
+        for (TrainSpec.Kernels set : List.of(TrainSpec.Kernels.STOCK, TrainSpec.Kernels.FUSED)) {
+            assertCloseToTheCpu(List.of(CudaKernelsSystemTest.caseWithHeadSize(headSize, precision)), set);
+        }
 
         assertThat(StandIn.stats().launches(precision == FP32 || headSize > 192 ? "fmha_cutlassB" : "flash_bwd"))
                 .isPositive();
@@ -77,9 +101,9 @@ class CudaValuesSystemTest {
         });
     }
 
-    private static void assertCloseToTheCpu(List<SelfTestCase> cases) {
+    private static void assertCloseToTheCpu(List<SelfTestCase> cases, TrainSpec.Kernels set) {
         OnDevice.run(cpu -> {
-            try (KernelLibrary gpu = KernelLibrary.open(Placement.CUDA)) {
+            try (KernelLibrary gpu = OnDevice.openGpu(set)) {
                 for (SelfTestCase test : cases) {
                     SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
 

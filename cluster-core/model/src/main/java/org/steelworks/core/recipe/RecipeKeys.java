@@ -71,6 +71,7 @@ final class RecipeKeys {
             "train.optimizer.adjust_lr_fn",
             AutoKeys.IGNORE_INDEX,
             AutoKeys.VALIDATION_RULE,
+            "train.kernels",
             "train.reduce_dtype",
             "train.schedule.decay_fraction",
             "train.skip_samples",

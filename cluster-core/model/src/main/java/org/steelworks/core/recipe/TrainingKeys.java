@@ -187,6 +187,13 @@ final class TrainingKeys {
                 TRAINING,
                 "Training device: the CPU, or one NVIDIA GPU per worker.");
         key(
+                "train.kernels",
+                choice(TrainSpec.Kernels.values(), TrainSpec.Kernels::key),
+                builtIn("auto"),
+                TRAINING,
+                "Kernels of a GPU run. auto: fused if they compile and pass the self-test, otherwise stock with a warning."
+                        + " A resumed run keeps its kernels.");
+        key(
                 "train.skip_samples",
                 new ListTypes.Numbers(STEPS_OR_ZERO),
                 builtIn(List.of()),

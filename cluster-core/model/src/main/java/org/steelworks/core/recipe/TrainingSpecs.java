@@ -47,6 +47,11 @@ final class TrainingSpecs {
         if (TrainSpec.Device.CUDA.key().equals(values.text("train.device"))) {
             values.overrideDefault("cluster.replicas", (long) ClusterSpec.CUDA_REPLICAS);
             values.overrideDefault(FixedRecipeKeys.THREADS, (long) ClusterSpec.CUDA_THREADS);
+        } else if (values.choice("train.kernels", TrainSpec.Kernels.class) == TrainSpec.Kernels.FUSED) {
+            values.addContradiction(
+                    "train.kernels",
+                    "the fused kernels run only on a GPU",
+                    "Set train.device: cuda, or remove the key");
         }
         if (kind.isFineTuning()) {
             FineTuningKeys.check(values);
@@ -218,7 +223,8 @@ final class TrainingSpecs {
                 values.choice("train.device", TrainSpec.Device.class),
                 values.list("train.skip_samples", Long.class),
                 values.choice("train.reduce_dtype", TrainSpec.ReduceDtype.class),
-                AutoKeys.validationRule(values.text(AutoKeys.VALIDATION_RULE)));
+                AutoKeys.validationRule(values.text(AutoKeys.VALIDATION_RULE)),
+                values.choice("train.kernels", TrainSpec.Kernels.class));
     }
 
     private static TrainSpec.Schedule schedule(RecipeValues values) {

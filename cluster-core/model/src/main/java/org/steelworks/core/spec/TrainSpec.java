@@ -26,6 +26,7 @@ import org.steelworks.core.tensor.DType;
  * @param skipSamples the sorted indices of samples that keep their position in the order but are not trained on
  * @param reduceDtype the type to which leaf gradients, their sums and their mean are rounded
  * @param validationRule which samples a validation scores, and how it averages them; not part of the recipe's digest
+ * @param kernels the kernels that a GPU run asks for; not part of the recipe's digest, because the fingerprint has them
  */
 public record TrainSpec(
         long steps,
@@ -45,7 +46,8 @@ public record TrainSpec(
         Device device,
         List<Long> skipSamples,
         ReduceDtype reduceDtype,
-        ValidationRule validationRule) {
+        ValidationRule validationRule,
+        Kernels kernels) {
     /** The {@code ignoreIndex} that matches no token. */
     public static final int IGNORE_NOTHING = -100;
 
@@ -177,6 +179,16 @@ public record TrainSpec(
         CUDA
     }
 
+    /** The kernels of a GPU. A CPU has only the stock kernels. */
+    public enum Kernels implements Keyed {
+        /** The fused kernels if they compile and pass the self-test, and otherwise the stock kernels. */
+        AUTO,
+        /** Kernels of our own for everything besides matrix products and attention. */
+        FUSED,
+        /** Only libtorch's operators. */
+        STOCK
+    }
+
     /** The policy for a non-finite loss or gradient that another worker reproduces. */
     public enum NonFinite implements Keyed {
         STOP,
@@ -227,22 +239,27 @@ public record TrainSpec(
                 device,
                 skipSamples,
                 ReduceDtype.FP32,
-                ValidationRule.FIRST);
+                ValidationRule.FIRST,
+                Kernels.AUTO);
     }
 
     public TrainSpec withReduceDtype(ReduceDtype dtype) {
-        return with(ignoreIndex, dtype, validationRule);
+        return with(ignoreIndex, dtype, validationRule, kernels);
     }
 
     public TrainSpec withIgnoreIndex(int id) {
-        return with(id, reduceDtype, validationRule);
+        return with(id, reduceDtype, validationRule, kernels);
     }
 
     public TrainSpec withValidationRule(ValidationRule rule) {
-        return with(ignoreIndex, reduceDtype, rule);
+        return with(ignoreIndex, reduceDtype, rule, kernels);
     }
 
-    private TrainSpec with(int ignoredId, ReduceDtype dtype, ValidationRule rule) {
+    public TrainSpec withKernels(Kernels choice) {
+        return with(ignoreIndex, reduceDtype, validationRule, choice);
+    }
+
+    private TrainSpec with(int ignoredId, ReduceDtype dtype, ValidationRule rule, Kernels choice) {
         return new TrainSpec(
                 steps,
                 globalBatch,
@@ -261,7 +278,8 @@ public record TrainSpec(
                 device,
                 skipSamples,
                 dtype,
-                rule);
+                rule,
+                choice);
     }
 
     /** Returns a copy with these batch sizes, one micro-batch per leaf and no activation checkpointing. */
@@ -318,7 +336,8 @@ public record TrainSpec(
                 device,
                 skipSamples,
                 reduceDtype,
-                validationRule);
+                validationRule,
+                kernels);
     }
 
     private TrainSpec with(
@@ -346,7 +365,8 @@ public record TrainSpec(
                 device,
                 skipSamples,
                 reduceDtype,
-                validationRule);
+                validationRule,
+                kernels);
     }
 
     /** Whether the run leaves out a sample. */

@@ -51,7 +51,9 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         SKIPPED,
         AUDITED,
         DISPUTED,
-        UNVERIFIED;
+        UNVERIFIED,
+        /** A new run uses the stock kernels, because the fused ones failed. */
+        KERNELS;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

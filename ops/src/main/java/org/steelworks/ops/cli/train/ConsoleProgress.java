@@ -35,6 +35,7 @@ final class ConsoleProgress implements JobFollower.Listener {
             "data_slow",
             "data_steady",
             "network",
+            "kernels",
             "checkpoint_failed",
             "mirrored",
             "mirror_failed",

@@ -115,7 +115,7 @@ public final class DpoReferenceJob extends ProcessPoolJob {
         startPool(new ReferenceWork(
                 source.value(),
                 model,
-                ReferenceScorer.Settings.of(request.recipe().training()),
+                ReferenceScorer.Settings.of(request.recipe().training(), request.dir()),
                 pairBytes)::serialize);
         subscribeToHosts();
     }

@@ -30,6 +30,11 @@ final class GpuFaults {
     private RunId oomRun;
     private Reason oomRefusal = Reason.NONE;
 
+    /** The run in whose self-test the fused kernels crashed, or null. That crash does not count against the GPU. */
+    private RunId fusedCrashRun;
+
+    private Reason fusedCrash = Reason.NONE;
+
     /**
      * Records a process exit that was caused by a GPU fault.
      *
@@ -37,7 +42,10 @@ final class GpuFaults {
      * @param run the process's run, or null
      */
     void recordFault(DeviceFault fault, Reason reason, RunId run, long nowNs) {
-        if (!fault.outOfMemory()) {
+        if (fault.blamesFusedKernels()) {
+            fusedCrashRun = run;
+            fusedCrash = reason;
+        } else if (!fault.outOfMemory()) {
             errors = nowNs - lastErrorNs < FAULT_WINDOW_NS ? errors + 1 : 1;
             lastErrorNs = nowNs;
             exclusionReason = errors < FAULT_THRESHOLD ? Reason.NONE : ReasonCode.GPU_RETIRED.of(reason, errors);
@@ -49,10 +57,21 @@ final class GpuFaults {
         }
     }
 
+    /** Returns why the slot's process must take the stock kernels instead of choosing, or an empty reason. */
+    Reason fallback(RunSetup setup) {
+        return setup.run().equals(fusedCrashRun) && setup.kernels() == TrainSpec.Kernels.AUTO
+                ? fusedCrash
+                : Reason.NONE;
+    }
+
     /** Returns why the slot's process may not join a run, or an empty reason if it may. */
     Reason refusal(RunSetup setup) {
         if (!exclusionReason.isEmpty() && setup.train().device() == TrainSpec.Device.CUDA) {
             return exclusionReason;
+        }
+        if (setup.run().equals(fusedCrashRun) && setup.kernels() == TrainSpec.Kernels.FUSED) {
+            fusedCrashRun = null;
+            return ReasonCode.FUSED_KERNELS_FAILED.of(fusedCrash);
         }
         if (!setup.run().equals(oomRun)) {
             return Reason.NONE;

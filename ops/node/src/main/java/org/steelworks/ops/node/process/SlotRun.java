@@ -14,6 +14,7 @@ import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
@@ -269,7 +270,12 @@ final class SlotRun {
     }
 
     private RunSetup setup() {
-        return claim.usesCopies() ? copies.withLocalPaths(claim.setup()) : claim.setup();
+        RunSetup setup = claim.usesCopies() ? copies.withLocalPaths(claim.setup()) : claim.setup();
+        return fallback().isEmpty() ? setup : setup.withKernels(TrainSpec.Kernels.STOCK);
+    }
+
+    private Reason fallback() {
+        return claim.run() == null ? Reason.NONE : gpuFaults.fallback(claim.setup());
     }
 
     void onEnterAgain() {
@@ -315,6 +321,9 @@ final class SlotRun {
                 && notified.notice() instanceof StepNotice.Heartbeat heartbeat) {
             claim.forwardToCoordinator(
                     new WorkerProtocol.Notified(notified.run(), member, transfers.adjustHeartbeat(heartbeat)));
+        } else if (message instanceof WorkerProtocol.Offered offered
+                && !fallback().isEmpty()) {
+            claim.forwardToCoordinator(offered.withFallback(fallback()));
         } else {
             claim.forwardToCoordinator(message);
         }

@@ -7,6 +7,7 @@ import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
@@ -41,6 +42,7 @@ final class MirrorNames {
             AuditFile.FILE,
             RunInputCopies.CONFIG,
             InitialModelOrigin.FILE,
+            FirstArithmetic.FILE,
             "model.json",
             SCORES);
 

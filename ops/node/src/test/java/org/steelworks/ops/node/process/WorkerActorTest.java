@@ -185,7 +185,8 @@ class WorkerActorTest {
                 new Endpoint("m", 5, ""),
                 0,
                 Double.NaN,
-                WorkerMemory.UNKNOWN);
+                WorkerMemory.UNKNOWN,
+                Reason.NONE);
         inbox(first.incarnation()).tell(offered);
         assertThat(((SlotProtocol.Heard) coordinator.receiveMessage(DEADLINE)).message())
                 .isEqualTo(offered);

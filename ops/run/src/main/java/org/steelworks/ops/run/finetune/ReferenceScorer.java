@@ -3,13 +3,20 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
+import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
 import org.steelworks.core.example.RowScorer;
 import org.steelworks.core.generation.Arithmetic;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.eval.inference.ModelFolder;
@@ -21,16 +28,39 @@ import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.MicroBatch;
 import org.steelworks.gpu.model.SteelDecoder;
 import org.steelworks.gpu.objective.TokenObjective;
+import org.steelworks.gpu.selftest.SelfTestCase;
+import org.steelworks.gpu.selftest.TestedKernels;
 import org.steelworks.gpu.tensor.FlatVectors;
 import org.steelworks.gpu.tensor.Placement;
+import org.steelworks.ops.run.files.RunFolder;
 
 /** Computes sequence log-probabilities under DPO's reference model, on a dedicated device thread. */
 public final class ReferenceScorer implements RowScorer, AutoCloseable {
     /** The compute settings of the run's workers, so that the reference model rounds exactly like the policy. */
-    public record Settings(TrainSpec.Device device, TrainSpec.Precision precision, int threads) {
+    public record Settings(
+            TrainSpec.Device device, TrainSpec.Precision precision, int threads, TrainSpec.Kernels kernels) {
         public static Settings of(RunSpec.Training run) {
             return new Settings(
-                    run.train().device(), run.train().precision(), run.cluster().threadsPerWorker());
+                    run.train().device(),
+                    run.train().precision(),
+                    run.cluster().threadsPerWorker(),
+                    run.train().kernels());
+        }
+
+        /** A run that has lost its encoded examples scores them again with the kernels of its oldest checkpoint. Blocks on disk I/O. */
+        public static Settings of(RunSpec.Training run, Path dir) throws IOException {
+            Path checkpoints = RunFolder.checkpoints(dir, run.checkpoint());
+            List<CheckpointCatalog.Listing> saved = Files.isDirectory(checkpoints)
+                    ? new CheckpointCatalog(new DirectoryStore(checkpoints)).list()
+                    : List.of();
+            TrainSpec.Kernels kernels = saved.stream()
+                    .filter(CheckpointCatalog.Listing::complete)
+                    .map(listing -> listing.checkpoint().manifest().facts().fingerprint())
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .map(Fingerprint::kernelSet)
+                    .orElse(run.train().kernels());
+            return of(run.withTraining(run.train().withKernels(kernels), run.objective()));
         }
     }
 
@@ -44,7 +74,7 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
     public ReferenceScorer(Settings settings, Path folder) {
         this.device = DeviceThread.start(Placement.of(settings.device()), new DeviceSettings(settings.threads(), 1));
         try (ModelFolder model = ModelFolder.open(folder)) {
-            this.library = device.call("open kernels", () -> KernelLibrary.open(Placement.of(settings.device())));
+            this.library = device.call("open kernels", () -> kernels(settings, model.spec()));
             this.decoder = device.call(
                     "open the reference",
                     () -> new SteelDecoder(library, ParameterTable.of(model.spec()), settings.precision()));
@@ -62,6 +92,17 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
         } catch (IOException e) {
             device.close();
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A GPU chooses its kernels by the same tests as the run's workers. */
+    private static KernelLibrary kernels(Settings settings, ModelSpec model) {
+        if (settings.device() != TrainSpec.Device.CUDA) {
+            return KernelLibrary.open();
+        }
+        try (KernelLibrary cpu = KernelLibrary.open()) {
+            return TestedKernels.open(cpu, settings.kernels(), SelfTestCase.ofScorer(model, settings.precision()), null)
+                    .library();
         }
     }
 

@@ -31,6 +31,7 @@ import org.steelworks.data.finetune.example.RowsReport;
 import org.steelworks.data.finetune.example.RowsRequest;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.data.SourceEpochs;
+import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
@@ -89,6 +90,7 @@ public final class TuningRun {
 
         if (!spec.kind().isFineTuning()) {
             InitialWeights.copyForPretraining(spec.model(), dir);
+            FirstArithmetic.record(spec, dir);
         } else if (!isPrepared(dir)) {
             ReencodingGuard.guard(
                     spec, dir, () -> encodeRows(spec, dir, dir.resolve(FOLDER), progress, referenceScores));
@@ -110,8 +112,9 @@ public final class TuningRun {
      * with a checkpoint.
      */
     public static Arithmetic firstArithmetic(RunSpec.Training spec, Path dir) throws IOException {
-        return Objects.requireNonNullElse(
-                spec.kind().isFineTuning() ? preparation(dir).arithmetic() : null, Arithmetic.V1);
+        return spec.kind().isFineTuning()
+                ? Objects.requireNonNullElse(preparation(dir).arithmetic(), Arithmetic.V1)
+                : FirstArithmetic.read(dir);
     }
 
     private static Preparation preparation(Path dir) throws IOException {

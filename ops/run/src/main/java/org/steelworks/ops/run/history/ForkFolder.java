@@ -27,6 +27,7 @@ import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.ops.run.data.RunData;
 import org.steelworks.ops.run.files.FileCopies;
+import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.InitialModelCopy;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
@@ -125,6 +126,7 @@ final class ForkFolder {
                         METRICS,
                         RunInputCopies.CONFIG,
                         InitialModelOrigin.FILE,
+                        FirstArithmetic.FILE,
                         RunFolder.RECIPE,
                         RunDataFile.FILE,
                         RunTokenizer.FOLDER,
@@ -245,6 +247,8 @@ final class ForkFolder {
         if (parent.spec().kind().isFineTuning()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
             TuningRun.rebindCopiedRows(dir);
+        } else if (Files.exists(parent.dir().resolve(FirstArithmetic.FILE))) {
+            FileCopies.link(parent.dir().resolve(FirstArithmetic.FILE), dir.resolve(FirstArithmetic.FILE));
         }
     }
 }

@@ -1,0 +1,120 @@
+package org.steelworks.gpu.tensor;
+
+import ai.djl.pytorch.jni.LibUtils;
+import com.sun.jna.Native;
+import com.sun.jna.NativeLibrary;
+import com.sun.jna.Pointer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** NVIDIA's run-time compiler, which comes with the CUDA build of libtorch. Thread-safe. */
+public final class Nvrtc {
+    private static final String LIBRARY = "libnvrtc.so.12";
+
+    /** Every operation is rounded correctly and by itself, and subnormal numbers are kept. */
+    private static final List<String> EXACT_ARITHMETIC =
+            List.of("--fmad=false", "--prec-div=true", "--prec-sqrt=true", "--ftz=false");
+
+    /**
+     * A compiled source.
+     *
+     * @param cubin machine code. Unlike PTX, it also loads with a driver that is older than the compiler.
+     */
+    public record Program(byte[] cubin, String ptx) {}
+
+    private Nvrtc() {}
+
+    /**
+     * Loads the compiler that is installed beside libtorch, or else the system's. libtorch must be loaded.
+     *
+     * @throws DeviceMissingException if there is none
+     */
+    public static Nvrtc load() {
+        Path installed = Path.of(LibUtils.getLibtorchPath())
+                .resolve("../../nvidia/cuda_nvrtc/lib")
+                .resolve(LIBRARY)
+                .normalize();
+        try {
+            Loaded.LIBRARIES.add(NativeLibrary.getInstance(Files.exists(installed) ? installed.toString() : LIBRARY));
+        } catch (UnsatisfiedLinkError e) {
+            throw new DeviceMissingException("NVIDIA's compiler NVRTC cannot be loaded from " + installed
+                    + ": run steel gpu install to restore it");
+        }
+        return new Nvrtc();
+    }
+
+    /** The compute capabilities for which this compiler makes machine code: 80 for 8.0. */
+    public List<Integer> architectures() {
+        int[] count = new int[1];
+        callChecked("nvrtcGetNumSupportedArchs", (Object) count);
+        int[] capabilities = new int[count[0]];
+        callChecked("nvrtcGetSupportedArchs", (Object) capabilities);
+        return IntStream.of(capabilities).boxed().toList();
+    }
+
+    /**
+     * Compiles CUDA source for a card. Machine code also runs on later cards of the same major version.
+     *
+     * @param definitions macros, such as {@code ALIGNED=1}
+     * @throws DeviceMissingException with the compiler's messages, if it fails
+     */
+    public Program compile(String source, int capability, String... definitions) {
+        int architecture = architectures().stream()
+                .filter(known -> known / 10 == capability / 10 && known <= capability)
+                .max(Integer::compare)
+                .orElseThrow(() -> new DeviceMissingException(
+                        "NVRTC makes no code for compute capability " + capability / 10 + "." + capability % 10));
+        List<String> options = new ArrayList<>(EXACT_ARITHMETIC);
+        options.add("--gpu-architecture=sm_" + architecture);
+        Stream.of(definitions).forEach(definition -> options.add("-D" + definition));
+        Pointer[] program = new Pointer[1];
+        callChecked("nvrtcCreateProgram", program, source, "kernels.cu", 0, null, null);
+        try {
+            if (call("nvrtcCompileProgram", program[0], options.size(), options.toArray(String[]::new)) != 0) {
+                String log = text(output(program[0], "ProgramLog"));
+                throw new DeviceMissingException(
+                        "NVRTC cannot compile them: " + log.lines().findFirst().orElse("no message"));
+            }
+            return new Program(output(program[0], "CUBIN"), text(output(program[0], "PTX")));
+        } finally {
+            call("nvrtcDestroyProgram", (Object) program);
+        }
+    }
+
+    private static byte[] output(Pointer program, String kind) {
+        long[] size = new long[1];
+        callChecked("nvrtcGet" + kind + "Size", program, size);
+        byte[] bytes = new byte[Math.toIntExact(size[0])];
+        callChecked("nvrtcGet" + kind, program, bytes);
+        return bytes;
+    }
+
+    private static String text(byte[] bytes) {
+        return Native.toString(bytes, StandardCharsets.UTF_8);
+    }
+
+    private static void callChecked(String function, Object... arguments) {
+        int result = call(function, arguments);
+        if (result != 0) {
+            throw new DeviceMissingException("NVRTC reports error " + result + " in " + function);
+        }
+    }
+
+    /** Finds the function as the dynamic linker would, so that a preloaded library sees the call. */
+    private static int call(String function, Object... arguments) {
+        return Loaded.PROCESS.getFunction(function).invokeInt(arguments);
+    }
+
+    /** JNA unloads a library that nothing refers to. */
+    private static final class Loaded {
+        static final Set<NativeLibrary> LIBRARIES = ConcurrentHashMap.newKeySet();
+        static final NativeLibrary PROCESS = NativeLibrary.getProcess();
+    }
+}

@@ -1,0 +1,57 @@
+package org.steelworks.gpu.train;
+
+import java.util.Map;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.model.FingerprintItems;
+import org.steelworks.gpu.selftest.RealMicroBatch;
+import org.steelworks.gpu.selftest.SelfTestCase;
+import org.steelworks.gpu.selftest.TestedKernels;
+
+/**
+ * The kernels with which a worker computes a run's passes. Device thread only.
+ *
+ * @param fallback why the worker has the stock kernels although it tried the fused ones, or empty
+ * @param owned whether closing this object closes the library
+ */
+public record RunKernels(KernelLibrary library, Fingerprint fingerprint, Reason fallback, boolean owned)
+        implements AutoCloseable {
+    /**
+     * Opens the kernels for the run's device. A GPU has to pass its self-test, whose digest enters the fingerprint. That
+     * digest catches numerical differences that the other items miss.
+     *
+     * @param host the CPU kernels, which the caller closes
+     * @throws DeviceMissingException if the device is missing or cannot compute this run
+     */
+    public static RunKernels open(KernelLibrary host, RunSetup setup) {
+        if (setup.train().device() != TrainSpec.Device.CUDA) {
+            return of(host, setup);
+        }
+        SelfTestCase test = SelfTestCase.ofRun(setup.model(), setup.train().precision(), setup.objective())
+                .withArithmetic(setup.arithmetic());
+        TestedKernels tested = TestedKernels.open(host, setup.kernels(), test, RealMicroBatch.of(setup));
+        Map<String, String> items = items(tested.library(), setup);
+        items.put("cuda.self_test", tested.digest().hex());
+        return new RunKernels(tested.library(), new Fingerprint(items), tested.fallback(), true);
+    }
+
+    /** Takes kernels that the caller has opened, without a self-test. */
+    static RunKernels of(KernelLibrary library, RunSetup setup) {
+        return new RunKernels(library, new Fingerprint(items(library, setup)), Reason.NONE, false);
+    }
+
+    private static Map<String, String> items(KernelLibrary library, RunSetup setup) {
+        return FingerprintItems.of(
+                library, setup.model(), setup.train(), setup.objective(), setup.sequenceLength(), setup.arithmetic());
+    }
+
+    @Override
+    public void close() {
+        if (owned) {
+            library.close();
+        }
+    }
+}
