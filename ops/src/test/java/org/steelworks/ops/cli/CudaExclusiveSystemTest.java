@@ -47,6 +47,11 @@ class CudaExclusiveSystemTest {
         Path fork = folder.resolve("fork");
         run(0, "fork", parent, "--at=2", "--dir", fork);
         assertThat(new TrainedRun(fork).steps()).isEqualTo(4);
+
+        // RUN@STEP is replayed in a child process, because a command such as finetune starts workers afterwards.
+        Path ids = Files.writeString(folder.resolve("ids.json"), "[1, 2]");
+        assertThat(run(0, "generate", "--model", parent + "@2", "--ids", ids, "--max-new-tokens=2", "--device=cuda"))
+                .contains("replaying steps 1 to 2");
     }
 
     @Test
@@ -77,6 +82,19 @@ class CudaExclusiveSystemTest {
 
         assertThat(run(0, "quickstart", "--in", text, "--dir", folder.resolve("mine")))
                 .contains("Device: 1 GPU", "Before: ", "After: ");
+    }
+
+    @Test
+    void theBundledQuickstartStartsOneWorkerByDefault() throws IOException {
+        Path log = folder.resolve("said");
+        Process quickstart = start(log, "quickstart", "--dir", folder.resolve("demo"));
+        await().atMost(TIMEOUT)
+                .until(() -> !quickstart.isAlive() || Files.readString(log).contains("untrained model"));
+
+        assertThat(folder.resolve("demo/recipe.yaml"))
+                .as(Files.readString(log))
+                .content()
+                .contains("device: cuda", "max: 1");
     }
 
     @Test
