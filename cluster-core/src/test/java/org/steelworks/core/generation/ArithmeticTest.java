@@ -78,4 +78,18 @@ class ArithmeticTest {
                 .feedForward(FeedForwardSpec.swiGlu(24))
                 .build();
     }
+
+    @Test
+    void onlyNewGpuRunsChooseTheirKernels() {
+        ModelSpec model = dense("llama");
+
+        assertThat(Arithmetic.NEWEST.forRun(model, null, TrainSpec.Device.CUDA).choosesKernels())
+                .isTrue();
+        assertThat(Arithmetic.NEWEST.forRun(model, null, TrainSpec.Device.CPU)).isEqualTo(Arithmetic.V1);
+        assertThat(Arithmetic.V4
+                        .inRequestedChapter()
+                        .forRun(model, null, TrainSpec.Device.CUDA)
+                        .choosesKernels())
+                .isFalse();
+    }
 }

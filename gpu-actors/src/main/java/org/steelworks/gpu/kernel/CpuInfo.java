@@ -62,7 +62,7 @@ public final class CpuInfo {
     }
 
     /** Stored runs hold these items, and digests depend on their order. */
-    Map<String, String> fingerprintItems() {
+    public Map<String, String> fingerprintItems() {
         Map<String, String> items = new LinkedHashMap<>();
         items.put("cpu.vendor", isArm() ? all("CPU implementer") : first("vendor_id"));
         items.put("cpu.family", isArm() ? architecture : first("cpu family"));

@@ -59,7 +59,8 @@ public record TestedKernels(KernelLibrary library, Digest128 digest, Reason fall
         if (requested == TrainSpec.Kernels.FUSED) {
             stock.library.close();
             throw new DeviceMissingException("the run needs the fused kernels, which failed here: " + failure
-                    + ". Run steel doctor --gpu on that machine for a full report");
+                    + ". Run steel doctor --gpu on that machine for a full report. A run with train.kernels: auto"
+                    + " changes to the stock kernels if you resume it with --new-chapter");
         }
         return stock;
     }

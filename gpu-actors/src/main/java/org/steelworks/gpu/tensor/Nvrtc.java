@@ -29,7 +29,15 @@ public final class Nvrtc {
      */
     public record Program(byte[] cubin, String ptx) {}
 
-    private Nvrtc() {}
+    /** JNA unloads a library that nothing refers to. */
+    private static final Set<NativeLibrary> LOADED = ConcurrentHashMap.newKeySet();
+
+    private final NativeLibrary functions;
+
+    /** @param functions a library that has NVRTC's functions */
+    public Nvrtc(NativeLibrary functions) {
+        this.functions = functions;
+    }
 
     /**
      * Loads the compiler that is installed beside libtorch, or else the system's. libtorch must be loaded.
@@ -42,12 +50,13 @@ public final class Nvrtc {
                 .resolve(LIBRARY)
                 .normalize();
         try {
-            Loaded.LIBRARIES.add(NativeLibrary.getInstance(Files.exists(installed) ? installed.toString() : LIBRARY));
+            LOADED.add(NativeLibrary.getInstance(Files.exists(installed) ? installed.toString() : LIBRARY));
         } catch (UnsatisfiedLinkError e) {
             throw new DeviceMissingException("NVIDIA's compiler NVRTC cannot be loaded from " + installed
                     + ": run steel gpu install to restore it");
         }
-        return new Nvrtc();
+        // Functions are found as the dynamic linker finds them, so that a preloaded library sees the calls.
+        return new Nvrtc(NativeLibrary.getProcess());
     }
 
     /** The compute capabilities for which this compiler makes machine code: 80 for 8.0. */
@@ -88,7 +97,7 @@ public final class Nvrtc {
         }
     }
 
-    private static byte[] output(Pointer program, String kind) {
+    private byte[] output(Pointer program, String kind) {
         long[] size = new long[1];
         callChecked("nvrtcGet" + kind + "Size", program, size);
         byte[] bytes = new byte[Math.toIntExact(size[0])];
@@ -100,21 +109,14 @@ public final class Nvrtc {
         return Native.toString(bytes, StandardCharsets.UTF_8);
     }
 
-    private static void callChecked(String function, Object... arguments) {
+    private void callChecked(String function, Object... arguments) {
         int result = call(function, arguments);
         if (result != 0) {
             throw new DeviceMissingException("NVRTC reports error " + result + " in " + function);
         }
     }
 
-    /** Finds the function as the dynamic linker would, so that a preloaded library sees the call. */
-    private static int call(String function, Object... arguments) {
-        return Loaded.PROCESS.getFunction(function).invokeInt(arguments);
-    }
-
-    /** JNA unloads a library that nothing refers to. */
-    private static final class Loaded {
-        static final Set<NativeLibrary> LIBRARIES = ConcurrentHashMap.newKeySet();
-        static final NativeLibrary PROCESS = NativeLibrary.getProcess();
+    private int call(String function, Object... arguments) {
+        return functions.getFunction(function).invokeInt(arguments);
     }
 }

@@ -11,6 +11,8 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +46,7 @@ import org.steelworks.gpu.vector.VectorModel;
  * fp64, for each precision. The tolerance is ten times that error in fp32, and four times the much larger error in
  * bf16-mixed.
  */
-class ModelFamiliesGoldenTest {
+public class ModelFamiliesGoldenTest {
     private static final String FOLDER = System.getProperty("steel.families", "families");
     private static final int BATCH_SIZE = 2;
     private static final int SEQUENCE_LENGTH = 12;
@@ -53,13 +55,23 @@ class ModelFamiliesGoldenTest {
     @ParameterizedTest
     @EnumSource
     void shouldMatchTransformers(TrainSpec.Precision precision) {
+        check(OnDevice.CPU, precision);
+    }
+
+    /** Checks every case whose head size the device supports, and returns their families. */
+    public static Set<String> check(OnDevice.Target device, TrainSpec.Precision precision) {
+        Set<String> families = new TreeSet<>();
         Map<String, HostTensor> expected = GoldenFiles.tensors(FOLDER + "/expected.safetensors");
         JsonNode cases = GoldenFiles.json(FOLDER + "/cases.json");
         assertThat(cases).isNotEmpty();
-        OnDevice.run(library -> {
+        device.run(library -> {
             for (Map.Entry<String, JsonNode> testCase : cases.properties()) {
                 ModelSpec spec =
                         ModelConfigReader.read(testCase.getValue().get("config").toString(), testCase.getKey());
+                if (!OnDevice.supports(library, spec, precision)) {
+                    continue;
+                }
+                families.add(spec.family());
                 float[] goldenValues = GoldenFiles.floats(expected.get(testCase.getKey()));
                 new Case(testCase.getKey(), ParameterTable.of(spec), testCase.getValue(), goldenValues, precision)
                         .check(library);
@@ -71,6 +83,7 @@ class ModelFamiliesGoldenTest {
                         .check(library);
             }
         });
+        return families;
     }
 
     private static float[] floats(ByteBuffer bytes) {

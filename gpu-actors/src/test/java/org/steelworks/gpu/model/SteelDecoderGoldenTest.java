@@ -27,7 +27,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
  * Tests the logits, loss and gradients of {@link SteelDecoder} against Steel-LLM on PyTorch. The tolerances are ten
  * times PyTorch's own largest variation across thread counts, attention kernels and fp64 matmuls.
  */
-class SteelDecoderGoldenTest {
+public class SteelDecoderGoldenTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -39,7 +39,11 @@ class SteelDecoderGoldenTest {
                 "softmoe_v3_senet"
             })
     void shouldMatchSteelLlmLogitsLossAndGradients(String variant) {
-        OnDevice.run(library -> {
+        check(OnDevice.CPU, variant);
+    }
+
+    public static void check(OnDevice.Target device, String variant) {
+        device.run(library -> {
             JsonNode manifest = GoldenFiles.json(variant + "/manifest.json");
             JsonNode tolerances = manifest.get("tolerances");
             Map<String, HostTensor> io = GoldenFiles.tensors(variant + "/io.safetensors");

@@ -31,7 +31,7 @@ import org.steelworks.gpu.tensor.FlatVectors;
  * Tests the SFT, DPO and GRPO losses, log-probabilities and gradients against PyTorch, using tolerances measured in
  * PyTorch.
  */
-class ObjectiveGoldenTest {
+public class ObjectiveGoldenTest {
     private static final SectionListener NO_LISTENER = section -> {};
 
     private static ObjectiveSpec.Dpo dpo(double beta, double smoothing) {
@@ -89,15 +89,22 @@ class ObjectiveGoldenTest {
             SteelDecoder decoder, MicroBatch batch, TokenObjective objective, FlatVectors gradient, double divisor) {
         try (DeviceVectors weights = decoder.bind(
                         FlatVectors.of(gradient.table(), GoldenFiles.tensors("tuning/policy.safetensors")));
-                DeviceVectors sums = decoder.bindWithoutLoading(gradient)) {
+                DeviceVectors sums = decoder.bind(gradient)) {
             GradientTarget target = new GradientTarget(sums, false, 1 / divisor);
-            return decoder.forwardBackward(batch, weights, objective, target, 0, NO_LISTENER, () -> false);
+            MicroBatchLoss loss =
+                    decoder.forwardBackward(batch, weights, objective, target, 0, NO_LISTENER, () -> false);
+            OnDevice.store(sums, gradient);
+            return loss;
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldMatchDpoLossAndGradients(boolean sharedPrompts) {
+        checkDpo(OnDevice.CPU, sharedPrompts);
+    }
+
+    public static void checkDpo(OnDevice.Target device, boolean sharedPrompts) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/dpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/dpo.json");
         float[] policy = GoldenFiles.floats(golden.get("policy_logps"));
@@ -109,7 +116,7 @@ class ObjectiveGoldenTest {
         MicroBatch separateRows = rows(golden.get("input_ids"), golden.get("labels"), order);
         MicroBatch batch = sharedPrompts ? separateRows.withGroupSize(2) : separateRows;
 
-        OnDevice.run(library -> {
+        device.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32);
                     DeviceVectors weights = decoder.bind(TinyModels.weights("raw_raw"))) {
@@ -189,6 +196,10 @@ class ObjectiveGoldenTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldMatchGrpoLossAndGradientsWithEntropy(boolean sharedPrompt) {
+        checkGrpo(OnDevice.CPU, sharedPrompt);
+    }
+
+    public static void checkGrpo(OnDevice.Target device, boolean sharedPrompt) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/grpo.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/grpo.json").path("model");
         int promptLength = expected.path("prompt_len").asInt();
@@ -221,7 +232,7 @@ class ObjectiveGoldenTest {
                 ObjectiveSpec.Mean.TOKEN);
         long tokens = Arrays.stream(targets).filter(target -> target >= 0).count();
 
-        OnDevice.run(library -> {
+        device.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table("raw_raw"));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32)) {
                 MicroBatchLoss loss = forwardBackward(
@@ -271,6 +282,10 @@ class ObjectiveGoldenTest {
     @ParameterizedTest
     @ValueSource(strings = {"raw_raw", "softmoe_v1_raw", "softmoe_v3_senet"})
     void shouldMatchSftLossAndGradients(String variant) {
+        checkSft(OnDevice.CPU, variant);
+    }
+
+    public static void checkSft(OnDevice.Target device, String variant) {
         Map<String, HostTensor> golden = GoldenFiles.tensors("tuning/sft.safetensors");
         JsonNode expected = GoldenFiles.json("tuning/sft.json").path(variant);
         long[] mask = GoldenFiles.longs(golden.get("attention_mask"));
@@ -282,7 +297,7 @@ class ObjectiveGoldenTest {
         MicroBatch batch = rows(golden.get("input_ids"), golden.get("labels"), new int[] {0, 1, 2})
                 .padded(sequenceLengths);
 
-        OnDevice.run(library -> {
+        device.run(library -> {
             FlatVectors gradient = FlatVectors.zeros(TinyModels.table(variant));
             try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), TrainSpec.Precision.FP32)) {
                 MicroBatchLoss loss = decoder.forwardBackward(

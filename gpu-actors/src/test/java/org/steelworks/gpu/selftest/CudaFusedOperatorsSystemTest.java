@@ -50,7 +50,7 @@ class CudaFusedOperatorsSystemTest {
     void everyKernelGivesItsKnownAnswerInEveryOrderOfThreads(long order) {
         StandIn.setThreadOrder(order);
         StandIn.resetCounters();
-        OnDevice.run(TrainSpec.Kernels.FUSED, gpu -> assertThat(String.join("\n", KnownAnswers.lines(gpu)) + "\n")
+        OnDevice.gpu(TrainSpec.Kernels.FUSED).run(gpu -> assertThat(String.join("\n", KnownAnswers.lines(gpu)) + "\n")
                 .isEqualTo(KernelLibrary.read("fused/known_answers.txt").replaceAll("#.*\n", "")));
         assertThat(KernelLibrary.fusedSource().kernels()).hasSize(10).allSatisfy(kernel -> assertThat(
                         StandIn.stats().get("launches of steel::" + kernel))
@@ -82,7 +82,7 @@ class CudaFusedOperatorsSystemTest {
             Arrays.fill(numbers, 0, (int) columns, 0);
             Arrays.fill(numbers, 3 * tensorLength, 3 * tensorLength + (int) columns, 0);
         }
-        OnDevice.run(TrainSpec.Kernels.FUSED, gpu -> {
+        OnDevice.gpu(TrainSpec.Kernels.FUSED).run(gpu -> {
             try (KernelLibrary cpu = KernelLibrary.open(Placement.HOST, source(Map.of(), "reference.ts"))) {
                 for (boolean bf16 : List.of(false, true)) {
                     List<float[]> actual = KnownAnswers.compute(gpu, numbers, shape, bf16);
@@ -163,7 +163,7 @@ class CudaFusedOperatorsSystemTest {
         long[] shape = {1, 1, 600};
         float[] numbers = KnownAnswers.numbers(shape);
         numbers[3 * 600 + 599] = value;
-        OnDevice.run(TrainSpec.Kernels.FUSED, gpu -> {
+        OnDevice.gpu(TrainSpec.Kernels.FUSED).run(gpu -> {
             List<float[]> results = KnownAnswers.compute(gpu, numbers, shape, true);
             for (String name : List.of(
                     "add.sum",
@@ -181,7 +181,7 @@ class CudaFusedOperatorsSystemTest {
 
     @Test
     void anArgumentThatNoKernelCanReadFailsTheCallAndNotTheProcess() {
-        OnDevice.run(TrainSpec.Kernels.FUSED, gpu -> {
+        OnDevice.gpu(TrainSpec.Kernels.FUSED).run(gpu -> {
             try (DeviceTensor onTheGpu = gpu.memory().zeros(4);
                     DeviceTensor onTheHost = gpu.memory().floats(1, 2, 3, 4)) {
                 assertThatThrownBy(() -> gpu.kernel("added").run(onTheGpu, onTheHost))

@@ -3,12 +3,16 @@ package org.steelworks.gpu.selftest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.steelworks.core.spec.TrainSpec.Kernels.FUSED;
+import static org.steelworks.core.spec.TrainSpec.Kernels.STOCK;
 import static org.steelworks.core.spec.TrainSpec.Precision.BF16_MIXED;
 import static org.steelworks.core.spec.TrainSpec.Precision.FP32;
 
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.FlopCount;
 import org.steelworks.core.model.ParameterTable;
+import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
@@ -52,9 +57,9 @@ class CudaKernelsSystemTest {
 
     /** libtorch checks each operator's arguments, and in its deterministic mode refuses those that are not deterministic. */
     @ParameterizedTest
-    @EnumSource
-    void everyPassOfEveryFamilyRunsAndFreesItsMemory(TrainSpec.Precision precision) {
-        Runnable runAllCases = () -> OnDevice.run(Placement.CUDA, gpu -> {
+    @CsvSource({"FP32, STOCK", "BF16_MIXED, STOCK", "FP32, FUSED", "BF16_MIXED, FUSED"})
+    void everyPassOfEveryFamilyRunsAndFreesItsMemory(TrainSpec.Precision precision, TrainSpec.Kernels set) {
+        Runnable runAllCases = () -> OnDevice.gpu(set).run(gpu -> {
             long openTensorsBefore = gpu.memory().openTensors();
             SelfTestCase.all(precision).forEach(test -> SelfTestPasses.compute(gpu, test));
             assertThat(gpu.memory().openTensors()).isEqualTo(openTensorsBefore);
@@ -86,7 +91,7 @@ class CudaKernelsSystemTest {
     void aSteelLlmMicroBatchStaysWithinItsLaunchAndMemoryBudgets() {
         ModelSpec model = TrainingRate.STEEL_LLM;
         assertThat(ParameterTable.of(model).elements()).isEqualTo(1_122_922_770L);
-        Map<String, StandIn.Stats> snapshots = profileMicroBatch(model, 8, 2048);
+        Map<String, StandIn.Stats> snapshots = profileMicroBatch(model, 8, 2048, STOCK);
         StandIn.Stats totals = snapshots.get("end");
         double lmHeadTraffic = snapshots.get("after the head").memoryTrafficBytes()
                 - snapshots.get("before the head").memoryTrafficBytes();
@@ -114,20 +119,85 @@ class CudaKernelsSystemTest {
         assertThat(totals.gridX("flash_bwd_dq_dk_dv")).isEqualTo(1);
     }
 
+    /** Memory is planned for the stock kernels, so that a run fits with either set. */
     @ParameterizedTest
-    @CsvSource({"qwen3", "'softmoe_v1, senet'", "'softmoe_v2, raw'", "'softmoe_v3, senet'"})
-    void shouldCountTheSameFlopsAsCublas(String name) {
-        ModelSpec model = SelfTestCase.all(BF16_MIXED).stream()
-                .filter(test -> test.name().equals(name))
+    @CsvSource({
+        "qwen2",
+        "qwen3",
+        "'llama, mistral'",
+        "'raw, senet'",
+        "'softmoe_v1, raw'",
+        "'softmoe_v2, raw'",
+        "'softmoe_v3, senet'"
+    })
+    void theFusedKernelsNeedNoMoreMemoryAndLessTrafficThanTheStockKernels(String name) {
+        ModelSpec small = modelOf(name);
+        FeedForwardSpec ffn = small.feedForward();
+        ModelSpec model = small.toBuilder()
+                .hiddenSize(1024)
+                .heads(8, 4)
+                .layers(3)
+                .maxPositions(2048)
+                .vocabSize(32_000)
+                .feedForward(
+                        new FeedForwardSpec(ffn.kind(), ffn.mlp(), 2048, 1, ffn.experts(), ffn.slotsPerExpert(), false))
+                .build();
+
+        StandIn.Stats stock = profileMicroBatch(model, 8, 2048, STOCK).get("end");
+        StandIn.Stats fused = profileMicroBatch(model, 8, 2048, FUSED).get("end");
+
+        assertThat(fused.get("peak device bytes")).isLessThanOrEqualTo(stock.get("peak device bytes"));
+        assertThat(fused.memoryTrafficBytes()).isLessThan(0.8 * stock.memoryTrafficBytes());
+        assertThat(fused.get("bf16 flops")).isEqualTo(stock.get("bf16 flops"));
+        assertThat(fused.get("waits")).isLessThanOrEqualTo(stock.get("waits"));
+    }
+
+    /** libtorch chooses its softmax and its sort by size, and the small case of the self-test reaches neither. */
+    @ParameterizedTest
+    @EnumSource(names = {"FUSED", "STOCK"})
+    void theSelfTestLaunchesEveryKernelOfASteelLlmMicroBatch(TrainSpec.Kernels set) {
+        ModelSpec model = TrainingRate.STEEL_LLM;
+        Set<String> inTraining =
+                launchedKernels(profileMicroBatch(model.toBuilder().layers(2).build(), 8, 2048, set)
+                        .get("end"));
+
+        StandIn.resetCounters();
+        OnDevice.run(cpu -> TestedKernels.open(
+                        cpu,
+                        set,
+                        SelfTestCase.ofRun(model, BF16_MIXED, null),
+                        RealMicroBatch.of(model, BF16_MIXED, Arithmetic.NEWEST, 8, 2048))
+                .library()
+                .close());
+
+        assertThat(inTraining).anyMatch(kernel -> kernel.contains("RadixSort"));
+        assertThat(launchedKernels(StandIn.stats())).containsAll(inTraining);
+    }
+
+    private static Set<String> launchedKernels(StandIn.Stats stats) {
+        return stats.values().keySet().stream()
+                .filter(name -> name.startsWith("launches of "))
+                .collect(Collectors.toSet());
+    }
+
+    private static ModelSpec modelOf(String selfTestCase) {
+        return SelfTestCase.all(BF16_MIXED).stream()
+                .filter(test -> test.name().equals(selfTestCase))
                 .findFirst()
                 .orElseThrow()
                 .table()
                 .spec();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"qwen3", "'softmoe_v1, senet'", "'softmoe_v2, raw'", "'softmoe_v3, senet'"})
+    void shouldCountTheSameFlopsAsCublas(String name) {
+        ModelSpec model = modelOf(name);
         int length = 128;
         // Attention has two matmuls forward and four backward. The causal mask halves each.
         double attention = 6 * 2.0 * model.attention().queryWidth() * length * length / 2;
 
-        assertThat(profileMicroBatch(model, 2, length).get("end").get("bf16 flops"))
+        assertThat(profileMicroBatch(model, 2, length, FUSED).get("end").get("bf16 flops"))
                 .isEqualTo(2 * (FlopCount.ofSequence(model, length) - attention));
     }
 
@@ -135,7 +205,8 @@ class CudaKernelsSystemTest {
      * Runs a micro-batch that accumulates into existing gradients. Returns the GPU counters before the LM head, after
      * it and at the end.
      */
-    private static Map<String, StandIn.Stats> profileMicroBatch(ModelSpec model, int rows, int length) {
+    private static Map<String, StandIn.Stats> profileMicroBatch(
+            ModelSpec model, int rows, int length, TrainSpec.Kernels set) {
         ParameterTable table = ParameterTable.of(model);
         Map<String, StandIn.Stats> snapshots = new HashMap<>();
         SectionListener listener = new SectionListener() {
@@ -151,7 +222,7 @@ class CudaKernelsSystemTest {
         };
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
-        OnDevice.run(Placement.CUDA, gpu -> {
+        OnDevice.gpu(set).run(gpu -> {
             try (SteelDecoder decoder = new SteelDecoder(
                             gpu,
                             table,

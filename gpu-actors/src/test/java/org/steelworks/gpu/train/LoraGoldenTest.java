@@ -56,7 +56,7 @@ import org.steelworks.gpu.vector.VectorModel;
  * <p>Errors are relative to a tensor's largest element. Each case records peft's own error against fp64 for each
  * precision. The tolerance is ten times that error in fp32, and four times the much larger error in bf16-mixed.
  */
-class LoraGoldenTest {
+public class LoraGoldenTest {
     private static final int ROWS = 2;
     private static final int LENGTH = 12;
     private static final int SAMPLED_GRADIENT_ELEMENTS = 24;
@@ -81,6 +81,15 @@ class LoraGoldenTest {
             }
             assertThat(library.memory().openTensors()).isEqualTo(openTensorsBefore);
         });
+    }
+
+    /** Checks the logits and gradients of one case. */
+    public static void check(OnDevice.Target device, String name, TrainSpec.Precision precision) {
+        float[] expected = GoldenFiles.floats(
+                GoldenFiles.tensors("lora/expected.safetensors").get(name));
+        device.run(
+                new Case(name, GoldenFiles.json("lora/cases.json").get(name), expected, precision)
+                        ::checkForwardAndBackward);
     }
 
     /**
@@ -129,7 +138,7 @@ class LoraGoldenTest {
         try (SteelDecoder decoder = new SteelDecoder(library, gradient.table(), precision);
                 DeviceVectors frozen = decoder.bind(base);
                 DeviceVectors weights = decoder.bind(adapter == null ? base : adapter);
-                DeviceVectors deviceGradient = decoder.bindWithoutLoading(gradient)) {
+                DeviceVectors deviceGradient = decoder.bind(gradient)) {
             weights.attachToBase(frozen);
             MicroBatchLoss loss = decoder.forwardBackward(
                     batch,
@@ -139,6 +148,7 @@ class LoraGoldenTest {
                     recompute,
                     SectionListener.NONE,
                     () -> false);
+            OnDevice.store(deviceGradient, gradient);
             return Map.entry(loss.value(), gradient);
         }
     }

@@ -76,7 +76,8 @@ class CudaCommandsSystemTest {
                 .contains("replicas: 2", "threads_per_worker: 8");
         assertThat(Files.readString(folder.resolve("run/ledger.jsonl")) + readManifest())
                 .containsPattern("\"cuda.self_test\" ?: ?\"[0-9a-f]{32}\"")
-                .containsPattern("\"head.chunk_rows\" ?: ?\"4096\"")
+                .containsPattern("\"head.chunk_rows\" ?: ?\"8192\"")
+                .containsPattern("\"kernels.set\" ?: ?\"fused\"")
                 .containsPattern("\"threads\" ?: ?\"8\"");
         assertThat(run().steps()).isEqualTo(10);
         assertThat(processesThatLaunched("flash_bwd")).isEqualTo(2);

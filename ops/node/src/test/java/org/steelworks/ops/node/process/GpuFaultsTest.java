@@ -43,6 +43,25 @@ class GpuFaultsTest {
                 .isEmpty();
     }
 
+    @Test
+    void aCrashInTheTestOfTheFusedKernelsCostsTheRunThoseKernelsAndNotTheGpu() {
+        String crash = new DeviceFault("CUDA error: misaligned address")
+                .blamingFusedKernels()
+                .text();
+        recordFault(crash, "a", 0);
+        recordFault(crash, "b", 1);
+        RunSetup undecided = setup("b", TrainSpec.Device.CUDA);
+
+        assertThat(faults.refusal(undecided).english()).isEmpty();
+        assertThat(faults.fallback(undecided).english()).contains("misaligned address");
+        assertThat(faults.fallback(setup("c", TrainSpec.Device.CUDA)).english()).isEmpty();
+        assertThat(faults.refusal(undecided.withKernels(TrainSpec.Kernels.FUSED))
+                        .english())
+                .contains("the fused kernels failed", "misaligned address");
+        assertThat(new DeviceFault(ECC).blamingFusedKernels().blamesFusedKernels())
+                .isFalse();
+    }
+
     private void recordFault(String error, String run, int minute) {
         faults.recordFault(
                 new DeviceFault(error),
@@ -52,6 +71,10 @@ class GpuFaultsTest {
     }
 
     private String rejectionReason(String run, TrainSpec.Device device) {
+        return faults.refusal(setup(run, device)).english();
+    }
+
+    private static RunSetup setup(String run, TrainSpec.Device device) {
         TrainSpec train = new TrainSpec(
                 1,
                 1,
@@ -69,7 +92,6 @@ class GpuFaultsTest {
                 0,
                 device,
                 List.of());
-        return faults.refusal(new RunSetup(new RunId(run), null, train, 8, "", "", 1, 0))
-                .english();
+        return new RunSetup(new RunId(run), null, train, 8, "", "", 1, 0);
     }
 }
