@@ -27,11 +27,16 @@ import org.steelworks.gpu.tensor.TensorScope;
  */
 public final class SteelDecoder implements AutoCloseable {
     /**
-     * Returns the number of tokens per chunk in the chunked LM head computation. It affects numerics, so it is part of
+     * Returns the number of tokens per chunk in the chunked LM head of the stock kernels. It affects numerics, so it is part of
      * the run's fingerprint.
      */
     public static int headChunkRows(int vocabSize, TrainSpec.Device device) {
         return Head.chunkRows(vocabSize, Placement.of(device));
+    }
+
+    /** Like {@link #headChunkRows(int, TrainSpec.Device)}, for a library that may have the fused kernels. */
+    public static int headChunkRows(int vocabSize, KernelLibrary library, TrainSpec.Precision precision) {
+        return Head.chunkRows(vocabSize, library, precision);
     }
 
     private final Network network;

@@ -27,6 +27,7 @@ public final class PassTiming {
     private final KernelLibrary library;
     private final DeviceClock clock;
     private final boolean bf16;
+    private final int chunkRows;
     private final int rows;
 
     /** A linear map that a pass applies {@code count} times, to {@code batch} matrices of {@code rows} inputs each. */
@@ -49,6 +50,7 @@ public final class PassTiming {
         this.clock = new DeviceClock(library, nanoTime);
         this.bf16 = precision == TrainSpec.Precision.BF16_MIXED;
         this.rows = rows;
+        this.chunkRows = SteelDecoder.headChunkRows(STEEL_LLM.vocabSize(), library, precision);
     }
 
     /**
@@ -105,7 +107,7 @@ public final class PassTiming {
 
     private Linear headMap() {
         int tokens = rows * SEQUENCE_LENGTH;
-        int chunk = Math.min(tokens, SteelDecoder.headChunkRows(STEEL_LLM.vocabSize(), TrainSpec.Device.CUDA));
+        int chunk = Math.min(tokens, chunkRows);
         return new Linear(tokens / chunk, 1, chunk, STEEL_LLM.hiddenSize(), STEEL_LLM.vocabSize());
     }
 

@@ -244,6 +244,14 @@ class CudaCommandsSystemTest {
         assertThat(report.at("/speed/micro_batch").asInt()).isEqualTo(8);
         assertThat(report.at("/device/cuda.device").asText()).isEqualTo("Stand-in");
         assertWorkOfAStep(report.at("/speed/step/parts"));
+        assertThat(report.at("/fused/self_test")).hasSize(26).noneMatch(test -> test.has("error"));
+        assertThat(report.at("/fused/known_answers/failure").asText()).contains("the kernel add does not give");
+        assertThat(report.at("/real_micro_batch/passed").asBoolean())
+                .as("zeros repeat")
+                .isTrue();
+        assertThat(report.at("/fused/speed/step/parts/head_products/flops"))
+                .isEqualTo(report.at("/speed/step/parts/head_products/flops"));
+        assertThat(output).contains("stock kernels, bf16-mixed, 8 x 2048", "fused kernels, bf16-mixed, 8 x 2048");
         assertThat(output).containsPattern("attention, backward +[0-9.]+ s +43.3 TFLOP at +[0-9.]+ TFLOP/s");
     }
 

@@ -85,7 +85,7 @@ class CudaRunsSystemTest {
     }
 
     /**
-     * Compares a GPU run with a CPU run. With {@code kill}, a third run loses one of its two workers and must be
+     * Compares a GPU run of each set of kernels with a CPU run. With {@code kill}, a further run loses one of its two workers and must be
      * bit-identical to the fault-free GPU run.
      */
     private static void assertGpuMatchesCpu(
@@ -93,8 +93,14 @@ class CudaRunsSystemTest {
         Path recipe = recipe(kind, loraRank, precision, reduceDtype);
         Job cpu = submit(recipe, "cpu", 1);
         Job gpu = submit(recipe, "cuda", 1);
+        Job stock = submit(
+                Files.writeString(
+                        Path.of(recipe + "-stock.yaml"),
+                        Files.readString(recipe).replace("train:\n", "train:\n  kernels: stock\n")),
+                "cuda",
+                1);
         List<JsonNode> expected = awaitMetrics(cpu);
-        List<JsonNode> actual = awaitMetrics(gpu);
+        List<List<JsonNode>> bothSets = List.of(awaitMetrics(gpu), awaitMetrics(stock));
 
         if (kill) {
             Job jobWithKill = submit(recipe, "cuda", 2);
@@ -106,7 +112,12 @@ class CudaRunsSystemTest {
             jobWithKill.run.assertSameAs(gpu.run, STEPS);
         }
 
-        assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test");
+        assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test", "fused");
+        assertThat(steel("checkpoint", "inspect", stock.run.dir())).doesNotContain("fused");
+        bothSets.forEach(actual -> assertFollows(actual, expected, kind, precision));
+    }
+
+    private static void assertFollows(List<JsonNode> actual, List<JsonNode> expected, String kind, String precision) {
         if (kind.equals("grpo") && !precision.equals("fp32")) {
             // The two devices soon sample different tokens, which get other rewards.
             assertClose("entropy", actual, expected, SAMPLING_TOLERANCE);

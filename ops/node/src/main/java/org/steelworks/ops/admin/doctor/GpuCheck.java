@@ -7,7 +7,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Locale;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.steelworks.core.spec.TrainSpec;
@@ -16,12 +17,10 @@ import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.CudaSupportRule;
-import org.steelworks.gpu.selftest.SelfTest;
-import org.steelworks.gpu.selftest.SelfTestCase;
-import org.steelworks.gpu.selftest.SelfTestRule;
 import org.steelworks.gpu.selftest.TrainingRate;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceFault;
+import org.steelworks.gpu.tensor.DeviceMissingException;
 import org.steelworks.gpu.tensor.PinnedMemory;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
@@ -30,7 +29,6 @@ import org.steelworks.ops.platform.version.ProductVersion;
 /** Runs the checks of {@code steel doctor --gpu} on the first visible GPU. */
 public final class GpuCheck {
     private static final int PINNED_TEST_BYTES = 16 << 20;
-    private static final String SEND_REPORT = "please open an issue with the report";
 
     private final ObjectNode report = JsonNodeFactory.instance.objectNode();
     private final Consumer<Finding> listener;
@@ -76,18 +74,25 @@ public final class GpuCheck {
                 CudaDriver.deviceName() + ", " + ByteSize.format(CudaDriver.memoryBytes()) + ", driver for CUDA "
                         + CudaDriver.driverVersion()));
         addFinding(checkPinning());
-        TrainSpec.Precision fastest = TrainSpec.Precision.FP32;
+        List<TrainSpec.Precision> precisions = new ArrayList<>();
         for (TrainSpec.Precision precision : TrainSpec.Precision.values()) {
             Optional<String> unsupportedReason = CudaSupportRule.unsupportedReason(
                     TrainingRate.STEEL_LLM.attention().headSize(), precision, CudaDriver.capability());
             if (unsupportedReason.isPresent()) {
                 addFinding(Finding.warning(precision.key(), "not supported", unsupportedReason.get()));
             } else {
-                SelfTestCase.all(precision).forEach(test -> selfTest(cpu, gpu, test));
-                fastest = precision;
+                precisions.add(precision);
             }
         }
-        new SpeedCheck(cpu, gpu, fastest, report.putObject("speed"), this::addFinding).run();
+        new KernelCheck(cpu, gpu, report, this::addFinding).run(precisions);
+        // The fused kernels come last, because a crash in them ends all checks.
+        ObjectNode fusedReport = report.putObject("fused");
+        try (KernelLibrary fused = KernelLibrary.openFused()) {
+            new KernelCheck(cpu, fused, fusedReport, this::addFinding).run(precisions);
+        } catch (DeviceMissingException e) {
+            fusedReport.put("error", e.getMessage());
+            addFinding(Finding.missing("fused", e.getMessage(), "new runs use the stock kernels, which are slower"));
+        }
     }
 
     /**
@@ -109,33 +114,6 @@ public final class GpuCheck {
                     : Finding.warning("pinning", "the driver cannot lock memory in /dev/shm", advice);
         } catch (IOException e) {
             return Finding.warning("pinning", "/dev/shm cannot be written: " + e.getMessage(), "run steel doctor");
-        }
-    }
-
-    private void selfTest(KernelLibrary cpu, KernelLibrary gpu, SelfTestCase test) {
-        String name = test.precision().key() + ", " + test.name() + ": ";
-        ObjectNode entry = report.withArray("self_test").addObject();
-        entry.put("model", test.name()).put("precision", test.precision().key());
-        try {
-            SelfTestRule.Verdict verdict = SelfTest.run(cpu, gpu, test);
-            entry.put("digest", verdict.digest().hex()).put("repeatable", verdict.repeatable());
-            entry.put("difference", verdict.maxRelativeError()).put("tolerance", verdict.tolerance());
-            entry.put("furthest", verdict.worstResult()).put("independent", verdict.batchInvariant());
-            addFinding(verdict.failure()
-                    .map(failure -> Finding.missing("self-test", name + failure, SEND_REPORT))
-                    .orElse(Finding.ok(
-                            "self-test",
-                            name
-                                    + String.format(
-                                            Locale.ROOT,
-                                            "repeatable, %.1e from the CPU",
-                                            verdict.maxRelativeError()))));
-        } catch (RuntimeException e) {
-            entry.put("error", e.getMessage());
-            if (DeviceFault.fatal().isDone()) {
-                throw e;
-            }
-            addFinding(Finding.missing("self-test", name + "a kernel failed; the report has its error", SEND_REPORT));
         }
     }
 

@@ -63,8 +63,9 @@ record SpeedCheck(
                 "speed",
                 String.format(
                         Locale.ROOT,
-                        "%,.0f tokens/s forward and backward (Steel-LLM 1.12 B, %s, %d x %d), %.0f %% of %.0f TFLOP/s",
+                        "%,.0f tokens/s forward and backward (Steel-LLM 1.12 B, %s kernels, %s, %d x %d), %.0f %% of %.0f TFLOP/s",
                         tokensPerSecond,
+                        gpu.set().key(),
                         precision.key(),
                         rows,
                         SEQUENCE_LENGTH,
@@ -84,7 +85,10 @@ record SpeedCheck(
                 "the parts of Steel-LLM's step for one of " + StepPart.WORKERS + " workers: " + sequences
                         + " sequences, sums in bf16, " + threads + (threads == 1 ? " host thread" : " host threads")));
         new PassTiming(gpu, precision, rows, System::nanoTime).parts(pass).forEach(this::reportPart);
-        new ExchangeTiming(cpu, gpu, precision, System::nanoTime).parts().forEach(this::reportPart);
+        // Both sets of kernels have the same copies, sums and update.
+        if (gpu.fused().isEmpty()) {
+            new ExchangeTiming(cpu, gpu, precision, System::nanoTime).parts().forEach(this::reportPart);
+        }
     }
 
     private void reportPart(StepPart part) {
