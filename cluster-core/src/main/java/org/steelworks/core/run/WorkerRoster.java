@@ -1,7 +1,9 @@
 package org.steelworks.core.run;
 
-import java.util.HashSet;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -38,8 +40,8 @@ final class WorkerRoster {
     private final Logger log;
     private final RunId run;
     private final PendingJoins joins = new PendingJoins();
-    /** The claimed slots whose workers have failed the test of the fused kernels. */
-    private final Set<ActorRef<ToSlot>> fellBack = new HashSet<>();
+    /** Whether each slot's worker failed the test of the fused kernels. Filled only until the run has a fingerprint. */
+    private final Map<ActorRef<ToSlot>, Boolean> fellBack = new HashMap<>();
 
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
@@ -175,16 +177,20 @@ final class WorkerRoster {
 
     /** Applies {@link KernelSetRule} to an offer, and returns whether the coordinator continues with it. */
     boolean acceptsKernels(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered) {
-        boolean failed = !offered.fallback().isEmpty();
-        boolean undecided = chapters.current().fingerprint() == null;
-        if (undecided && failed) {
-            fellBack.add(slot);
+        TrainSpec.Kernels kernels = chapters.setup().kernels();
+        KernelSetRule.Decision decision =
+                KernelSetRule.later(kernels, offered.fingerprint().kernelSet());
+        if (kernels == TrainSpec.Kernels.AUTO && chapters.current().fingerprint() == null) {
+            fellBack.put(slot, !offered.fallback().isEmpty());
+            List<Boolean> results = slots.claims().stream().map(fellBack::get).toList();
+            decision = KernelSetRule.first(
+                    fellBack.get(slot),
+                    new KernelSetRule.Tally(
+                            Collections.frequency(results, false),
+                            Collections.frequency(results, true),
+                            Collections.frequency(results, null),
+                            assignment.plan().minWorkers()));
         }
-        KernelSetRule.Decision decision = KernelSetRule.decide(
-                chapters.setup().kernels(),
-                offered.fingerprint().kernelSet(),
-                failed,
-                !undecided || (failed && fellBack.containsAll(slots.claims())));
         if (decision == KernelSetRule.Decision.REOPEN) {
             release(slot, "the run has other kernels");
         }
@@ -210,7 +216,7 @@ final class WorkerRoster {
             events.accept(RunNotice.of(
                     RunNotice.Type.KERNELS,
                     machine.generationNumber(),
-                    "",
+                    offered.member().worker().toString(),
                     0,
                     ReasonCode.STOCK_KERNELS.of(offered.fallback())));
         }

@@ -20,13 +20,14 @@ import org.steelworks.core.io.Disk;
 
 /** Tests which kernels a real run takes on the stand-in when the fused ones fail, and that it keeps them. */
 @Tag("cuda")
-@Timeout(900)
+@Timeout(300)
 class CudaFallbackSystemTest {
     private static final int STEPS = 6;
     private static final String WARNING = "warning: the run uses the stock kernels";
     private static final String WRONG_VALUES =
             "of_up.values[k] = d.values[k] * silu;\nof_up.values[k] = d.values[k] * s;\n";
-    private static final String WRONG_ADDRESSES = "if (at.outer >= z.outer) return;\nif (at.outer > z.outer) return;\n";
+    private static final String WRONG_ADDRESSES =
+            "if (first.outer >= z.outer) return;\nif (first.outer > z.outer) return;\n";
 
     private static Path recipe;
     private static String stockHash;
@@ -92,7 +93,7 @@ class CudaFallbackSystemTest {
         assertThat(demanding.exitCode).as(demanding.text).isEqualTo(1);
         assertThat(demanding.text).contains("the run needs the fused kernels", "NVRTC cannot be loaded");
 
-        assertThat(succeeds(train(folder, environment)))
+        assertThat(succeeds(train(folder, environment, "--resume")))
                 .contains(WARNING, "NVRTC cannot be loaded", "steel gpu install");
         assertThat(Steel.hash(run())).isEqualTo(stockHash);
     }
@@ -110,12 +111,19 @@ class CudaFallbackSystemTest {
         return libtorch;
     }
 
-    /** The damaged worker ends its test first, because it stops at the known answers. */
     @Test
-    void oneSoundWorkerGivesTheRunTheFusedKernelsAndOnlyANewChapterTakesThemAway() throws Exception {
+    void aRunThatNeedsADamagedWorkerGivesAllWorkersTheStockKernels() throws Exception {
+        Files.writeString(folder.resolve("edit-1"), WRONG_VALUES);
+
+        assertThat(succeeds(train(folder, Map.of(), "--workers=2"))).contains(WARNING, "/w1");
+        assertThat(Steel.hash(run())).isEqualTo(stockHash);
+    }
+
+    @Test
+    void aRunThatCanDoWithoutADamagedWorkerKeepsTheFusedKernelsUntilANewChapter() throws Exception {
         Files.writeString(folder.resolve("edit-0"), WRONG_VALUES);
 
-        assertThat(succeeds(train(folder, Map.of(), "--workers=2", "--set=cluster.workers.max=2")))
+        assertThat(succeeds(train(folder, Map.of(), "--set=cluster.workers.max=2")))
                 .doesNotContain(WARNING);
         assertThat(Steel.hash(run())).isEqualTo(fusedHash);
 
@@ -123,17 +131,17 @@ class CudaFallbackSystemTest {
         assertThat(refused.exitCode).as(refused.text).isEqualTo(1);
         assertThat(refused.text).contains("the run needs the fused kernels", "swiglu_backward", "--new-chapter");
 
-        assertThat(succeeds(steel(
-                        folder,
-                        Map.of(),
-                        "train",
-                        run().resolve("recipe.resolved.yaml"),
-                        "--dir",
-                        run(),
-                        "--resume",
-                        "--new-chapter",
-                        "--workers=1")))
-                .contains("kernels.set was fused, now stock");
+        succeeds(steel(
+                folder,
+                Map.of(),
+                "train",
+                run().resolve("recipe.resolved.yaml"),
+                "--dir",
+                run(),
+                "--resume",
+                "--new-chapter",
+                "--workers=1"));
+        assertThat(run().resolve("events.jsonl")).content().contains("kernels.set was fused, now stock");
         assertThat(kernelSet(folder)).isEqualTo("stock");
     }
 

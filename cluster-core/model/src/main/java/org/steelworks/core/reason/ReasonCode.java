@@ -99,8 +99,8 @@ public enum ReasonCode {
             + " many share the work: use machines with more, or a smaller model (steel plan RECIPE)"),
     MEMORY_KILLS("the kernel killed the worker {0} times because memory ran out: run fewer workers or"
             + " other programs on that machine, or a smaller model (steel plan RECIPE), then restart that node"),
-    STOCK_KERNELS("warning: the run uses the stock kernels, which are slower, because the fused ones failed on every"
-            + " worker: {0}. For a full report, run steel doctor --gpu"),
+    STOCK_KERNELS("warning: the run uses the stock kernels, which are slower, because the fused ones failed:"
+            + " {0}. For a full report, run steel doctor --gpu"),
     FUSED_KERNELS_FAILED("the fused kernels failed: {0}"),
     GPU_ERROR("GPU {0} failed: {1}"),
     GPU_RETIRED("{0}. This has happened {1} times, so the GPU is retired: check it with nvidia-smi and"

@@ -24,8 +24,10 @@ public final class FirstArithmetic {
         if (spec.fork() != null || RunInputCopies.hasStarted(dir)) {
             return;
         }
-        Arithmetic version =
-                Arithmetic.NEWEST.forRun(spec.model().spec(), null, spec.train().device());
+        write(Arithmetic.NEWEST.forRun(spec.model().spec(), null, spec.train().device()), dir);
+    }
+
+    public static void write(Arithmetic version, Path dir) throws IOException {
         if (!version.equals(read(dir))) {
             new AtomicPublish(new DirectoryStore(dir))
                     .file("", FILE, (version + "\n").getBytes(StandardCharsets.UTF_8));

@@ -247,8 +247,8 @@ final class ForkFolder {
         if (parent.spec().kind().isFineTuning()) {
             FileCopies.link(parent.dir().resolve(TuningRun.FOLDER), dir.resolve(TuningRun.FOLDER));
             TuningRun.rebindCopiedRows(dir);
-        } else if (Files.exists(parent.dir().resolve(FirstArithmetic.FILE))) {
-            FileCopies.link(parent.dir().resolve(FirstArithmetic.FILE), dir.resolve(FirstArithmetic.FILE));
+        } else {
+            FirstArithmetic.write(FirstArithmetic.read(parent.dir()), dir);
         }
     }
 }
