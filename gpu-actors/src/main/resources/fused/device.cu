@@ -16,8 +16,9 @@
 #endif
 
 // The launcher reads these words in each kernel's signature. It takes the number of threads from the first tensor.
-#define QUAD_KERNEL ENTRY void  // one thread for each quad
+// Finding a place costs more instructions than computing a quad, so a kernel with long rows loops over them.
 #define ROW_KERNEL ENTRY void   // one warp for each row
+#define QUAD_KERNEL ENTRY void  // one thread for each quad
 
 // A view [outer, inner, columns] of fp32 or bf16 elements. Its columns are adjacent. A dimension of size 1 has the stride
 // 0, so that it is broadcast. An absent tensor has no columns: it reads as zeros, and ignores what is written to it.

@@ -3,13 +3,15 @@
 // An output may be the same view as an input, because a thread reads each of its elements before it writes that one.
 
 // sum = a + b. Without b, this converts a to the type of sum.
-QUAD_KERNEL add(Out sum, In a, In b) {
-    const Place at = quad_place(sum);
-    if (at.outer >= sum.outer) return;
-    Quad x = load(a, at);
-    const Quad y = load(b, at);
-    EACH(k) x.values[k] += y.values[k];
-    store(sum, at, x);
+ROW_KERNEL add(Out sum, In a, In b) {
+    const Place first = row_place(sum);
+    if (first.outer >= sum.outer) return;
+    for (Place at = first; at.column < sum.columns; at.column += WARP_COLUMNS) {
+        Quad x = load(a, at);
+        const Quad y = load(b, at);
+        EACH(k) x.values[k] += y.values[k];
+        store(sum, at, x);
+    }
 }
 
 // ---- Norms. Both kinds compute y = h rstd weight:
@@ -44,14 +46,16 @@ ROW_KERNEL norm_forward(Out y, Out h, RowOut rstd, In residual, In branch, In we
 }
 
 // Computes the y of norm_forward again, for a backward pass.
-QUAD_KERNEL norm_output(Out y, In h, RowIn rstd, In weight) {
-    const Place at = quad_place(y);
-    if (at.outer >= y.outer) return;
-    Quad x = load(h, at);
-    const Quad w = load(weight, at);
-    const float scale = load_row_value(rstd, at);
-    EACH(k) x.values[k] = x.values[k] * scale * w.values[k];
-    store(y, at, x);
+ROW_KERNEL norm_output(Out y, In h, RowIn rstd, In weight) {
+    const Place first = row_place(y);
+    if (first.outer >= y.outer) return;
+    const float scale = load_row_value(rstd, first);
+    for (Place at = first; at.column < y.columns; at.column += WARP_COLUMNS) {
+        Quad x = load(h, at);
+        const Quad w = load(weight, at);
+        EACH(k) x.values[k] = x.values[k] * scale * w.values[k];
+        store(y, at, x);
+    }
 }
 
 // Computes dh, plus the gradient that bypasses the norm. `along` is the part of dy that points along y, and that the norm
@@ -120,31 +124,35 @@ QUAD_KERNEL rope(Out y1, Out y2, In x1, In x2, In cos, In sin, float sign) {
 
 // ---- SwiGLU: z = silu(gate) up, with silu(gate) = gate sigmoid(gate)
 
-QUAD_KERNEL swiglu(Out z, In gate, In up) {
-    const Place at = quad_place(z);
-    if (at.outer >= z.outer) return;
-    const Quad g = load(gate, at);
-    Quad x = load(up, at);
-    EACH(k) x.values[k] *= g.values[k] * sigmoid(g.values[k]);
-    store(z, at, x);
+ROW_KERNEL swiglu(Out z, In gate, In up) {
+    const Place first = row_place(z);
+    if (first.outer >= z.outer) return;
+    for (Place at = first; at.column < z.columns; at.column += WARP_COLUMNS) {
+        const Quad g = load(gate, at);
+        Quad x = load(up, at);
+        EACH(k) x.values[k] *= g.values[k] * sigmoid(g.values[k]);
+        store(z, at, x);
+    }
 }
 
 // Also computes z again, which may be absent.
-QUAD_KERNEL swiglu_backward(Out dgate, Out dup, Out z, In dz, In gate, In up) {
-    const Place at = quad_place(dgate);
-    if (at.outer >= dgate.outer) return;
-    const Quad d = load(dz, at), g = load(gate, at), u = load(up, at);
-    Quad of_gate, of_up, product;
-    EACH(k) {
-        const float s = sigmoid(g.values[k]);
-        const float silu = g.values[k] * s;
-        of_gate.values[k] = d.values[k] * u.values[k] * (s + silu * (1.0f - s));
-        of_up.values[k] = d.values[k] * silu;
-        product.values[k] = u.values[k] * silu;
+ROW_KERNEL swiglu_backward(Out dgate, Out dup, Out z, In dz, In gate, In up) {
+    const Place first = row_place(dgate);
+    if (first.outer >= dgate.outer) return;
+    for (Place at = first; at.column < dgate.columns; at.column += WARP_COLUMNS) {
+        const Quad d = load(dz, at), g = load(gate, at), u = load(up, at);
+        Quad of_gate, of_up, product;
+        EACH(k) {
+            const float s = sigmoid(g.values[k]);
+            const float silu = g.values[k] * s;
+            of_gate.values[k] = d.values[k] * u.values[k] * (s + silu * (1.0f - s));
+            of_up.values[k] = d.values[k] * silu;
+            product.values[k] = u.values[k] * silu;
+        }
+        store(dgate, at, of_gate);
+        store(dup, at, of_up);
+        store(z, at, product);
     }
-    store(dgate, at, of_gate);
-    store(dup, at, of_up);
-    store(z, at, product);
 }
 
 // ---- Cross-entropy. With x = scale logit, a token's probability is p = exp(x - peak - log_sum).

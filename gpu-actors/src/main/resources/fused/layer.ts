@@ -81,8 +81,8 @@ def fused_prepare_heads_backward(
             head_rstd = rstd.view(heads.size(0), -1, 1)[:, 1 + first : 1 + end]
             self.store_norm_grad(norm_grads[part], dy, x, head_rstd, weight, none, accumulate)
             torch.ops.steel.norm_backward(dy, none, none, dy, x, head_rstd, weight, none, False)
-    dvalue = self.repeat_kv_backward(dqkv[2].transpose(1, 2), K).flatten(0, 1)
-    torch.ops.steel.add(dheads[:, H + K :], dvalue, none)
+    dvalue = self.repeat_kv_backward(dqkv[2].transpose(1, 2), K)
+    torch.ops.steel.add(dheads[:, H + K :].flatten(1, 2), dvalue.reshape(heads.size(0), -1), none)
     return dheads.flatten(1, 2)
 
 
