@@ -75,7 +75,7 @@ public final class DirectoryStore implements Store {
 
     @Override
     public void makeFolder(String folder) throws IOException {
-        createDurably(resolve(folder));
+        Disk.createFolders(resolve(folder));
     }
 
     @Override
@@ -112,21 +112,6 @@ public final class DirectoryStore implements Store {
             throw new IllegalArgumentException("path '" + path + "' leaves the store " + root);
         }
         return resolved;
-    }
-
-    private static void createDurably(Path folder) throws IOException {
-        if (Files.isDirectory(folder)) {
-            return;
-        }
-        createDurably(folder.getParent());
-        try {
-            Files.createDirectory(folder);
-        } catch (FileAlreadyExistsException e) {
-            if (!Files.isDirectory(folder)) {
-                throw e;
-            }
-        }
-        Disk.sync(folder.getParent());
     }
 
     private static final class ChannelOutput implements Output {

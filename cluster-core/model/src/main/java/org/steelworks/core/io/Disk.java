@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -44,6 +45,33 @@ public final class Disk {
     public static void sync(Path path) throws IOException {
         try (FileChannel channel = FileChannel.open(path)) {
             channel.force(true);
+        }
+    }
+
+    /** Flushes the folder entry of a path that was created, renamed or deleted. */
+    public static void syncParent(Path path) throws IOException {
+        try {
+            sync(path.toAbsolutePath().getParent());
+        } catch (AccessDeniedException unreadable) {
+            // A folder may allow new entries but no reading, and Java cannot flush it then.
+        }
+    }
+
+    /** Creates a folder and its missing parents, so that a power cut does not remove them. */
+    public static Path createFolders(Path folder) throws IOException {
+        List<Path> missing = Stream.iterate(folder.toAbsolutePath(), Files::notExists, Path::getParent)
+                .toList();
+        Files.createDirectories(folder);
+        for (Path created : missing) {
+            syncParent(created);
+        }
+        return folder;
+    }
+
+    /** Deletes a file, so that a power cut does not bring it back. A missing file is ignored. */
+    public static void deleteDurably(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            syncParent(file);
         }
     }
 

@@ -1,7 +1,6 @@
 package org.steelworks.ops.run.files;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +43,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -181,8 +181,8 @@ public final class RunFiles implements RunStorage {
     @Override
     public CompletionStage<History> open() {
         return submit(() -> {
-            Files.createDirectories(folder.dir());
-            Files.createDirectories(folder.checkpoints());
+            Disk.createFolders(folder.dir());
+            Disk.createFolders(folder.checkpoints());
             FolderLock lock = FolderLock.acquire(folder.dir(), folder.fence(), lockWait.toNanos());
             try {
                 files = RecordFiles.open(folder, lock, clock, nanoTime);
