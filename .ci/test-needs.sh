@@ -3,7 +3,7 @@
 # a need with a tag such as needs-root. Read by tests.sh.
 
 all_needs() {
-    echo needs-root,needs-chromium,needs-postgresql,needs-ssh,needs-openssl,needs-bubblewrap,needs-compiler
+    echo needs-root,needs-chromium,needs-postgresql,needs-ssh,needs-openssl,needs-bubblewrap,needs-compiler,needs-strace
 }
 
 # Whether /dev/shm has 1 GiB free, which is enough for the nodes of two tests.
@@ -39,6 +39,11 @@ unmet_needs() {
     command -v ssh >/dev/null || echo "needs-ssh ssh is missing (apt-get install openssh-client)"
     command -v openssl >/dev/null || echo "needs-openssl openssl is missing (apt-get install openssl)"
     command -v g++ >/dev/null || echo "needs-compiler g++ is missing (apt-get install g++)"
+    if ! command -v strace >/dev/null; then
+        echo "needs-strace strace is missing (apt-get install strace)"
+    elif ! refusal=$(strace -f --seccomp-bpf -z -e trace=fsync -o /dev/null true 2>&1); then
+        printf 'needs-strace this user cannot trace a process (%s)\n' "$(printf '%s' "$refusal" | head -1)"
+    fi
     if ! command -v bwrap >/dev/null || [ ! -x /usr/bin/python3 ]; then
         echo "needs-bubblewrap bubblewrap or Python is missing (apt-get install bubblewrap python3)"
     elif ! refusal=$(bwrap --unshare-all --unshare-user --ro-bind / / --size 4096 --tmpfs /tmp true 2>&1); then

@@ -78,6 +78,7 @@ install_test_packages() {
     ensure_bubblewrap
     ensure_ssh
     ensure_program openssl openssl certificates
+    ensure_program strace strace "the order of writes"
     ensure_program ip iproute2 "network namespaces"
     [ "$mode" != all ] || ensure_venv
     if [ "$mode" = long ]; then

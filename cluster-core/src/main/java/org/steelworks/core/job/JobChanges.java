@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
@@ -109,7 +110,14 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
             if (previousJob != null && Files.exists(Path.of(previousJob.dir(), ActiveRuns.RECIPE_FILE))) {
                 recipe = inheritMixtureWeights(previousJob, recipe);
             }
-            outcome = SubmitRule.decide(table, submit, recipe, settings, table.fence(), now);
+            outcome = SubmitRule.decide(
+                    table,
+                    submit,
+                    recipe,
+                    settings,
+                    path -> Files.exists(path, LinkOption.NOFOLLOW_LINKS),
+                    table.fence(),
+                    now);
         }
         if (outcome instanceof SubmitRule.Refuse refused) {
             JobTable.Submission earlier = table.submission(submit.clientKey());

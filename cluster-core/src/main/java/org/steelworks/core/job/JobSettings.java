@@ -35,6 +35,9 @@ public record JobSettings(
         Duration restartBackoff) {
     public static final String POLICY = "steel.jobs.policy";
 
+    /** With H2's default file system, a thread that is interrupted during a flush closes the database for all others. */
+    private static final String UNINTERRUPTIBLE = "async:";
+
     /**
      * A JDBC database.
      *
@@ -73,7 +76,8 @@ public record JobSettings(
 
         /** Returns the URL without credentials or options, which may contain a password. */
         public String redactedUrl() {
-            return DatabaseErrorText.redact(url).replace(":file:" + JournalReserve.SCHEME + ":", ":file:");
+            return DatabaseErrorText.redact(url)
+                    .replace(":file:" + JournalReserve.SCHEME + ":" + UNINTERRUPTIBLE, ":file:");
         }
 
         @Override
@@ -141,13 +145,12 @@ public record JobSettings(
             throw new IllegalArgumentException("steel.jobs.database.url is empty, PostgreSQL needs one such as"
                     + " jdbc:postgresql://host:5432/steel");
         }
-        // Without WRITE_DELAY=0 a commit stays in memory for half a second, and a killed process loses it.
+        // With WRITE_DELAY=0, a commit returns only after its write, which JournalReserve flushes to the disk.
         String effective = url.isEmpty()
                 ? "jdbc:h2:file:"
-                        + JournalReserve.protect(nodeDir.resolve("journal")
-                                .toAbsolutePath()
-                                .normalize()
-                                .toString()) + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"
+                        + JournalReserve.protect(UNINTERRUPTIBLE
+                                + nodeDir.resolve("journal").toAbsolutePath().normalize())
+                        + ";DATABASE_TO_UPPER=false;WRITE_DELAY=0;DB_CLOSE_ON_EXIT=FALSE"
                 : url;
         return new Database(
                 kind, effective, config.getString("user"), password(config), atLeastOne(config, "connections"));

@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -36,7 +38,7 @@ final class JobTable {
     private long placeCount;
     private long lastEventMs;
     private boolean expectsAlive;
-    private long submissionCount;
+    private long lastOrder;
     private long fence;
     private long fencedEvents;
     private String schedulerAddress = "";
@@ -116,9 +118,13 @@ final class JobTable {
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : 0;
     }
 
-    /** Returns an ID that no job has had, including deleted jobs. */
-    JobId nextId(String kind) {
-        return new JobId(String.format("%s-%04d", kind, submissionCount + 1));
+    /** Returns the first ID that no job has had, including deleted jobs, and that is not taken otherwise. */
+    JobId nextId(String kind, Predicate<JobId> taken) {
+        return LongStream.iterate(lastOrder + 1, order -> order + 1)
+                .mapToObj(order -> new JobId(String.format("%s-%04d", kind, order)))
+                .filter(taken.negate())
+                .findFirst()
+                .orElseThrow();
     }
 
     JobTable apply(JobEvent event) {
@@ -138,8 +144,8 @@ final class JobTable {
             return this;
         }
         if (event instanceof JobEvent.Submitted accepted) {
-            submissionCount++;
-            Job job = Job.of(accepted, submissionCount);
+            lastOrder = Math.max(lastOrder + 1, order(new JobId(accepted.job())));
+            Job job = Job.of(accepted, lastOrder);
             jobs.put(job.id(), job);
             if (accepted.clientKey() != null) {
                 submissions.put(accepted.clientKey(), new Submission(job.id(), accepted.requestDigest()));

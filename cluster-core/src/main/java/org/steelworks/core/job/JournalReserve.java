@@ -12,9 +12,13 @@ import org.h2.store.fs.FilePath;
 import org.h2.store.fs.FilePathWrapper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Disk;
 
 /**
- * An H2 file system that sets disk space aside for the journal, so that a run can replace a lost worker on a full disk.
+ * The H2 file system of the journal. It flushes every write to the disk, because H2 does not flush a commit. H2 writes
+ * all commits that arrive during one write in the next one, so they share a flush.
+ *
+ * <p>It also sets disk space aside, so that a run can replace a lost worker on a full disk.
  * The space is held by an unlinked file, which no backup sees and no crash leaves behind. It is released in small
  * pieces, because other writers take whatever becomes free. The class is public only because H2 instantiates it.
  */
@@ -40,15 +44,24 @@ public final class JournalReserve extends FilePathWrapper {
     @Override
     public FileChannel open(String mode) throws IOException {
         FileChannel file = getBase().open(mode);
-        return name.endsWith(Constants.SUFFIX_MV_FILE) ? new ReservingChannel(file) : file;
+        if (!name.endsWith(Constants.SUFFIX_MV_FILE)) {
+            return file;
+        }
+        try {
+            Disk.syncParent(localFile().toPath());
+        } catch (IOException e) {
+            file.close();
+            throw e;
+        }
+        return new ReservingChannel(file);
     }
 
-    private long freeBytes() {
+    private File localFile() {
         FilePath path = this;
         while (path instanceof FilePathWrapper) {
             path = path.unwrap();
         }
-        return new File(path.toString()).getUsableSpace();
+        return new File(path.toString());
     }
 
     private final class ReservingChannel extends FileBaseDefault {
@@ -62,6 +75,12 @@ public final class JournalReserve extends FilePathWrapper {
 
         @Override
         public synchronized int write(ByteBuffer source, long position) throws IOException {
+            int written = writeWithReserve(source, position);
+            file.force(false);
+            return written;
+        }
+
+        private int writeWithReserve(ByteBuffer source, long position) throws IOException {
             while (true) {
                 try {
                     int written = file.write(source, position);
@@ -85,7 +104,7 @@ public final class JournalReserve extends FilePathWrapper {
                 if (held >= RESERVE_BYTES) {
                     return;
                 }
-                long bytes = Math.min(RESERVE_BYTES - held, (freeBytes() - held) / 2);
+                long bytes = Math.min(RESERVE_BYTES - held, (localFile().getUsableSpace() - held) / 2);
                 if (bytes < PIECE_BYTES) {
                     return;
                 }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.steelworks.core.digest.Sha256;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
@@ -107,11 +108,21 @@ final class SubmitRule {
         return submit.name() == null || submit.name().isBlank() ? id.value() : submit.name();
     }
 
-    /** Decides on a submission whose recipe is valid. */
+    /**
+     * Decides on a submission whose recipe is valid.
+     *
+     * @param exists whether a path exists. A journal from a backup does not know the later jobs, whose folders remain
+     */
     static Outcome decide(
-            JobTable table, JobScheduler.Submit submit, Recipe recipe, JobSettings settings, long fence, long nowMs) {
+            JobTable table,
+            JobScheduler.Submit submit,
+            Recipe recipe,
+            JobSettings settings,
+            Predicate<Path> exists,
+            long fence,
+            long nowMs) {
         RunKind kind = recipe.spec().kind();
-        JobId id = table.nextId(kind.key());
+        JobId id = table.nextId(kind.key(), next -> exists.test(settings.dir().resolve(next.value())));
         Path dir;
         try {
             dir = submit.dir() == null ? settings.dir().resolve(id.value()) : Path.of(submit.dir());

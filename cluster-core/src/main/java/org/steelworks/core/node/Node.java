@@ -2,7 +2,6 @@ package org.steelworks.core.node;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +29,7 @@ import org.apache.pekko.cluster.typed.Leave;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.core.reason.Reason;
 
@@ -109,7 +109,7 @@ public final class Node implements AutoCloseable {
 
     static Node start(NodeSettings settings, GuardianFactory guardianFactory, Duration refusedRetryDelay) {
         try {
-            Files.createDirectories(settings.dir());
+            Disk.createFolders(settings.dir());
         } catch (IOException e) {
             throw new UncheckedIOException("steel.node.dir " + settings.dir() + " cannot be created", e);
         }

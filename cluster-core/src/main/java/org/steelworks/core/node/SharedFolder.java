@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.steelworks.core.io.Disk;
 
 /**
  * Verifies that control nodes see the same storage at {@code steel.jobs.dir}. The first node writes a marker file
@@ -31,10 +32,12 @@ final class SharedFolder {
     static String readOrCreateMarker(Path folder, long candidate) {
         Path file = folder.resolve(MARKER_FILE);
         try {
-            Files.createDirectories(folder);
+            Disk.createFolders(folder);
             String text = "%016x".formatted(candidate);
             try {
                 Files.writeString(file, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                Disk.sync(file);
+                Disk.syncParent(file);
                 return text;
             } catch (FileAlreadyExistsException e) {
                 return awaitMarker(file);

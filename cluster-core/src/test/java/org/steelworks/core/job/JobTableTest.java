@@ -67,7 +67,7 @@ class JobTableTest {
 
         assertThat(table.all()).isEmpty();
         assertThat(table.submission("key")).isNull();
-        assertThat(table.nextId("pretrain").value()).isEqualTo("pretrain-0002");
+        assertThat(table.nextId("pretrain", id -> false).value()).isEqualTo("pretrain-0002");
         assertThat(table.order(JOB))
                 .as("a deleted job still works as a pagination cursor")
                 .isEqualTo(1);
@@ -101,7 +101,7 @@ class JobTableTest {
 
         assertThat(table.find(JOB).maxWorkers()).isEqualTo(1);
         assertThat(table.find(JOB).minWorkers()).isEqualTo(1);
-        assertThat(table.nextId("prepare").value()).isEqualTo("prepare-0002");
+        assertThat(table.nextId("prepare", id -> false).value()).isEqualTo("prepare-0002");
     }
 
     @Test

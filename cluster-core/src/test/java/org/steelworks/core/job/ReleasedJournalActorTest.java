@@ -59,7 +59,7 @@ class ReleasedJournalActorTest {
             assertThat(first.newChapter()).isFalse();
             assertThat(first.recipe()).contains("kind: pretrain");
             assertThat(table.submission("three").job().value()).isEqualTo("prepare-0003");
-            assertThat(table.nextId("pretrain").value()).isEqualTo("pretrain-0006");
+            assertThat(table.nextId("pretrain", id -> false).value()).isEqualTo("pretrain-0006");
         } finally {
             kit.shutdownTestKit();
         }

@@ -40,7 +40,7 @@ class SubmitRuleTest {
     private static JobTable table() {
         JobTable table = new JobTable();
         JobScheduler.Submit first = submit("used", "text", "/busy", "first");
-        table.apply(((SubmitRule.New) SubmitRule.decide(table, first, recipe, SETTINGS, 1, 5)).event());
+        table.apply(((SubmitRule.New) SubmitRule.decide(table, first, recipe, SETTINGS, path -> false, 1, 5)).event());
         return table;
     }
 
@@ -84,7 +84,7 @@ class SubmitRuleTest {
     void shouldRejectASubmissionWhenTheQueueIsFull() {
         JobTable table = table();
         JobScheduler.Submit second = submit(null, "text", null, null);
-        table.apply(((SubmitRule.New) SubmitRule.decide(table, second, recipe, SETTINGS, 1, 6)).event());
+        table.apply(((SubmitRule.New) SubmitRule.decide(table, second, recipe, SETTINGS, path -> false, 1, 6)).event());
 
         assertThat(((SubmitRule.Refuse) SubmitRule.precheck(table, submit(null, "text", null, null), SETTINGS))
                         .answer())
@@ -104,15 +104,15 @@ class SubmitRuleTest {
     @MethodSource
     void refusedForItsFolder(String dir, Cause cause) {
         SubmitRule.Outcome outcome =
-                SubmitRule.decide(table(), submit(null, "text", dir, null), recipe, SETTINGS, 1, 6);
+                SubmitRule.decide(table(), submit(null, "text", dir, null), recipe, SETTINGS, path -> false, 1, 6);
 
         assertThat(((SubmitRule.Refuse) outcome).answer().cause()).isEqualTo(cause);
     }
 
     @Test
     void shouldUseRecipeValuesAndDefaultTheName() {
-        JobEvent.Submitted event = ((SubmitRule.New)
-                        SubmitRule.decide(table(), submit(null, "text", null, " "), recipe, SETTINGS, 7, 6))
+        JobEvent.Submitted event = ((SubmitRule.New) SubmitRule.decide(
+                        table(), submit(null, "text", null, " "), recipe, SETTINGS, path -> false, 7, 6))
                 .event();
 
         assertThat(event.job()).isEqualTo("pretrain-0002");
@@ -135,6 +135,7 @@ class SubmitRuleTest {
                 new JobScheduler.Submit(null, "text", "r.yaml", "/work", null, null, 0, owner, null),
                 recipe,
                 SETTINGS,
+                path -> false,
                 1,
                 6);
         if (outcome instanceof SubmitRule.New created) {

@@ -27,6 +27,8 @@ class TestNeedsTest {
             Pattern.compile("new SshMachine\\("),
             "openssl",
             Pattern.compile("\"openssl\""),
+            "strace",
+            Pattern.compile("\"strace\""),
             "compiler",
             Pattern.compile("ProcessBuilder\\(\\s*\"g\\+\\+\""),
             "bubblewrap",

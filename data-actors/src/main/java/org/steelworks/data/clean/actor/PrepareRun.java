@@ -3,7 +3,6 @@ package org.steelworks.data.clean.actor;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
@@ -238,7 +237,7 @@ public final class PrepareRun {
     }
 
     private static FileChannel lock(Path out) throws IOException {
-        Files.createDirectories(out);
+        Disk.createFolders(out);
         FileChannel channel =
                 FileChannel.open(out.resolve(LOCK_FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {

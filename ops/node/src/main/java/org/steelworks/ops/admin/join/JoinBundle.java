@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.node.Dismissals;
 import org.steelworks.core.node.Revocations;
 
@@ -248,7 +249,8 @@ public record JoinBundle(
         Secrets.write(keyStoreFile, keyStore);
         Secrets.write(trustStoreFile, trustStore);
         Secrets.write(passwordFile, password.getBytes(StandardCharsets.UTF_8));
-        Files.writeString(folder.resolve(AUTHORITY_FILE), JoinKeys.of(this).authority());
+        // If a power cut emptied this file, the next start would drop the revocations and the rotated data key.
+        Disk.replace(folder.resolve(AUTHORITY_FILE), JoinKeys.of(this).authority());
         String tls = "tls { host = %s, key-store = %s, password-file = %s }"
                 .formatted(quoted(host), quoted(keyStoreFile.toString()), quoted(passwordFile.toString()));
         String text =

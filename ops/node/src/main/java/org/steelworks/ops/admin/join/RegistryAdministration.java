@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.admin.join.RegistryProtocol.Progress;
 import org.steelworks.ops.admin.join.RegistryProtocol.Request;
 import org.steelworks.ops.admin.join.RegistryProtocol.Revoke;
@@ -83,7 +84,7 @@ public final class RegistryAdministration {
         Progress progress =
                 send(new Revoke(name, Instant.now().truncatedTo(ChronoUnit.SECONDS), force || !files.isEmpty()));
         for (Path file : files) {
-            Files.delete(file);
+            Disk.deleteDurably(file);
         }
         return new Revoked(progress.invitation(), unconfirmed(progress));
     }

@@ -16,13 +16,19 @@ public final class Secrets {
 
     static void makeFolder(Path folder) throws IOException {
         if (!Files.isDirectory(folder)) {
-            Files.createDirectories(folder.toAbsolutePath().getParent());
+            Disk.createFolders(folder.toAbsolutePath().getParent());
             Files.createDirectory(
                     folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            Disk.syncParent(folder);
         }
     }
 
     static void write(Path file, byte[] content) throws IOException {
+        create(file, content);
+        Disk.syncParent(file);
+    }
+
+    private static void create(Path file, byte[] content) throws IOException {
         Files.deleteIfExists(file);
         try (FileChannel channel = FileChannel.open(
                 file,
@@ -37,7 +43,7 @@ public final class Secrets {
     public static void replace(Path file, byte[] content) throws IOException {
         Path tempFile = file.resolveSibling(file.getFileName() + ".next");
         try {
-            write(tempFile, content);
+            create(tempFile, content);
             Disk.publish(tempFile, file);
         } finally {
             Files.deleteIfExists(tempFile);

@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.io.NodeTokens;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.WorkerJvm;
@@ -49,7 +49,7 @@ final class EvalProcess {
                 WorkerJvm.machineMb(),
                 List.of("-Dsteel.log.level=WARN"),
                 EvalMain.class.getName());
-        Files.createDirectories(log.getParent());
+        Disk.createFolders(log.getParent());
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().putAll(WorkerJvm.environment(begin.threads()));
         builder.environment().putAll(CudaDevices.detect().environment(slot));

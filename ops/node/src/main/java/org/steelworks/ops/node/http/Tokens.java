@@ -25,6 +25,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.digest.Sha256;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobSettings;
 
@@ -93,7 +94,7 @@ public final class Tokens {
      */
     public static Tokens open(Path dir, Clock clock, SecureRandom random, List<ProvidedToken> provided)
             throws IOException {
-        Files.createDirectories(dir);
+        Disk.createFolders(dir);
         TokenFile file = new TokenFile(dir);
         TokenFile.Stored stored = file.read();
         if (stored != null) {

@@ -3,6 +3,7 @@ package org.steelworks.ops.node.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.steelworks.core.io.Disk;
 
 /** A marker file in the node's folder that keeps a drained node drained across restarts. */
 final class DrainMark {
@@ -20,10 +21,10 @@ final class DrainMark {
 
     void set(boolean drained) throws IOException {
         if (drained) {
-            Files.createDirectories(file.getParent());
-            Files.writeString(file, "");
+            Disk.createFolders(file.getParent());
+            Disk.replace(file, "");
         } else {
-            Files.deleteIfExists(file);
+            Disk.deleteDurably(file);
         }
     }
 }

@@ -52,7 +52,7 @@ final class PidFile {
     }
 
     private void write() throws IOException {
-        Files.createDirectories(file.getParent());
+        Disk.createFolders(file.getParent());
         Disk.replace(file, lines.values().stream().map(line -> line + "\n").collect(Collectors.joining()));
     }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.io.Disk;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.platform.machine.CompilerDirectives;
 import org.steelworks.ops.platform.machine.CudaDevices;
@@ -78,7 +79,7 @@ record WorkerCommand(List<String> arguments, Map<String, String> environment, Pa
 
     /** Starts the process; its standard input stays open until this process ends or closes it. */
     ChildProcess start() throws IOException {
-        Files.createDirectories(log.getParent());
+        Disk.createFolders(log.getParent());
         List<String> command = new ArrayList<>(arguments);
         command.addAll(1, CompilerDirectives.flags(log.resolveSibling("." + log.getFileName() + ".compiler")));
         ProcessBuilder builder = new ProcessBuilder(command);

@@ -126,7 +126,7 @@ public final class MirrorRestore implements AutoCloseable {
         if (index == null || !index.holdsRun()) {
             return Optional.empty();
         }
-        try (FolderLock lock = FolderLock.acquireUnfenced(Files.createDirectories(mirror.dir()))) {
+        try (FolderLock lock = FolderLock.acquireUnfenced(Disk.createFolders(mirror.dir()))) {
             prepare(index);
             MirrorDownload download = new MirrorDownload(store, listener::progress);
             List<Reason> skipped = new ArrayList<>();
@@ -254,7 +254,7 @@ public final class MirrorRestore implements AutoCloseable {
     private void install(MirrorOwnerMarker marker) throws IOException {
         marker.write(staged);
         marker.write(mirror.dir());
-        Files.createDirectories(mirror.checkpoints());
+        Disk.createFolders(mirror.checkpoints());
         for (Path checkpoint : Disk.list(stagedCheckpoints)) {
             move(checkpoint, mirror.checkpoints());
         }

@@ -1,7 +1,6 @@
 package org.steelworks.ops.transfer.mirror;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -301,7 +300,7 @@ public final class MirrorResume implements CheckpointBackup {
     }
 
     private CheckpointCatalog catalog() throws IOException {
-        return new CheckpointCatalog(new DirectoryStore(Files.createDirectories(mirror.checkpoints())));
+        return new CheckpointCatalog(new DirectoryStore(Disk.createFolders(mirror.checkpoints())));
     }
 
     private Path folder(long step) {

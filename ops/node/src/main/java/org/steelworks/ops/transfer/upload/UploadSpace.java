@@ -92,7 +92,7 @@ record UploadSpace(Path dir) {
         Map<String, Path> pathByHash = new HashMap<>();
         for (Entry file : manifest.files()) {
             Path target = tree.resolve(file.path());
-            Files.createDirectories(target.getParent());
+            Disk.createFolders(target.getParent());
             Path identicalFile = pathByHash.put(file.sha256(), target);
             if (identicalFile == null) {
                 Files.move(verifiedFile(id, file.sha256(), file.bytes()), target);

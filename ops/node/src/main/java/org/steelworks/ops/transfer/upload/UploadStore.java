@@ -81,7 +81,7 @@ public final class UploadStore {
     private <T> T withLock(String name, Work<T> work) throws IOException {
         UploadSpace space = space(name);
         synchronized (MONITORS.computeIfAbsent(space.dir(), dir -> new Object())) {
-            Path file = Files.createDirectories(space.dir()).resolve("lock");
+            Path file = Disk.createFolders(space.dir()).resolve("lock");
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                     FileLock held = channel.lock()) {
                 return work.run(space);
@@ -136,7 +136,7 @@ public final class UploadStore {
         manifest.files().forEach(file -> distinctContents.add(Content.of(file)));
         requireQuota(used, Content.bytes(distinctContents) - used, files, quota);
         space.writeManifest(id, manifest);
-        Files.createDirectories(space.staging(id));
+        Disk.createFolders(space.staging(id));
         for (Entry file : manifest.distinct()) {
             Path identicalFile = stored.get(Content.of(file));
             if (identicalFile != null) {
@@ -178,7 +178,7 @@ public final class UploadStore {
         if (space.isComplete(id)) {
             return new UploadState(upload, space.folder(id), false, List.of());
         }
-        Files.createDirectories(space.staging(id));
+        Disk.createFolders(space.staging(id));
         List<UploadState.Missing> missing = new ArrayList<>();
         boolean busy = activeTransfers(space.dir()) >= MAX_TRANSFERS_PER_TOKEN;
         long needed = 0;

@@ -38,9 +38,9 @@ public record ExclusionMark(Path nodeDir, int slot) {
     /** Stores the exclusion, or removes the mark if it is null. */
     public void write(Exclusion exclusion) throws IOException {
         if (exclusion == null) {
-            Files.deleteIfExists(file());
+            Disk.deleteDurably(file());
         } else {
-            Files.createDirectories(nodeDir);
+            Disk.createFolders(nodeDir);
             Disk.replace(file(), JSON.writeValueAsString(exclusion) + "\n");
         }
     }

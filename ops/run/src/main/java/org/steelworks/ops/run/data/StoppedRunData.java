@@ -11,6 +11,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.DataRequest;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.RunCommand;
@@ -74,7 +75,7 @@ public final class StoppedRunData {
 
         @Override
         public JobAnswer run(TaskProgress progress) throws IOException {
-            Files.createDirectories(dir);
+            Disk.createFolders(dir);
             return DataChangeReplies.mixed(job, mix(recipe, dir, weights));
         }
     }
@@ -93,7 +94,7 @@ public final class StoppedRunData {
 
         @Override
         public JobAnswer run(TaskProgress progress) throws IOException {
-            Files.createDirectories(dir);
+            Disk.createFolders(dir);
             return DataChangeReplies.added(job, add(recipe, dir, paths, set));
         }
     }

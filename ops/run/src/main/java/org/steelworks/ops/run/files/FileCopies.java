@@ -36,7 +36,7 @@ public final class FileCopies {
     }
 
     private static void linkTree(Path from, Path to, Predicate<Path> filter) throws IOException {
-        Files.createDirectories(to);
+        Disk.createFolders(to);
         for (Path entry : Disk.list(from, filter)) {
             Path copy = to.resolve(entry.getFileName().toString());
             if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {

@@ -36,7 +36,7 @@ public final class InitialModelCopy {
         String stamp = stamp(source, model);
         Path tempFolder = run.resolve(RunInputCopies.INITIAL_MODEL_FOLDER + ".tmp");
         Disk.delete(tempFolder);
-        Files.createDirectories(tempFolder);
+        Disk.createFolders(tempFolder);
         List<Path> siblingCopies = siblingCopies(run);
         try {
             for (Path file : Disk.list(source, FileCopies::isModelFile)) {

@@ -2,12 +2,12 @@ package org.steelworks.ops.run.files;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Disk;
 
 /**
  * Appends the events of a preprocessing, evaluation or verification job to its {@code events.jsonl}, except progress
@@ -37,7 +37,7 @@ public final class JobEventWriter implements Consumer<RunObservation>, Closeable
      * @throws IOException if the folder stays locked, a newer scheduler has used it, or the file cannot be opened
      */
     public static JobEventWriter open(Path dir, long fence) throws IOException {
-        Files.createDirectories(dir);
+        Disk.createFolders(dir);
         FolderLock lock = FolderLock.acquire(dir, fence, LOCK_WAIT_NS);
         try {
             return new JobEventWriter(dir, lock, EventFile.open(dir));

@@ -176,7 +176,7 @@ public final class InitialWeights {
                         .isPresent();
         if (unconverted || !isCopied(init.toString(), runDir)) {
             discard(init, copy);
-            new InitialModelOrigin(init.toString(), "", "").write(Files.createDirectories(runDir));
+            new InitialModelOrigin(init.toString(), "", "").write(Disk.createFolders(runDir));
             try (ModelFolder folder =
                     ModelFolder.open(StepName.of(init).isPresent() ? runDir.resolve(STEP_FOLDER) : init)) {
                 ModelCard card = new ModelCard(

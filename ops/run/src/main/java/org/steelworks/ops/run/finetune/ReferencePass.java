@@ -73,7 +73,7 @@ public final class ReferencePass {
     private final Encoding encoding;
 
     ReferencePass(Path run, Encoding encoding) throws IOException {
-        this.folder = Files.createDirectories(run.resolve(FOLDER));
+        this.folder = Disk.createFolders(run.resolve(FOLDER));
         this.encoding = encoding;
     }
 

@@ -84,7 +84,7 @@ final class ForkFolder {
         } else {
             requireNoConflicts();
         }
-        Files.createDirectories(unfinished);
+        Disk.createFolders(unfinished);
         try {
             write(ledgerEntry, replay, workerFingerprint, unfinished, listener);
         } catch (IOException | RuntimeException e) {
