@@ -139,6 +139,12 @@ final class Allocator {
         RunSlot slot = runs.find(job.id());
         Demand.Owner owner = new Demand.Owner(
                 job.ownerName(), job.owner() == null ? 0 : job.owner().workers());
+        if (slot != null && slot.hasReleasedWorkers()) {
+            Demand.Run leaving = new Demand.Run(0, 0, Demand.Phase.LEAVING, job.overtaken());
+            Demand.Size nothing = new Demand.Size(0, 0, false, false);
+            return new Demand(
+                    job.id(), owner, job.priority(), job.order(), nothing, job.exempt(), job.place(), leaving);
+        }
         Demand.Run run = job.state().active()
                 ? new Demand.Run(
                         job.workers(),

@@ -479,8 +479,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             if (updated.update() instanceof RunUpdate.Progress progress) {
                 slot.hold().onProgress(progress.step(), progress.generation(), progress.workers(), clock.millis());
             }
-            queueChanged |=
-                    updated.update() instanceof RunUpdate.Regrouped || updated.update() instanceof RunUpdate.Limits;
+            queueChanged |= updated.update() instanceof RunUpdate.Regrouped
+                    || updated.update() instanceof RunUpdate.Limits
+                    || updated.update() instanceof RunUpdate.Released;
         }
         return reconcile();
     }

@@ -127,6 +127,7 @@ final class JobWatch {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.UnitProgress unitProgress = slot == null ? null : slot.unitProgress();
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
+        boolean released = slot != null && slot.hasReleasedWorkers();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {
             Reason wait = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
@@ -134,7 +135,7 @@ final class JobWatch {
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
         } else if (slot != null && slot.isPausing() && job.state() != JobState.STOPPING) {
-            reason = slot.pauseReason().withDetail(ReasonCode.STOP_SAVES.of());
+            reason = slot.pauseReason().withDetail(released ? waitReason : ReasonCode.STOP_SAVES.of());
         } else if (job.state().active() && !waitReason.isEmpty()) {
             reason = waitReason;
         } else if (job.state() == JobState.RUNNING && unitProgress != null) {
@@ -166,9 +167,9 @@ final class JobWatch {
                 slot == null ? job.step() : slot.displayStep(job.step()),
                 steps,
                 progress == null ? results.loss() : Double.valueOf(progress.loss()),
-                progress == null ? null : progress.tokensPerSecond(),
+                progress == null || released ? null : progress.tokensPerSecond(),
                 generation,
-                job.isPaused() ? 0 : workers,
+                job.isPaused() || released ? 0 : workers,
                 job.dir(),
                 job.submittedMs(),
                 job.changedMs(),

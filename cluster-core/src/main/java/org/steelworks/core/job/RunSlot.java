@@ -29,6 +29,7 @@ final class RunSlot {
     private RunCommand.Scale scale;
     private Reason pauseReason = Reason.NONE;
     private boolean pausing;
+    private boolean released;
 
     /**
      * Describes a run that terminated without a result.
@@ -97,11 +98,19 @@ final class RunSlot {
         } else if (update instanceof RunUpdate.Limits next) {
             limits = next;
             pausing &= next.canSave();
+        } else if (update instanceof RunUpdate.Released next) {
+            released = true;
+            waitReason = next.cause();
         } else if (update instanceof RunUpdate.Measured next) {
             results = next.results();
         } else {
             result = update;
         }
+    }
+
+    /** See {@link RunUpdate.Released}. */
+    boolean hasReleasedWorkers() {
+        return released;
     }
 
     GrantHold hold() {

@@ -22,7 +22,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.TestModels;
@@ -183,6 +186,24 @@ class SharingActorTest {
         run.report(new RunUpdate.Stopped(7));
 
         await(longJob, JobState.STOPPED, "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"share", "queue"})
+    void shouldGrantTheWorkersOfARunThatOnlyUploads(String policy) throws IOException {
+        start(Map.of(JobSettings.POLICY, policy, "steel.jobs.max-running", 1));
+        JobId uploading = submit(4, 4, 0);
+        Launch run = launched(uploading);
+        run.trainsWith(4);
+        JobId next = submit(4, 4, 0);
+
+        run.report(new RunUpdate.Released(ReasonCode.MIRROR_FINISHING.of("s3://runs/one")));
+
+        assertThat(launched(next).request().workers()).isEqualTo(4);
+        await(uploading, JobState.RUNNING, "s3://runs/one");
+        assertThat(view(uploading).workers()).isZero();
+        run.report(new RunUpdate.Finished(20));
+        await(uploading, JobState.SUCCEEDED, "");
     }
 
     @Test

@@ -7,11 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.remote.s3.FaultyProxy;
+import org.steelworks.ops.remote.s3.MemoryS3;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunEnd;
 
@@ -70,6 +73,34 @@ class SharingSystemTest {
         }
         assertThat(AuditFile.read(run.dir()).unverified()).isEmpty();
         run.assertHealthy(recipe, dir.resolve("alone"));
+    }
+
+    @Test
+    void shouldStartAnUrgentJobWhileThePausedRunsMirrorHangs() throws Exception {
+        Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
+        TrainedRun run = new TrainedRun(dir.resolve("long"));
+        CompletableFuture<Void> storageAnswers = new CompletableFuture<>();
+        try (MemoryS3 storage = new MemoryS3();
+                FaultyProxy proxy = storage.proxy();
+                NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"), proxy.environment())) {
+            nodes.start(NodeProcesses.CONTROL, "control, data, gpu", "worker.slots = 1");
+            nodes.awaitWorkers("idle");
+            String job = nodes.ok("submit", recipe, "--dir", run.dir(), "--set", "checkpoint.mirror=s3://plain/run");
+            run.awaitStep(2);
+            proxy.runBefore(request -> request.path().contains("step-"), storageAnswers::join);
+
+            try {
+                String urgent = nodes.ok("submit", recipe, "--priority", 9, "--set", "train.steps=2");
+                nodes.awaitJob(urgent, "succeeded", "");
+                nodes.awaitJob(job, "running", "the job is paused for .*last checkpoint is in s3://plain/run.*");
+            } finally {
+                storageAnswers.complete(null);
+            }
+
+            run.awaitStep(run.steps() + 2);
+            assertThat(nodes.json("job", job, "--json").path("lost_steps").asLong())
+                    .isZero();
+        }
     }
 
     /** With one replica, a shrink needs a checkpoint too. */

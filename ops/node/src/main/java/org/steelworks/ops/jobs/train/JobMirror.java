@@ -12,6 +12,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.CheckpointSpec;
@@ -92,7 +93,13 @@ final class JobMirror implements Consumer<RunObservation> {
             files.event(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, restoreNotice));
         }
         files.restoreFrom(resume.orElseThrow());
-        files.whileOpen(() -> runMirror.start(files::event, stopRun), () -> {
+        Consumer<RunNotice> events = notice -> {
+            files.event(notice);
+            if (notice.cause().is(ReasonCode.MIRROR_FINISHING)) {
+                request.replyTo().tell(new RunUpdate.Released(notice.cause()));
+            }
+        };
+        files.whileOpen(() -> runMirror.start(events, stopRun), () -> {
             resume.orElseThrow().cancel();
             return runMirror.finish();
         });
