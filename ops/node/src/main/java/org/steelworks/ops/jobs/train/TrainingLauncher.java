@@ -57,6 +57,7 @@ import org.steelworks.ops.run.data.DataChangeReplies;
 import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.data.StoppedRunData;
+import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFiles;
@@ -74,8 +75,8 @@ import org.steelworks.ops.transfer.copy.RunFilesHost;
  * Starts a training run and owns its coordinator. It asks a node to open the run's data, starts the coordinator, and
  * notifies it when the feed moves to another node.
  *
- * <p>States: preparing the folder → opening the shards → building the data state → running. Commands are stashed until
- * the coordinator exists. Data changes are also stashed while another is in progress.
+ * <p>States: preparing the folder → opening the shards → building the data state → running. {@link EarlyStop} holds
+ * stop requests until the coordinator exists. Data changes are stashed until then, and while another is in progress.
  */
 public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> {
     private static final int STASH_CAPACITY = 64;
@@ -83,6 +84,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     sealed interface Message {}
 
     private record Request(RunCommand command) implements Message {}
+
+    private record StepsRead(EarlyStop.Steps steps) implements Message {}
+
+    private record FeedGraceOver() implements Message {}
 
     private record FolderPrepared(
             PrepareFolder.Prepared run, ShardRequest shards, DataRecord storedRecord, Throwable failure)
@@ -123,6 +128,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final Executor blockingExecutor;
     private final JobTasks tasks;
     private final JobMirror mirror;
+    private final EarlyStop earlyStop = new EarlyStop();
     private final boolean newChapter;
     private final boolean excludesFaulty;
     private ActorRef<RunCoordinator.Command> coordinator;
@@ -145,10 +151,6 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private String examplesSummary = "";
     /** Why the run cannot begin, or null. */
     private Throwable failure;
-    /** Whether no node can feed the run at present. */
-    private boolean feedMissing;
-    /** Whether a stop or suspension was requested before the run started. */
-    private boolean stopRequested;
 
     /** The latest grant that arrived before the coordinator started, or null. */
     private RunCommand.Scale pendingScale;
@@ -188,11 +190,27 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.tasks = new JobTasks(context.getSystem(), request);
         this.mirror = new JobMirror(request, node.localFeedNode().name());
         this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
+        ActorRef<Message> self = context.getSelf();
+        context.scheduleOnce(EarlyStop.FEED_GRACE, self, new FeedGraceOver());
         context.pipeToSelf(
                 CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blockingExecutor)
+                        .thenRun(() -> self.tell(new StepsRead(readSteps())))
                         .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blockingExecutor)
                         .thenCompose(restored -> prepare(null)),
                 TrainingLauncher::preparedOrFailed);
+    }
+
+    /** Blocks on disk I/O. */
+    private EarlyStop.Steps readSteps() {
+        try {
+            long recorded = FolderRecipe.steps(request.dir());
+            return recorded > 0 && recorded > checkpoints().newestStep()
+                    ? EarlyStop.Steps.UNSAVED
+                    : EarlyStop.Steps.SAVED;
+        } catch (IOException e) {
+            // No coordinator could save into this folder. Preparing it reports the error.
+            return EarlyStop.Steps.SAVED;
+        }
     }
 
     /** May be called on any thread. */
@@ -207,7 +225,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     }
 
     private Behavior<Message> startReferencePass(ReferencePass.Pairs pairs) {
-        if (stopRequested) {
+        // The reference pass needs the workers, so their state is lost in any case.
+        earlyStop.onSteps(EarlyStop.Steps.SAVED);
+        if (earlyStop.cancelsTasks()) {
             stopBeforeStart();
             return this;
         }
@@ -236,6 +256,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     @Override
     public Receive<Message> createReceive() {
         return newReceiveBuilder()
+                .onMessage(StepsRead.class, this::onStepsRead)
+                .onMessage(FeedGraceOver.class, over -> onFeedGraceOver())
                 .onMessage(FolderPrepared.class, this::onFolderPrepared)
                 .onMessage(FeederReport.class, this::onFeederReport)
                 .onMessage(Opened.class, this::onOpened)
@@ -254,15 +276,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else if (received.command() instanceof RunCommand.Scale scale) {
             pendingScale = scale;
         } else if (failure == null && !ended) {
-            stopRequested |= RunCommand.isStopOrSuspend(received.command());
-            stash.stash(received);
-            if (stopRequested) {
-                tasks.cancel();
-                if (referenceJob != null) {
-                    getContext().stop(referenceJob);
-                }
-            }
-            stopIfWaitingForData();
+            earlyStop.onRequest(received.command());
+            applyEarlyStop();
             if (received.command() instanceof RunCommand.Suspend && spec == null) {
                 // encoding and the reference pass can take hours, and there is no state to save before the node shuts
                 // down
@@ -272,11 +287,40 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         return this;
     }
 
-    /** Honours a stop request immediately if the run is still waiting for data, because it has nothing to save. */
-    private void stopIfWaitingForData() {
-        if (stopRequested && feedMissing && coordinator == null) {
+    private Behavior<Message> onStepsRead(StepsRead read) {
+        earlyStop.onSteps(read.steps());
+        applyEarlyStop();
+        return this;
+    }
+
+    private Behavior<Message> onFeedGraceOver() {
+        earlyStop.onFeedGraceOver();
+        applyEarlyStop();
+        return this;
+    }
+
+    private void applyEarlyStop() {
+        if (coordinator != null) {
+            return;
+        }
+        if (earlyStop.cancelsTasks()) {
+            tasks.cancel();
+            if (referenceJob != null) {
+                getContext().stop(referenceJob);
+            }
+        }
+        if (earlyStop.endsWaitForData()) {
             stopBeforeStart();
         }
+    }
+
+    private void onFeedMissing(boolean missing) {
+        boolean couldSave = earlyStop.canSave();
+        earlyStop.onFeedMissing(missing);
+        if (earlyStop.canSave() != couldSave) {
+            request.replyTo().tell(new RunUpdate.Limits(Integer.MAX_VALUE, earlyStop.canSave()));
+        }
+        applyEarlyStop();
     }
 
     private void stopBeforeStart() {
@@ -286,13 +330,16 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         }
     }
 
+    private CheckpointCatalog checkpoints() {
+        return new CheckpointCatalog(new DirectoryStore(
+                RunFolder.checkpoints(request.dir(), request.recipe().training().checkpoint())));
+    }
+
     private long newestCheckpoint() {
-        Path checkpoints =
-                RunFolder.checkpoints(request.dir(), request.recipe().training().checkpoint());
         try {
-            return new CheckpointCatalog(new DirectoryStore(checkpoints)).newestStep();
+            return checkpoints().newestStep();
         } catch (IOException e) {
-            getContext().getLog().warn("the checkpoints in {} cannot be listed: {}", checkpoints, e.getMessage());
+            getContext().getLog().warn("the checkpoints of {} cannot be listed: {}", request.dir(), e.getMessage());
             return 0;
         }
     }
@@ -438,7 +485,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             return this;
         }
         if (report instanceof RunFeeder.Ready ready) {
-            feedMissing = false;
+            onFeedMissing(false);
             buildDataState(ready);
         } else if (report instanceof RunFeeder.FailedOver moved) {
             feed.switchSource(moved.source());
@@ -457,8 +504,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             stopIfDamaged(damaged.damage().message(), shards -> shards.recordDamage(damaged.node(), damaged.damage()));
         } else if (report instanceof RunFeeder.Waiting waits) {
             request.replyTo().tell(new RunUpdate.Waiting(waits.reason()));
-            feedMissing = !waits.reason().isEmpty();
-            stopIfWaitingForData();
+            if (coordinator == null) {
+                onFeedMissing(!waits.reason().isEmpty());
+            }
         } else if (report instanceof RunFeeder.Failed feedFailure) {
             return onFeedFailed(feedFailure.reason());
         } else if (pendingAddition != null && report instanceof RunFeeder.OfferAccepted offered) {
@@ -600,6 +648,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         if (pendingScale != null) {
             coordinator.tell(new RunCoordinator.SchedulerCommand(pendingScale));
         }
+        earlyStop.requests().forEach(stop -> coordinator.tell(new RunCoordinator.SchedulerCommand(stop)));
         RunFiles runFiles = files;
         getContext()
                 .spawn(
