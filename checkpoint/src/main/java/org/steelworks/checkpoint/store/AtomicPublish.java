@@ -2,6 +2,7 @@ package org.steelworks.checkpoint.store;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * Publishes a file or folder atomically: writes under a temporary name, fsyncs, renames, and fsyncs the parent folder.
@@ -18,6 +19,27 @@ public record AtomicPublish(Store store) {
         }
         store.rename(temporary, join(folder, name));
         store.syncFolder(folder);
+    }
+
+    /** Like {@link #file}, but needs no free space if the file already has this content. */
+    public void fileIfChanged(String folder, String name, byte[] content) throws IOException {
+        if (!hasContent(join(folder, name), content)) {
+            file(folder, name, content);
+        }
+    }
+
+    private boolean hasContent(String path, byte[] content) throws IOException {
+        if (!store.exists(path)) {
+            return false;
+        }
+        try (Store.Input in = store.open(path)) {
+            if (in.size() != content.length) {
+                return false;
+            }
+            byte[] stored = new byte[content.length];
+            in.read(0, ByteBuffer.wrap(stored));
+            return Arrays.equals(stored, content);
+        }
     }
 
     /**

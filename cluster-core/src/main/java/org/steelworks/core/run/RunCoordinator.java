@@ -29,6 +29,7 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.machine.RunCaveat;
 
 /**
  * Coordinates one run: claims worker slots, forms generations, records decisions and reports progress to the job
@@ -262,12 +263,18 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         }
         long lastStep = assignment.plan().lastStep();
         if (state.ended() != null && state.ended().completed() && state.ended().step() >= lastStep) {
-            finalUpdate = new RunUpdate.Finished(state.ended().step());
+            finalUpdate = new RunUpdate.Finished(
+                    state.ended().step(),
+                    RunCaveat.of(state.plan(), opened.history().audits(), lastStep));
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
         ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, SlotMessage::new);
         ports.start(new CoordinatorHost(context));
-        driver = new RunDriver(assignment, state, opened.history(), ports, feed, parent, slots, context);
+        RunStorage.History history = state.complete(opened.history());
+        if (!history.equals(opened.history())) {
+            ports.storeAudits(history.audits());
+        }
+        driver = new RunDriver(assignment, state, history, ports, feed, parent, slots, context);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class,
                 listing -> listing.isForKey(SlotProtocol.KEY)

@@ -37,6 +37,9 @@ final class RunDriver implements CoordinatorPort {
      * is saved.
      */
     private static final long STOP_GRACE_NS = 5_000_000_000L;
+    /** The longer wait while steps are unsaved. Nodes need some time to rejoin a restarted control node. */
+    private static final long RETURN_GRACE_NS = 30_000_000_000L;
+
     /** The shorter grace period on node shutdown. The node's own workers either register at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
     /** The delay before a lack of workers is reported, since forming a generation briefly passes through that state. */
@@ -64,6 +67,7 @@ final class RunDriver implements CoordinatorPort {
     private final AutomaticExclusions exclusions;
     private final WorkerRoster roster;
 
+    private AuditRecord audits = AuditRecord.EMPTY;
     private GenerationPlan pendingPlan;
     private int pendingDataChanges;
     private long durableStep;
@@ -171,6 +175,7 @@ final class RunDriver implements CoordinatorPort {
         if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
             pendingPlan = null;
             chapters.rollBack(stateMachine.pendingRollback());
+            journalVerdict();
         }
         GenerationPlan plan = stateMachine.plan();
         boolean active = stateMachine.phase() == CoordinatorMachine.Phase.FORMING
@@ -185,6 +190,16 @@ final class RunDriver implements CoordinatorPort {
         }
         reportWaiting();
         reportMembership();
+    }
+
+    /** The new chapter may have to wait for disk space or for the mirror. A wrong device is excluded before that. */
+    private void journalVerdict() {
+        if (assignment.plan().audit().enabled() && audits.rollback() != null) {
+            pendingJournalWrites.add(new JournalWrite(
+                    new RunEvent.RollbackDecided(
+                            assignment.fence(), chapters.current().number(), audits),
+                    stateMachine::excludeBlamedWorkers));
+        }
     }
 
     private void reportMembership() {
@@ -342,8 +357,9 @@ final class RunDriver implements CoordinatorPort {
      * Applies a pending stop, unless the workers of a recovered plan may still be about to register with newer state.
      */
     private void stopWhenDue() {
-        boolean inGracePeriod = isInGracePeriod(stopRequested ? STOP_GRACE_NS : SUSPEND_GRACE_NS);
-        if (!stopPending || inGracePeriod || chapters.isSwitching()) {
+        if (!stopPending
+                || chapters.isSwitching()
+                || (stopRequested ? awaitsUnsavedSteps() : isInGracePeriod(SUSPEND_GRACE_NS))) {
             return;
         }
         stopPending = false;
@@ -389,9 +405,15 @@ final class RunDriver implements CoordinatorPort {
     /** Repeats the request, because a rollback or a drain may come first. */
     private void pauseWhenDue() {
         pausing &= reportedLimits.canSave();
-        if (pausing && maySwitchChapter() && !isInGracePeriod(STOP_GRACE_NS)) {
+        if (pausing && maySwitchChapter() && !awaitsUnsavedSteps()) {
             stateMachine.onPauseRequested(nowNs());
         }
+    }
+
+    private boolean awaitsUnsavedSteps() {
+        return isInGracePeriod(STOP_GRACE_NS)
+                || (isInGracePeriod(RETURN_GRACE_NS)
+                        && !stateMachine.possibleHolders().isEmpty());
     }
 
     private boolean isInGracePeriod(long graceNs) {
@@ -412,7 +434,7 @@ final class RunDriver implements CoordinatorPort {
         chapters.onBegun(next, () -> {
             reportRollback(next.step());
             durableStep = next.step();
-            slots.clearRefusals();
+            roster.clearRefusals();
             stateMachine.onChapter(next.step());
             publishEvent(RunNotice.of(
                     RunNotice.Type.CHAPTER,
@@ -672,6 +694,7 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void storeAudits(AuditRecord record) {
+        audits = record;
         ports.storeAudits(record);
     }
 

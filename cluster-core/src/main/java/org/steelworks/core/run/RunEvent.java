@@ -4,6 +4,7 @@ import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.run.machine.AuditRecord;
 
 /**
  * An event in a run's journal. Each carries the fencing token ({@code fence}) of the scheduler that started the
@@ -24,6 +25,12 @@ public sealed interface RunEvent {
      * superseded. The run folder switches to the chapter before this event is written.
      */
     record ChapterBegun(long fence, Chapter chapter) implements RunEvent {}
+
+    /**
+     * The coordinator found that steps of this chapter must be computed again. The event keeps that verdict while the run
+     * folder cannot be written.
+     */
+    record RollbackDecided(long fence, long chapter, AuditRecord audits) implements RunEvent {}
 
     /**
      * A generation was formed and may now be announced to its members.

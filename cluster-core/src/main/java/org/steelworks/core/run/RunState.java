@@ -3,6 +3,7 @@ package org.steelworks.core.run;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.run.machine.PendingRollback;
 
 /**
  * The state of a run, rebuilt from its journal.
@@ -11,13 +12,20 @@ import org.steelworks.core.generation.GenerationPlan;
  * @param plan the newest generation's plan, or null
  * @param feed the data loader's endpoint, or null if unknown
  * @param chapter the current chapter, whose fingerprint is null until the first worker registers
+ * @param rollback a rollback whose chapter has not begun, or null
  * @param ended how the run ended, or null if it is active or has been resumed
  */
 record RunState(
-        long fence, GenerationPlan plan, Endpoint feed, Chapter chapter, boolean stopRequested, RunEvent.Ended ended) {
+        long fence,
+        GenerationPlan plan,
+        Endpoint feed,
+        Chapter chapter,
+        RunEvent.RollbackDecided rollback,
+        boolean stopRequested,
+        RunEvent.Ended ended) {
 
     static RunState empty() {
-        return new RunState(0, null, null, Chapter.first(null), false, null);
+        return new RunState(0, null, null, Chapter.first(null), null, false, null);
     }
 
     RunState apply(RunEvent event) {
@@ -27,21 +35,42 @@ record RunState(
         if (event instanceof RunEvent.Started started) {
             boolean resumed = ended != null && !ended.completed();
             return new RunState(
-                    started.fence(), plan, feed, chapter, stopRequested && !resumed, resumed ? null : ended);
+                    started.fence(), plan, feed, chapter, rollback, stopRequested && !resumed, resumed ? null : ended);
         }
         if (event instanceof RunEvent.FingerprintTaken taken) {
             Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return new RunState(fence, plan, feed, updated, stopRequested, ended);
+            return new RunState(fence, plan, feed, updated, rollback, stopRequested, ended);
         }
         if (event instanceof RunEvent.ChapterBegun begun) {
-            return new RunState(fence, plan, feed, begun.chapter(), stopRequested, ended);
+            return new RunState(fence, plan, feed, begun.chapter(), null, stopRequested, ended);
         }
         if (event instanceof RunEvent.GenerationFormed formed) {
-            return new RunState(fence, formed.plan(), formed.feed(), chapter, stopRequested, ended);
+            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, stopRequested, ended);
         }
         if (event instanceof RunEvent.StopRequested) {
-            return new RunState(fence, plan, feed, chapter, true, ended);
+            return new RunState(fence, plan, feed, chapter, rollback, true, ended);
         }
-        return new RunState(fence, plan, feed, chapter, stopRequested, (RunEvent.Ended) event);
+        if (event instanceof RunEvent.RollbackDecided decided) {
+            return new RunState(fence, plan, feed, chapter, decided, stopRequested, ended);
+        }
+        return new RunState(fence, plan, feed, chapter, rollback, stopRequested, (RunEvent.Ended) event);
+    }
+
+    /** Returns what the run folder holds, together with a journalled verdict that may not have reached it. */
+    RunStorage.History complete(RunStorage.History folder) {
+        if (rollback == null || rollback.chapter() != folder.chapter().number()) {
+            return folder;
+        }
+        PendingRollback decided = rollback.audits().rollback().toPending();
+        PendingRollback other = folder.requiredRollback();
+        return new RunStorage.History(
+                folder.lastRecordedStep(),
+                folder.published(),
+                folder.data(),
+                folder.hasPendingDataChanges(),
+                folder.chapter(),
+                folder.validationMissing(),
+                other != null && other.lastGoodStep() < decided.lastGoodStep() ? other : decided,
+                rollback.audits());
     }
 }

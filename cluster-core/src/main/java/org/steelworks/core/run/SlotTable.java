@@ -301,12 +301,12 @@ final class SlotTable {
     }
 
     /** Makes refused slots claimable again, because the run now accepts different workers. */
-    void clearRefusals() {
-        for (Slot slot : slots.values()) {
-            if (slot.claim == ClaimState.REFUSED) {
+    void clearRefusalsExcept(Set<ActorRef<ToSlot>> kept) {
+        slots.forEach((ref, slot) -> {
+            if (slot.claim == ClaimState.REFUSED && !kept.contains(ref)) {
                 slot.transitionTo(ClaimState.FREE, slot.stateSinceNs);
             }
-        }
+        });
     }
 
     /** Returns the number of slots that have a member. */

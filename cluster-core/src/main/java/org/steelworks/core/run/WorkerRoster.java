@@ -2,6 +2,7 @@ package org.steelworks.core.run;
 
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +43,9 @@ final class WorkerRoster {
     private final PendingJoins joins = new PendingJoins();
     /** Whether each slot's worker failed the test of the fused kernels. Filled only until the run has a fingerprint. */
     private final Map<ActorRef<ToSlot>, Boolean> fellBack = new HashMap<>();
+
+    /** The slots that were found faulty for the rollback in progress. */
+    private final Set<ActorRef<ToSlot>> blamed = new HashSet<>();
 
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
@@ -295,6 +299,9 @@ final class WorkerRoster {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
             slots.markRefused(slot, reason, nowNs());
+            if (chapters.isSwitching()) {
+                blamed.add(slot);
+            }
             // The exclusion goes first, so that no other run can claim the released slot.
             exclusions.request(
                     slot,
@@ -304,6 +311,12 @@ final class WorkerRoster {
                     nowNs());
             slot.tell(new SlotProtocol.Release(run, reason.english()));
         }
+    }
+
+    /** Makes refused slots claimable in a new chapter, except those that caused it. */
+    void clearRefusals() {
+        slots.clearRefusalsExcept(blamed);
+        blamed.clear();
     }
 
     private void exclude(Member member, Reason reason) {

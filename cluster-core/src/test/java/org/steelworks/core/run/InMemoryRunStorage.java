@@ -44,6 +44,11 @@ final class InMemoryRunStorage implements RunStorage {
         boolean dataChangesPending;
         DataChangeSummary dataChangeSummary = new DataChangeSummary("blocks more", "");
         boolean deferWrites;
+        /** A full disk stores no audit record and begins no chapter. */
+        volatile boolean full;
+
+        int blockedRollbacks;
+
         int flushes;
         long replayMismatchStep = -1;
         String openFailure;
@@ -175,6 +180,10 @@ final class InMemoryRunStorage implements RunStorage {
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long lastTrustedStep, String reason) {
         synchronized (disk) {
+            if (disk.full) {
+                disk.blockedRollbacks++;
+                return new CompletableFuture<>();
+            }
             disk.checkpoints.removeIf(step -> step > lastTrustedStep);
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             disk.ledger.tailMap(newest, false).clear();
@@ -185,7 +194,9 @@ final class InMemoryRunStorage implements RunStorage {
 
     @Override
     public void storeAudits(AuditRecord record) {
-        disk.audits = record;
+        if (!disk.full) {
+            disk.audits = record;
+        }
     }
 
     @Override

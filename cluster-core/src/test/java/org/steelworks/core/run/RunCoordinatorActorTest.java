@@ -42,6 +42,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
@@ -555,6 +556,44 @@ class RunCoordinatorActorTest {
         assertThat(awaitEnd()).isEqualTo(new RunUpdate.Finished(LAST_STEP));
         assertThat(withDiskLock(() -> List.copyOf(disk.ledger.keySet())))
                 .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
+    }
+
+    @Test
+    void shouldRollBackAfterARestartIfTheVerdictNeverReachedTheFolder() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(4);
+        awaitRecorded(3);
+        disk.full = true;
+        workers.get(1).reportReplicaMismatch();
+        await().atMost(DEADLINE).until(() -> withDiskLock(() -> disk.blockedRollbacks) == 1);
+        assertThat(status().phase()).isEqualTo(CoordinatorMachine.Phase.WAITING);
+        kit.stop(coordinator, DEADLINE);
+        disk.full = false;
+
+        launch(2, 2);
+
+        assertThat(awaitRollback()).isEqualTo(new RunUpdate.ResumedFrom(0, 3));
+        assertThat(withDiskLock(() -> disk.chapter.differs())).contains("have different weights");
+    }
+
+    @Test
+    void shouldRepeatADisputeWhenItReportsAFinishedRunAgain() {
+        launch(2, 1);
+        worker(FINGERPRINT);
+        worker(FINGERPRINT);
+        awaitRunning(1);
+        advance(LAST_STEP);
+        awaitEnd();
+        kit.stop(coordinator, DEADLINE);
+        List<AuditRecord.Span> disputed = List.of(new AuditRecord.Span("node/w1", 1, LAST_STEP));
+        disk.audits = new AuditRecord(0, List.of(), List.of(), disputed, List.of(), List.of(), null, 0, false);
+
+        launch(2, 2);
+
+        assertThat(((RunUpdate.Finished) awaitEnd()).caveat()).isEqualTo(ReasonCode.AUDIT_DISPUTED.of("node/w1", 0L));
     }
 
     @Test

@@ -23,6 +23,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.testkit.ActorKits;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -69,6 +70,19 @@ class RunEventTest {
                 new RunEvent.FingerprintTaken(1, new Fingerprint(Map.of("b", "2", "a", "1"))),
                 new RunEvent.ChapterBegun(1, new Chapter(2, 30, new Fingerprint(Map.of("a", "2")), "another a")),
                 new RunEvent.GenerationFormed(1, plan(4), new Endpoint("m", 1023, "10.0.0.1:40100")),
+                new RunEvent.RollbackDecided(
+                        1,
+                        2,
+                        new AuditRecord(
+                                5,
+                                List.of(new AuditRecord.Span("a/w0", 6, null)),
+                                List.of(),
+                                List.of(),
+                                List.of(new AuditRecord.Span("b/w3", 6, 9L)),
+                                List.of("b/w3"),
+                                new AuditRecord.Rollback(5, "b/w3 is wrong"),
+                                3,
+                                true)),
                 new RunEvent.StopRequested(1),
                 new RunEvent.Ended(1, 7, false, "no reason"));
     }

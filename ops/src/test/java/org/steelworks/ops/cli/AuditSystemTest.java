@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.Disk;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.testkit.TinyModel;
@@ -116,6 +118,25 @@ class AuditSystemTest {
         run.awaitAudits(audits -> audits.lastCleanStep() == 60);
         nodes.awaitJob(job, "succeeded", ".*");
         run.assertHealthy(recipe, dir.resolve("healthy"));
+    }
+
+    /** A folder in place of the temporary file makes every write of {@code audits.json} fail. */
+    @Test
+    void shouldExcludeAWrongDeviceWhileItsVerdictCannotBeWritten() throws Exception {
+        Path recipe = pretrain(TinyRun.ENDLESS, 3, ", audit_every: 20");
+        run.awaitAudits(audits -> audits.lastCleanStep() > 0);
+        Path obstacle = run.dir().resolve(AuditFile.FILE + ".tmp");
+        Awaitility.await().ignoreExceptions().until(() -> Files.createDirectories(obstacle.resolve("content")) != null);
+        devices.set(WORKER, 0.01, 0);
+
+        nodes.awaitWorkers("running", "excluded", "running");
+        nodes.awaitJob(job, "running", ".*cannot be written.*");
+
+        Disk.delete(obstacle);
+        run.awaitAudits(
+                audits -> audits.rollback() == null && !audits.superseded().isEmpty());
+        run.awaitStep(run.steps() + 10);
+        stopAndCompare(recipe);
     }
 
     @Test

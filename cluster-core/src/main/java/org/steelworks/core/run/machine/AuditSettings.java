@@ -23,7 +23,7 @@ public record AuditSettings(long every, boolean coversOwnStep, boolean repeatabl
                 !isGrpo || spec.objective().grpo().command().isEmpty());
     }
 
-    boolean enabled() {
+    public boolean enabled() {
         return every != ClusterSpec.AUDIT_OFF;
     }
 }

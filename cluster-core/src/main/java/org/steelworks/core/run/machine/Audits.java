@@ -324,18 +324,22 @@ final class Audits {
     }
 
     private void reportDispute(long step) {
-        notices.emit(Type.DISPUTED, step, dispute());
+        notices.emit(Type.DISPUTED, step, dispute(stored));
+    }
+
+    AuditRecord record() {
+        return stored;
     }
 
     /** Empty unless results have differed without a device to blame. */
-    Reason dispute() {
-        return stored.disputed().isEmpty()
+    static Reason dispute(AuditRecord record) {
+        return record.disputed().isEmpty()
                 ? Reason.NONE
                 : ReasonCode.AUDIT_DISPUTED.of(
-                        names(stored.disputed().stream()
+                        names(record.disputed().stream()
                                 .map(AuditRecord.Span::worker)
                                 .toList()),
-                        AuditRecord.stepBefore(stored.disputed()).orElseThrow());
+                        AuditRecord.stepBefore(record.disputed()).orElseThrow());
     }
 
     private void reportUnverified(List<AuditRecord.Span> spans) {

@@ -743,9 +743,7 @@ public final class CoordinatorMachine {
 
     /** Returns the skipped and the disputed steps of a completed run, or an empty reason. */
     public Reason caveat() {
-        long skipped = plan().countSkippedSteps();
-        return audits.dispute()
-                .and(skipped == 0 ? Reason.NONE : ReasonCode.NON_FINITE_COUNT.of(skipped, settings.lastStep()));
+        return RunCaveat.of(plan(), audits.record(), settings.lastStep());
     }
 
     /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
@@ -856,6 +854,13 @@ public final class CoordinatorMachine {
             audits.takeLeaving().forEach((member, reason) -> letLeave(member, reason, nowNs));
         } else if (phase == Phase.RUNNING && audits.needsGeneration(progressWatch.lastDecidedStep())) {
             changeGeneration(ReasonCode.AUDIT_DUE.of(), nowNs);
+        }
+    }
+
+    /** Excludes the workers that caused the pending rollback, without waiting for its chapter. */
+    public void excludeBlamedWorkers() {
+        if (pendingRollback() != null) {
+            workers.excludeBlamed();
         }
     }
 

@@ -383,15 +383,21 @@ final class Membership {
         return new PendingRollback(Math.max(0, lastMatchingStep - 1), reason, List.of(member, primary));
     }
 
+    /** Removes the faulty workers that caused the pending rollback. */
+    void excludeBlamed() {
+        all().stream()
+                .filter(member -> audits.isFaulty(member.worker()))
+                .forEach(member -> excludeFaulty(member, pendingRollback.reason()));
+    }
+
     /**
      * Discards all in-memory state, leaving only the checkpoints. Suspect workers are restarted and the others are
      * released.
      */
     void discardState() {
+        excludeBlamed();
         for (Member member : List.copyOf(registered)) {
-            if (audits.isFaulty(member.worker())) {
-                excludeFaulty(member, pendingRollback.reason());
-            } else if (pendingRollback.suspects().contains(member)) {
+            if (pendingRollback.suspects().contains(member)) {
                 expel(member, pendingRollback.reason());
             } else {
                 remove(member);

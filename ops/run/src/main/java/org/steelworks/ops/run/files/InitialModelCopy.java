@@ -79,7 +79,7 @@ public final class InitialModelCopy {
      */
     public static void saveConfig(ModelSpec model, Path run) throws IOException {
         byte[] json = ModelConfigReader.write(model.base()).toPrettyString().getBytes(StandardCharsets.UTF_8);
-        new AtomicPublish(new DirectoryStore(run)).file("", RunInputCopies.CONFIG, json);
+        new AtomicPublish(new DirectoryStore(run)).fileIfChanged("", RunInputCopies.CONFIG, json);
     }
 
     /**

@@ -72,6 +72,7 @@ public final class RunFiles implements RunStorage {
     public static final Duration LOCK_WAIT_SHARED = Duration.ofMinutes(2);
 
     private static final long GROUP_CHECK_MS = 50;
+    private static final long SPACE_CHECK_MS = 500;
 
     private record Waiter(long step, CompletableFuture<Outcome> done) {}
 
@@ -114,6 +115,9 @@ public final class RunFiles implements RunStorage {
 
     private Throwable fatalError;
     private Reason reportedWriteError = Reason.NONE;
+    /** Why a rollback cannot begin, or an empty reason. */
+    private Reason spaceError = Reason.NONE;
+
     private int workers = 1;
     private long generation;
     private double peakFlops = Double.NaN;
@@ -201,7 +205,8 @@ public final class RunFiles implements RunStorage {
             folder.data().begin();
             AuditRecord audited = audits.open(lock);
             shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
-            new AtomicPublish(new DirectoryStore(folder.dir())).file("", RunFolder.RECIPE, FolderRecipe.text(folder));
+            new AtomicPublish(new DirectoryStore(folder.dir()))
+                    .fileIfChanged("", RunFolder.RECIPE, FolderRecipe.text(folder));
             RunTokenizer.ensureCopied(folder);
             InitialModelCopy.saveConfig(folder.model(), folder.dir());
             var unused = executor.scheduleWithFixedDelay(
@@ -506,8 +511,9 @@ public final class RunFiles implements RunStorage {
     }
 
     private void reportWriteError() {
-        if (host != null && !files.writeError().equals(reportedWriteError)) {
-            reportedWriteError = files.writeError();
+        Reason error = files.writeError().isEmpty() ? spaceError : files.writeError();
+        if (host != null && !error.equals(reportedWriteError)) {
+            reportedWriteError = error;
             host.onStorageBlocked(reportedWriteError);
         }
     }
@@ -544,7 +550,41 @@ public final class RunFiles implements RunStorage {
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason) {
         CompletionStage<Void> settled = saves == null ? CompletableFuture.completedFuture(null) : saves.settle();
-        return settled.thenCompose(done -> supersedeAfter(current, trustedStep, reason));
+        return settled.thenCompose(done -> awaitSpace())
+                .thenCompose(done -> supersedeAfter(current, trustedStep, reason));
+    }
+
+    /** Completes once the folder accepts writes. A chapter that fails halfway would restart the coordinator. */
+    private CompletionStage<Done> awaitSpace() {
+        CompletableFuture<Done> writable = new CompletableFuture<>();
+        checkSpace(writable);
+        return writable;
+    }
+
+    private void checkSpace(CompletableFuture<Done> writable) {
+        var unused = submit(this::hasSpace).whenComplete((hasSpace, failure) -> {
+            if (failure != null) {
+                writable.completeExceptionally(failure);
+            } else if (hasSpace) {
+                writable.complete(Done.getInstance());
+            } else {
+                CompletableFuture.delayedExecutor(SPACE_CHECK_MS, TimeUnit.MILLISECONDS)
+                        .execute(() -> checkSpace(writable));
+            }
+        });
+    }
+
+    private boolean hasSpace() throws IOException {
+        files.requireOwner();
+        try {
+            audits.write();
+            SpaceProbe.check(folder.dir());
+            spaceError = Reason.NONE;
+        } catch (IOException e) {
+            spaceError = ReasonCode.FILES_REFUSED.of(e.getMessage());
+        }
+        reportWriteError();
+        return spaceError.isEmpty();
     }
 
     private CompletionStage<Chapter> supersedeAfter(Chapter current, long trustedStep, String reason) {

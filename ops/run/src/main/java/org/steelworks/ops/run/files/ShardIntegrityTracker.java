@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -101,11 +102,19 @@ public final class ShardIntegrityTracker {
             checks.fallbackStep = Math.max(newestCheckpoint, folder.retention().forkStep());
             checks.fallbackChosenMs = clock.millis();
         }
+        byte[] stored = checks.bytes();
         // A copied run folder may have fewer steps than this file records.
         resetTo(lastRecordedStep);
         node = setup.node();
         recordPastDamage(setup.repaired());
-        save();
+        if (checks.lastStepByFeedNode.containsKey(node) && Arrays.equals(stored, checks.bytes())) {
+            // The file lacks only progress, so a full disk does not keep a coordinator from restarting.
+            onStored();
+            dirty = true;
+            saveProgress();
+        } else {
+            save();
+        }
     }
 
     /** Validation shards come first, so that added shards change no index. */
@@ -341,6 +350,10 @@ public final class ShardIntegrityTracker {
         lock.checkNotFenced();
         new AtomicPublish(new DirectoryStore(folder.dir())).file("", FILE, checks.bytes());
         dirty = false;
+        onStored();
+    }
+
+    private void onStored() {
         fallbacks = List.of(checks.fallbackStep, checks.nextFallbackStep);
         rollbackPending = checks.lastTrustedStep != ShardChecks.NONE;
     }

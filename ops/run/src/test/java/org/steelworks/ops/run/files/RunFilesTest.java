@@ -28,6 +28,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -684,6 +685,42 @@ class RunFilesTest {
 
             assertThat(lines("metrics.jsonl").get(0).path("validation_loss").asDouble())
                     .isEqualTo(2.5);
+            get(files.close());
+        }
+    }
+
+    @Test
+    @Tag("needs-root")
+    void shouldReopenOnAFullDiskAndRollBackOnceThereIsSpace() throws Exception {
+        try (SmallDisk disk = new SmallDisk(folder.resolve("disk"))) {
+            Files.createDirectory(folder.resolve("disk/D"));
+            folder = disk.path();
+            RunFiles first = open(1);
+            get(first.record(List.of(step(1), step(2))));
+            get(first.close());
+            disk.fill();
+
+            RunFiles files = open(2);
+            AuditRecord verdict = new AuditRecord(
+                    0,
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of("n/w0"),
+                    new AuditRecord.Rollback(0, "wrong"),
+                    0,
+                    true);
+            files.storeAudits(verdict);
+            CompletionStage<Chapter> chapter = files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong");
+            Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> checkpointEvents.stream()
+                    .anyMatch(event -> event.contains("No space left")));
+            assertThat(chapter.toCompletableFuture()).isNotDone();
+
+            disk.free();
+            assertThat(get(chapter).number()).isEqualTo(2);
+            assertThat(AuditFile.read(folder.resolve("D"))).isEqualTo(verdict);
+            assertThat(checkpointEvents).endsWith("waits: ");
             get(files.close());
         }
     }
