@@ -28,7 +28,7 @@ struct Program {
 };
 
 struct Function {
-    Program* program;
+    Program* program = nullptr;
     std::string name;
     Kernel counter;
 };
