@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import org.steelworks.core.generation.RankPlan;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.model.FlatVector;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
@@ -23,6 +24,7 @@ import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.spec.TrainSpec.Kernels;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -73,7 +75,8 @@ final class GpuStep {
             counts.put("llama", thread.call("count", () -> countWorker(llama)));
         }
         RunSpec.Training small = read("model.config=" + folder.resolve("small.json"), "data.sequence_length=16");
-        counts.put("host", HostPasses.bytesPerElement(newRun(small), small.cluster()));
+        // The host's passes are the same with either set of kernels, and the stock ones need no compilation.
+        counts.put("host", HostPasses.bytesPerElement(newRun(small).withKernels(Kernels.STOCK), small.cluster()));
         new ObjectMapper().writeValue(folder.resolve("counts.json").toFile(), counts);
     }
 
@@ -112,8 +115,8 @@ final class GpuStep {
         return counts;
     }
 
-    /** Opens a run as a worker does, and returns the stand-in's report on some leaves. */
-    private String compute(RunSetup setup, LeafRange range) {
+    /** Opens a run as a worker does, and counts some leaves. */
+    private Map<String, Object> compute(RunSetup setup, LeafRange range) {
         // Frees the weights of the previous count.
         System.gc();
         int[] tokens = new Random(1)
@@ -130,9 +133,32 @@ final class GpuStep {
             NativeLibrary traffic = NativeLibrary.getInstance("traffic");
             standIn.getFunction("stand_in_reset_counters").invokeVoid(new Object[0]);
             traffic.getFunction("start_counting_traffic").invokeVoid(new Object[0]);
-            device.compute(1, range, leaf -> tokens, () -> false, RootListener.NONE);
+            UpdateDeadline deadline = new UpdateDeadline();
+            device.compute(1, range, leaf -> tokens, () -> false, deadline);
             traffic.getFunction("stop_counting_traffic").invokeVoid(new Object[0]);
-            return standIn.getFunction("stand_in_report").invokeString(new Object[0], false);
+            return Map.of(
+                    "report", standIn.getFunction("stand_in_report").invokeString(new Object[0], false),
+                    "kernels", device.fingerprint().kernelSet().key(),
+                    "micro_batches_beside_update", deadline.started - 1);
+        }
+    }
+
+    /** Counts the micro-batches that start before a worker would wait for the end of its update. */
+    private static final class UpdateDeadline implements RootListener {
+        private int started;
+        private boolean reached;
+
+        @Override
+        public void onRoot(LeafTree.Node root, int section) {}
+
+        @Override
+        public void beforeForward(int section) {
+            started += section == 0 && !reached ? 1 : 0;
+        }
+
+        @Override
+        public void beforeHostGradients() {
+            reached = true;
         }
     }
 

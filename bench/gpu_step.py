@@ -140,30 +140,34 @@ def step(counts: dict[str, Any], host: dict[str, dict[str, float]]) -> dict[str,
         by_kind = (item for name in passes for item in host.get(name, {}).items())
         return sum(per_element * counts["elements"].get(kind, 0) for kind, per_element in by_kind) / GB
 
-    batch = micro_batch(Report(counts["leaf"]), counts, counts["accumulate"])
+    batch = micro_batch(Report(counts["leaf"]["report"]), counts, counts["accumulate"])
     batches = counts["leaves"] * counts["accumulate"]
-    whole = Report(counts["step"])
+    whole = Report(counts["step"]["report"])
     gb = {
         "leaf_sums": sum(whole.elementwise_bytes().values()) / GB - batches * batch.elementwise_gb,
         "pcie": counts["workers"] * whole.total(" bytes (up|down)$") / GB,
         "host_sums": host_gb("SUM", "GRADIENT_COPY"),
         "update": host_gb("UPDATE"),
+        "replica_update": host_gb("REPLICA_UPDATE"),
         "weight_copies": host_gb("WEIGHT_COPY"),
     }
     busy = {name: batches * seconds for name, seconds in batch.seconds().items()}
     busy["leaf_sums"] = gb["leaf_sums"] * GB / ASSUMPTIONS["gpu_bytes_per_second"]
     idle = {name: size * GB / ASSUMPTIONS["host_bytes_per_second"] for name, size in gb.items() if name not in busy}
-    hidden = min(idle["update"], ASSUMPTIONS["forward_share"] * sum(batch.seconds().values()))
-    idle["update"] -= hidden
+    batch_seconds = sum(batch.seconds().values())
+    overlaps = {"update": ASSUMPTIONS["forward_share"], "replica_update": counts["step"]["micro_batches_beside_update"]}
+    hidden = {name: min(idle[name], share * batch_seconds) for name, share in overlaps.items()}
+    idle |= {name: idle[name] - seconds for name, seconds in hidden.items()}
     seconds = sum(busy.values()) + sum(idle.values())
     return asdict(batch) | {
         "idle_seconds": sum(idle.values()),
         "step_seconds": seconds,
         "days": counts["steps"] * seconds / 86400,
+        "kernels": counts["step"]["kernels"],
         "workers": counts["workers"],
         "micro_batches_per_worker": batches,
         "step_peak_gpu_gib": whole.values["peak device bytes"] / 2**30,
-        "hidden_update_seconds": hidden,
+        "hidden_seconds": hidden,
         "part_gb": gb,
         "part_seconds": busy | idle,
     }
@@ -205,7 +209,7 @@ def print_tables(result: dict[str, Any]) -> None:
     llama = result["llama_1b"]
     columns = [result, llama["steelworks"], llama["transformers"]]
     print(f"| One micro-batch, counted | Steel-LLM | Llama 1B | Llama 1B, transformers {TRANSFORMERS} |")
-    print("|---|--:|--:|--:|")
+    print(f"|---|--:|--:|--:|\n| Kernels | {result['kernels']} | {llama['steelworks']['kernels']} | eager |")
     for title, key, form in [
         ("Element-wise traffic, GB", "elementwise_gb", ".0f"),
         ("Matrix products, TFLOP", "matmul_tflop", ".1f"),
@@ -225,6 +229,7 @@ def print_tables(result: dict[str, Any]) -> None:
         ("Idle: PCIe copies", "pcie"),
         ("Idle: sums on the host", "host_sums"),
         ("Idle: the update, less what the forward pass hides", "update"),
+        ("Idle: the update of replicas, less what later passes hide", "replica_update"),
         ("Idle: weight copies between workers", "weight_copies"),
     ]:
         cells = (

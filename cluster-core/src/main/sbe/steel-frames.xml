@@ -28,6 +28,7 @@
       <validValue name="MISSING" description="items wanted again">8</validValue>
       <validValue name="ROUTED" description="a small item on its way through routers">9</validValue>
       <validValue name="ROUTES" description="routers wanted or reached">10</validValue>
+      <validValue name="SHARED" description="a bucket is in the machine's copy of the weights">11</validValue>
     </enum>
     <enum name="Form" encodingType="uint8" description="How a frame carries it">
       <validValue name="BYTES" description="the chunk is bytes of the item">0</validValue>

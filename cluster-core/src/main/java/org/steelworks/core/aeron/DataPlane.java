@@ -5,6 +5,7 @@ import io.aeron.exceptions.AeronException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
@@ -118,6 +119,11 @@ public final class DataPlane implements Agent, AutoCloseable {
      */
     public BufferSource memory() {
         return memory;
+    }
+
+    /** Maps a group's buffers, or logs why not and returns empty if shared memory is off or short. Thread-safe. */
+    public Optional<GroupMemory> joinGroup(GroupMemory.Membership group) {
+        return memory.joinGroup(group);
     }
 
     /** Frees shared buffers that are no longer referenced. Thread-safe. */

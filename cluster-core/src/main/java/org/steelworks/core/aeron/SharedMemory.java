@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.BufferUtil;
@@ -64,6 +65,7 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             this.processStartTime = ProcessStart.of(pid).orElseThrow();
             files.removeStale();
             new CommonFiles(files.folder()).removeUnused();
+            GroupMemory.removeUnused(files.folder());
         } catch (IOException e) {
             throw new UncheckedIOException("the folder " + files.folder() + " of the node cannot be read: " + e, e);
         }
@@ -100,6 +102,23 @@ final class SharedMemory implements BufferSource, AutoCloseable {
             LOG.debug("{} is in use by another run of this process", name);
             return SharedReadOnlyBuffer.allocatePrivate(bytes, filler);
         }
+    }
+
+    /** See {@link DataPlane#joinGroup}. */
+    Optional<GroupMemory> joinGroup(GroupMemory.Membership group) {
+        String reason;
+        try {
+            SharedSpaceRule.Decision decision = decide(
+                    group.bufferBytes().stream().mapToLong(Long::longValue).sum());
+            if (decision.share()) {
+                return Optional.of(GroupMemory.join(files.folder(), group));
+            }
+            reason = decision.reason();
+        } catch (IOException e) {
+            reason = files.folder() + " cannot hold it: " + e;
+        }
+        LOG.info("{} is not shared: {}", group.name(), reason);
+        return Optional.empty();
     }
 
     private SharedSpaceRule.Decision decide(long bytes) throws IOException {

@@ -52,6 +52,10 @@ public record FrameKey(
         return ofBucket(FrameKind.WEIGHTS, runTag, generation, step, sender, bucket);
     }
 
+    public static FrameKey shared(long runTag, long generation, long step, int sender, int bucket) {
+        return ofBucket(FrameKind.SHARED, runTag, generation, step, sender, bucket);
+    }
+
     public static FrameKey state(long runTag, long generation, long step, int sender, int bucket) {
         return ofBucket(FrameKind.STATE, runTag, generation, step, sender, bucket);
     }

@@ -23,7 +23,9 @@ public enum FrameKind {
     /** {@link RoutedFrame}. Key: see {@link FrameKey#ofRouting}. */
     ROUTED(Kind.ROUTED, true, RoutedFrame.MAX_LENGTH),
     /** {@link RoutesFrame}. Key: see {@link FrameKey#ofRouting}. */
-    ROUTES(Kind.ROUTES, true, RoutesFrame.MAX_LENGTH);
+    ROUTES(Kind.ROUTES, true, RoutesFrame.MAX_LENGTH),
+    /** Has no payload, and says that a bucket is in the machine's copy of the weights. Key: bucket. */
+    SHARED(Kind.SHARED, true, 0);
 
     private static final FrameKind[] BY_CODE = byCode();
 

@@ -179,6 +179,14 @@ public final class ExchangePlan {
         return relay(machines.of(member), bucket);
     }
 
+    /** Returns the other members on a member's machine. */
+    public List<Integer> localPeers(int member) {
+        return Arrays.stream(machines.members(machines.of(member)))
+                .filter(other -> other != member)
+                .boxed()
+                .toList();
+    }
+
     /** Returns the members to which a member sends a bucket's reduced gradient. */
     public List<Integer> reducedGradientReceivers(int member, int bucket) {
         return broadcastTargets(member, bucket, true);

@@ -6,7 +6,7 @@ import org.steelworks.core.leaf.LeafTree;
  * Identifies a payload within a generation. The same item always has the same bytes, so resending is idempotent.
  *
  * @param kind the payload type
- * @param step the step that it belongs to; for WEIGHTS and STATE, the step that produced it
+ * @param step the step that it belongs to; for WEIGHTS, SHARED and STATE, the step that produced it
  * @param bucket the bucket ordinal, or -1 for PREPARED
  * @param level the tree node's level for GRADIENT, otherwise -1
  * @param index the tree node's index for GRADIENT, otherwise -1
@@ -22,6 +22,10 @@ public record Item(ItemKind kind, long step, int bucket, int level, int index) {
 
     public static Item weights(long step, int bucket) {
         return new Item(ItemKind.WEIGHTS, step, bucket, -1, -1);
+    }
+
+    public static Item shared(long step, int bucket) {
+        return new Item(ItemKind.SHARED, step, bucket, -1, -1);
     }
 
     public static Item state(long step, int bucket) {

@@ -8,8 +8,15 @@ final class ItemAdmission {
     private final StepProgress progress;
     private final BucketVersions buckets;
     private final Reductions reductions;
+    private final WeightSharing sharing;
 
-    ItemAdmission(MemberContext context, StepProgress progress, BucketVersions buckets, Reductions reductions) {
+    ItemAdmission(
+            MemberContext context,
+            StepProgress progress,
+            BucketVersions buckets,
+            Reductions reductions,
+            WeightSharing sharing) {
+        this.sharing = sharing;
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;
@@ -30,6 +37,7 @@ final class ItemAdmission {
                         && context.holds(b)
                         && !context.current().reduced.get(b);
             case WEIGHTS -> claimWeights(item, phase);
+            case SHARED -> sharing.accepts(peer, item);
             case STATE -> claimState(item, phase);
             case PREPARED -> {
                 StepState state = context.stateFor(item.step());
@@ -83,13 +91,8 @@ final class ItemAdmission {
     MissingItems missing() {
         MissingItems missing = new MissingItems(context.memberCount());
         for (int b = 0; b < buckets.count(); b++) {
-            int primary = context.primary(b);
-            if (!context.updatesLocally(b) && !buckets.hasWeights(b, progress.decidedStep()) && !context.isPrepared()) {
-                missing.add(
-                        context.stateFetcher().lacks(b)
-                                ? primary
-                                : context.exchange().sender(context.index(), b),
-                        Item.weights(progress.decidedStep(), b));
+            if (!context.isPrepared()) {
+                addMissingWeights(missing, b);
             }
             if (context.current().leafResults != null) {
                 reductions.addMissing(missing, b);
@@ -103,5 +106,19 @@ final class ItemAdmission {
             }
         }
         return missing;
+    }
+
+    private void addMissingWeights(MissingItems missing, int b) {
+        long step = progress.decidedStep();
+        boolean lacksState = context.stateFetcher().lacks(b);
+        boolean onlyReads = sharing.isInUse() && !sharing.writes(b);
+        if (onlyReads && !sharing.has(b, step)) {
+            missing.add(sharing.writer(b), Item.shared(step, b));
+        }
+        if ((lacksState || !onlyReads) && !context.updatesLocally(b) && !buckets.hasWeights(b, step)) {
+            missing.add(
+                    lacksState ? context.primary(b) : context.exchange().sender(context.index(), b),
+                    Item.weights(step, b));
+        }
     }
 }

@@ -8,6 +8,8 @@ public enum ItemKind {
     REDUCED,
     /** A bucket's updated compute weights, sent to members that do not hold its optimizer state. */
     WEIGHTS,
+    /** An empty notice from a bucket's relay that its machine's shared copy has the updated compute weights. */
+    SHARED,
     /** A bucket's master weights and AdamW moments, sent to a replica holder that lacks them. */
     STATE,
     /** A {@link Prepared} message, which signals that a member is ready to decide a step. */

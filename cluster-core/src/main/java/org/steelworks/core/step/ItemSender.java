@@ -11,6 +11,7 @@ final class ItemSender {
     private final MemberContext context;
     private final StepProgress progress;
     private final BucketVersions buckets;
+    private final WeightSharing sharing;
     private final StepPort port;
     private final DeferredRequests deferredRequests = new DeferredRequests();
     /** The weights that the running optimizer step has already updated. */
@@ -18,7 +19,13 @@ final class ItemSender {
 
     private Prepared lastPrepared;
 
-    ItemSender(MemberContext context, StepProgress progress, BucketVersions buckets, StepPort port) {
+    ItemSender(
+            MemberContext context,
+            StepProgress progress,
+            BucketVersions buckets,
+            WeightSharing sharing,
+            StepPort port) {
+        this.sharing = sharing;
         this.context = context;
         this.progress = progress;
         this.buckets = buckets;
@@ -51,6 +58,10 @@ final class ItemSender {
     void sendWeights(long step, int bucket) {
         Item weights = Item.weights(step, bucket);
         Set<Integer> peers = new LinkedHashSet<>(context.exchange().weightsReceivers(context.index(), bucket));
+        if (sharing.covers(step) && sharing.writes(bucket)) {
+            sharing.write(step, bucket);
+            context.exchange().localPeers(context.index()).forEach(peers::remove);
+        }
         peers.addAll(deferredRequests.take(weights));
         peers.forEach(peer -> port.send(peer, weights));
     }
@@ -61,6 +72,8 @@ final class ItemSender {
                 if (lastPrepared != null && lastPrepared.step() == item.step()) {
                     port.sendPrepared(List.of(peer), lastPrepared);
                 }
+            } else if (item.kind() == ItemKind.SHARED) {
+                sendIfAvailable(peer, item);
             } else if (!sendIfAvailable(peer, item) && item.step() >= progress.decidedStep()) {
                 deferredRequests.add(peer, item);
             }
@@ -93,6 +106,7 @@ final class ItemSender {
                         && context.current().reduced.get(b);
             case WEIGHTS ->
                 updatedWeights.contains(item) || (buckets.hasWeights(b, item.step()) && !buckets.isUpdating(b));
+            case SHARED -> sharing.has(b, item.step());
             case STATE -> buckets.hasState(b, item.step()) && !buckets.isUpdating(b);
             case PREPARED -> false;
         };

@@ -70,6 +70,7 @@ public final class StepMachine {
     private final MemberAudit audit;
     private final BlockWindow blocks;
     private final Reductions reductions;
+    private final WeightSharing sharing;
     private final ItemAdmission admission;
     private final ItemSender sender;
     private final StepReporter reports;
@@ -95,8 +96,9 @@ public final class StepMachine {
         this.audit = new MemberAudit(context, port);
         this.blocks = new BlockWindow(context, audit, port);
         this.reductions = new Reductions(context, buckets.count(), port);
-        this.admission = new ItemAdmission(context, progress, buckets, reductions);
-        this.sender = new ItemSender(context, progress, buckets, port);
+        this.sharing = new WeightSharing(context, progress, buckets, port);
+        this.admission = new ItemAdmission(context, progress, buckets, reductions, sharing);
+        this.sender = new ItemSender(context, progress, buckets, sharing, port);
         this.reports = new StepReporter(spec, context, progress, unrecorded, digests, validation, audit, port);
     }
 
@@ -128,6 +130,19 @@ public final class StepMachine {
         return buckets.weightsVersion(bucket);
     }
 
+    /** Whether the last decided step's weights are read from the machine's shared copy. */
+    public boolean usesSharedWeights() {
+        return sharing.isInUse();
+    }
+
+    /**
+     * Whether a forward pass waits for this member's update of a bucket. None does if another member writes the bucket
+     * into the shared copy.
+     */
+    public boolean isUpdateAwaited(int bucket) {
+        return !sharing.isInUse() || sharing.writes(bucket);
+    }
+
     /** The only place where the phase changes. */
     private void setPhase(Phase next) {
         phase = next;
@@ -153,8 +168,14 @@ public final class StepMachine {
         return progress.stopReport();
     }
 
-    BitSet heldBuckets() {
+    /** The buckets whose state is at the last decided step, or will be once pending updates and loads finish. */
+    public BitSet heldBuckets() {
         return progress.heldBuckets();
+    }
+
+    /** Whether {@link #onPlan} enters a generation, instead of ignoring its plan. */
+    public boolean wouldEnter(long generationNumber) {
+        return generationNumber > generation() && generationNumber > lastStoppedGeneration;
     }
 
     /** Enters the plan's generation; idempotent, older plans are ignored. */
@@ -164,7 +185,7 @@ public final class StepMachine {
             port.report(new StepNotice.Ready(generationNumber));
             return;
         }
-        if (generationNumber <= generation() || generationNumber <= lastStoppedGeneration) {
+        if (!wouldEnter(generationNumber)) {
             return;
         }
         boolean computing = phase == Phase.STEPPING;
@@ -172,6 +193,7 @@ public final class StepMachine {
         reductions.onGenerationEnded();
         sender.onGenerationEnded();
         context.enterGeneration(newPlan, self, tree);
+        sharing.enterGeneration();
         if (computing) {
             port.cancelCompute();
         }
@@ -344,7 +366,14 @@ public final class StepMachine {
 
     /** Returns the buckets whose weights for the decided step have not arrived yet. */
     private BitSet awaitedWeights() {
-        return buckets.bucketsWithoutWeightsAt(progress.decidedStep());
+        return sharing.isInUse() ? sharing.bucketsNotReady() : buckets.bucketsWithoutWeightsAt(progress.decidedStep());
+    }
+
+    /** Called when a bucket's weights of the decided step have reached this member's own copy or the shared one. */
+    private void onWeightsArrived(int bucket) {
+        if (!sharing.isInUse() || sharing.isReady(bucket)) {
+            port.weightsArrived(bucket);
+        }
     }
 
     /** Handles a bucket loaded from the base. An earlier generation with the same base may have requested it. */
@@ -559,7 +588,7 @@ public final class StepMachine {
     public void onUpdated(long step, int bucket) {
         if (phase == Phase.STEPPING && step == progress.decidedStep()) {
             sender.onUpdated(step, bucket);
-            port.weightsArrived(bucket);
+            onWeightsArrived(bucket);
         }
     }
 
@@ -581,7 +610,7 @@ public final class StepMachine {
             checkCaughtUp(nowNs);
         } else if (phase == Phase.STEPPING && step == progress.decidedStep() && lost.isEmpty()) {
             // A computation that started during the update also awaits the buckets that were already updated.
-            Arrays.stream(updated).forEach(port::weightsArrived);
+            Arrays.stream(updated).forEach(this::onWeightsArrived);
             afterUpdate(step, nowNs);
         }
     }
@@ -621,7 +650,8 @@ public final class StepMachine {
     private boolean phaseAccepts(Item item) {
         return switch (phase) {
             case STEPPING, CATCHING_UP -> true;
-            case FINISHING -> item.kind() == ItemKind.WEIGHTS && validation.isScheduled();
+            case FINISHING ->
+                (item.kind() == ItemKind.WEIGHTS || item.kind() == ItemKind.SHARED) && validation.isScheduled();
             case IDLE, STOPPED -> false;
         };
     }
@@ -659,12 +689,16 @@ public final class StepMachine {
                     tryPrepare(nowNs);
                 }
             }
-            case WEIGHTS -> {
-                buckets.setWeightsVersion(b, item.step());
-                if (item.step() == progress.decidedStep()) {
-                    port.weightsArrived(b);
+            case WEIGHTS, SHARED -> {
+                if (item.kind() == ItemKind.SHARED) {
+                    sharing.onWritten(item.step(), b);
+                } else {
+                    buckets.setWeightsVersion(b, item.step());
+                    sender.sendWeights(item.step(), b);
                 }
-                sender.sendWeights(item.step(), b);
+                if (item.step() == progress.decidedStep()) {
+                    onWeightsArrived(b);
+                }
                 checkCaughtUp(nowNs);
                 tryCompute(nowNs);
             }

@@ -16,7 +16,8 @@ import org.steelworks.core.protocol.StepNotice;
 public interface StepPort {
     /**
      * Computes the leaves' gradients with the weights of {@code step - 1}. Calls back {@link StepMachine#onRootReady}
-     * and {@link StepMachine#onLeavesDone}.
+     * and {@link StepMachine#onLeavesDone}. Like {@link #validate}, it reads the machine's shared copy if
+     * {@link StepMachine#usesSharedWeights} is true during this call.
      *
      * @param awaited the buckets whose weights are in transit or being updated. They must not be read before
      *     {@link #weightsArrived}
@@ -26,6 +27,15 @@ public interface StepPort {
 
     /** Signals that an awaited bucket's weights have arrived. */
     void weightsArrived(int bucket);
+
+    /**
+     * Whether all members of this machine have mapped this generation's shared copy of the weights. They must all get
+     * the same answer. It is asked once, after every member has prepared the generation's first step.
+     */
+    boolean agreeOnSharing();
+
+    /** Copies a bucket's compute weights into the machine's shared copy, before it returns. */
+    void shareWeights(int bucket);
 
     /** Asynchronously cancels a running computation or validation. Its results are no longer needed. */
     void cancelCompute();

@@ -71,8 +71,9 @@ class FrameCodecTest {
     @EnumSource
     void shouldRoundTripEveryFrameKind(FrameKind kind) {
         FrameKey key = new FrameKey(kind, -1, 0, Long.MAX_VALUE, FrameKey.NONE, 1, 2, 3, 4);
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + 1]);
-        new FrameEncoder().encode(buffer, 0, key, 1, 0, 1);
+        int length = kind == FrameKind.SHARED ? 0 : 1;
+        UnsafeBuffer buffer = new UnsafeBuffer(new byte[FrameEncoder.HEADER_LENGTH + length]);
+        new FrameEncoder().encode(buffer, 0, key, length, 0, length);
 
         assertThat(decoder.decode(buffer, 0, buffer.capacity())).isEqualTo(FrameRejection.NONE);
         assertThat(decoder.key()).isEqualTo(key);
@@ -93,7 +94,7 @@ class FrameCodecTest {
     @Test
     void shouldRejectInvalidLengthsAndKindsDespiteAValidChecksum() {
         assertThat(decodeForged(12, (byte) 0)).isEqualTo(FrameRejection.KIND);
-        assertThat(decodeForged(12, (byte) 11)).isEqualTo(FrameRejection.KIND);
+        assertThat(decodeForged(12, (byte) 12)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeForged(12, (byte) 255)).isEqualTo(FrameRejection.KIND);
         assertThat(decodeWithLengths(TOTAL_LENGTH, 988, 13)).isEqualTo(FrameRejection.BOUNDS);
         assertThat(decodeWithLengths(TOTAL_LENGTH, -1, 13)).isEqualTo(FrameRejection.BOUNDS);

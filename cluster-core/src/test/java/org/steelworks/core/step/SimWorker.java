@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
@@ -66,6 +67,9 @@ final class SimWorker implements StepPort {
     private long[] sharedWeights;
 
     private long[] weightVersions;
+    /** The host's copy of the weights in this generation, or null if this worker has not mapped it. */
+    private SimMachineWeights machineWeights;
+
     private final SimWorld world;
     final WorkerId id;
     private final int slot;
@@ -183,6 +187,7 @@ final class SimWorker implements StepPort {
         sharedWeights = new long[world.reference.buckets];
         weightVersions = new long[world.reference.buckets];
         blockedCompute = null;
+        machineWeights = null;
         machine = new StepMachine(member, world.reference.spec, this);
         tick(member);
         register(member);
@@ -331,15 +336,54 @@ final class SimWorker implements StepPort {
 
     void plan(Member to, GenerationPlan plan) {
         if (to.equals(member)) {
-            boolean newer = plan.generation().number() > machine.generation();
+            boolean newer = machine.wouldEnter(plan.generation().number());
             if (newer) {
                 version[0]++;
+                joinMachineWeights(plan.generation());
             }
             machine.onPlan(plan, world.now());
             if (newer) {
                 heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.heldBuckets() : new BitSet();
             }
         }
+    }
+
+    private void joinMachineWeights(Generation generation) {
+        machineWeights = null;
+        long localMembers = generation.members().stream()
+                .filter(other -> other.worker().node().equals(host()))
+                .count();
+        // Now and then, shared memory is full.
+        if (world.sharesWeights() && localMembers > 1 && generation.indexOf(member) >= 0 && !world.chance(0.1)) {
+            submitToDevice(Activity.LOADING, MS, () -> {
+                SimMachineWeights joined = world.machineWeights.computeIfAbsent(
+                        host() + " " + generation.number(),
+                        name -> new SimMachineWeights(new long[world.reference.buckets], new HashSet<>()));
+                joined.members().add(member);
+                machineWeights = generation.number() == machine.generation() ? joined : null;
+            });
+        }
+    }
+
+    @Override
+    public boolean agreeOnSharing() {
+        boolean agreed = machineWeights != null
+                && machine.plan().generation().members().stream()
+                        .filter(other -> other.worker().node().equals(host()))
+                        .allMatch(machineWeights.members()::contains);
+        world.sharingRefusals += machineWeights != null && !agreed ? 1 : 0;
+        return agreed;
+    }
+
+    @Override
+    public void shareWeights(int bucket) {
+        machineWeights.weights()[bucket] = state.weight(bucket);
+    }
+
+    /** Returns the memory from which a computation that is requested now reads its weights. */
+    private long[] weightsInUse() {
+        world.sharedWeightReads += machine.usesSharedWeights() ? 1 : 0;
+        return machine.usesSharedWeights() ? machineWeights.weights() : state.weights();
     }
 
     void onRecorded(Member to, long step) {
@@ -385,7 +429,8 @@ final class SimWorker implements StepPort {
         long computeId = ++currentComputeId;
         awaitedBuckets = (BitSet) awaiting.clone();
         world.overlappedUpdates += awaiting.intersects(machine.heldBuckets()) ? 1 : 0;
-        blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId);
+        long[] weights = weightsInUse();
+        blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId, weights);
         startComputeIfReady();
     }
 
@@ -407,10 +452,12 @@ final class SimWorker implements StepPort {
         startComputeIfReady();
     }
 
-    private void computeNow(long generation, long step, LeafRange leaves, AuditTask audit, long computeId) {
+    private void computeNow(
+            long generation, long step, LeafRange leaves, AuditTask audit, long computeId, long[] weights) {
         SimValues values = world.referenceFor(generation);
-        checkWeights(values, step - 1);
-        long[] weights = state.weights();
+        checkWeights(values, step - 1, weights);
+        BitSet held = machine.heldBuckets();
+        world.deferredReplicaUpdates += held.stream().anyMatch(b -> state.weight(b) != weights[b]) ? 1 : 0;
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
         long[] corruptionMask = {world.devices.error(SimDeviceFaults.Fault.GRADIENTS, slot, step)};
@@ -468,7 +515,7 @@ final class SimWorker implements StepPort {
         submitCancellable(Activity.COMPUTING, computeId, 0, () -> {
             inBackwardPass = false;
             if (audit.step() == step) {
-                machine.onAuditComputed(generation, step, world.devices.audit(values, slot, audit, leaves, weights));
+                machine.onAuditComputed(generation, step, audited(values, audit, leaves, weights, held));
             }
             machine.onLeavesDone(
                     generation,
@@ -479,6 +526,14 @@ final class SimWorker implements StepPort {
                     world.now());
             finishOverlappedSums();
         });
+    }
+
+    /** A holder whose own weights differ from those that it used gives a digest that no other member has. */
+    private AuditDigests audited(SimValues values, AuditTask audit, LeafRange leaves, long[] weights, BitSet held) {
+        AuditDigests digests = world.devices.audit(values, slot, audit, leaves, weights);
+        return held.stream().allMatch(b -> state.weight(b) == weights[b])
+                ? digests
+                : new AuditDigests(SimValues.digest(leaves.from()), digests.ranges(), digests.probes());
     }
 
     /** Unless leaves are timed, their duration varies because their completions do, which the decoding steps show. */
@@ -529,10 +584,10 @@ final class SimWorker implements StepPort {
                 : world.reference.add(leftValue, sumSubtree(right, leafValues));
     }
 
-    private void checkWeights(SimValues values, long version) {
+    private void checkWeights(SimValues values, long version, long[] weights) {
         for (int b = 0; b < world.reference.buckets; b++) {
             world.checkUnlessCorrupted(
-                    state.weight(b) == values.weight(version, b),
+                    weights[b] == values.weight(version, b),
                     id + " starts step " + (version + 1) + " with other weights than those of step " + version);
         }
     }
@@ -653,7 +708,11 @@ final class SimWorker implements StepPort {
         SimValues values = world.referenceFor(machine.generation());
         long perBucketNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
-        for (int[] unit : values.spec.units().split(buckets)) {
+        int[] awaitedFirst = IntStream.concat(
+                        IntStream.of(buckets).filter(machine::isUpdateAwaited),
+                        IntStream.of(buckets).filter(b -> !machine.isUpdateAwaited(b)))
+                .toArray();
+        for (int[] unit : values.spec.units().split(awaitedFirst)) {
             IntStream.of(unit).forEach(b -> world.copies.recordWrite(member, b, decision.step()));
             submitToDevice(Activity.UPDATING, perBucketNs * unit.length, () -> {
                 boolean intact = true;
@@ -703,13 +762,13 @@ final class SimWorker implements StepPort {
     @Override
     public void validate(long generation, long step, LeafRange batches) {
         long computeId = ++currentComputeId;
+        long[] weights = weightsInUse();
         for (int batch = batches.from(); batch < batches.to(); batch++) {
             int number = batch;
             submitCancellable(Activity.VALIDATING, computeId, world.durations.of(Operation.VALIDATE), () -> {
-                checkWeights(world.referenceFor(generation), step);
+                checkWeights(world.referenceFor(generation), step, weights);
                 checkNotRepeated("validation batch " + number + " after step " + step);
-                machine.onValidated(
-                        generation, step, number, SimValues.validationLoss(number, state.weights()), world.now());
+                machine.onValidated(generation, step, number, SimValues.validationLoss(number, weights), world.now());
             });
         }
     }
@@ -862,6 +921,7 @@ final class SimWorker implements StepPort {
             }
             case REDUCED -> new long[] {localReducedGradient(b)};
             case WEIGHTS -> new long[] {state.weight(b)};
+            case SHARED -> new long[0];
             case STATE -> new long[] {state.weight(b), state.moment(b)};
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
         };
@@ -953,6 +1013,7 @@ final class SimWorker implements StepPort {
                         payload[0] == world.referenceFor(generation).weight(item.step(), b),
                         id + " received other weights than those of step " + item.step());
             }
+            case SHARED -> {}
             case STATE -> {
                 world.backgroundCopies += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
                 state.set(b, payload[0], payload[1]);

@@ -100,6 +100,18 @@ final class SimWorld {
     final boolean sharedMemory;
     /** The number of shared-memory reads that found their data invalidated. */
     int staleReads;
+    /** Each host's shared copy of the weights, by the name of its file. */
+    final Map<String, SimMachineWeights> machineWeights = new HashMap<>();
+
+    /** The number of computations that read a machine's shared copy of the weights. */
+    long sharedWeightReads;
+
+    /** The number of times that a worker gave up the shared copy, because another could not map it. */
+    long sharingRefusals;
+
+    /** The number of computations that started before their worker had updated its replicas. */
+    long deferredReplicaUpdates;
+
     /** Whether bucket state transfers are slow. */
     final boolean slowCopies;
     /** The number of gradient reductions that finished during the backward pass. */
@@ -570,6 +582,11 @@ final class SimWorld {
     /** Whether workers start a step during the previous update, as GPU workers do. */
     boolean overlapsUpdates() {
         return Math.floorMod(seed, 5) == 4;
+    }
+
+    /** Whether the workers of a host try to share one copy of the weights, as GPU workers do. */
+    boolean sharesWeights() {
+        return sharedMemory && Math.floorMod(seed, 6) != 1;
     }
 
     boolean faultsEnded() {

@@ -193,6 +193,9 @@ class StepProtocolSimulationTest {
         long bf16Reductions = 0;
         long overlappedReductions = 0;
         long overlappedUpdates = 0;
+        long sharedWeightReads = 0;
+        long sharingRefusals = 0;
+        long deferredReplicaUpdates = 0;
         long backgroundCopies = 0;
         long movedBuckets = 0;
         long partialLoads = 0;
@@ -214,6 +217,9 @@ class StepProtocolSimulationTest {
             bf16Reductions += world.reference.bf16 && !world.faultCounts.isEmpty() ? world.intraMachineReductions : 0;
             overlappedReductions += world.overlappedReductions;
             overlappedUpdates += world.faultCounts.isEmpty() ? 0 : world.overlappedUpdates;
+            sharedWeightReads += world.faultCounts.isEmpty() ? 0 : world.sharedWeightReads;
+            sharingRefusals += world.sharingRefusals;
+            deferredReplicaUpdates += world.deferredReplicaUpdates;
             backgroundCopies += world.backgroundCopies;
             movedBuckets += world.copies.migratedCopyCount;
             partialLoads += world.partialLoads;
@@ -239,6 +245,15 @@ class StepProtocolSimulationTest {
             assertThat(overlappedUpdates)
                     .as("steps begun during an update, under faults")
                     .isGreaterThan(SCHEDULES);
+            assertThat(sharedWeightReads)
+                    .as("reads of shared weights, under faults")
+                    .isGreaterThan(SCHEDULES);
+            assertThat(sharingRefusals)
+                    .as("shared weights that a peer could not map")
+                    .isGreaterThan(SCHEDULES / 100);
+            assertThat(deferredReplicaUpdates)
+                    .as("steps begun before a replica's update")
+                    .isGreaterThan(SCHEDULES / 50);
             assertThat(intraMachineReductions).as("intra-machine reductions").isPositive();
             assertThat(backgroundCopies)
                     .as("bucket states copied during training")

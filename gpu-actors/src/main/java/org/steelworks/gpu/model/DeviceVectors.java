@@ -30,7 +30,7 @@ public final class DeviceVectors implements AutoCloseable {
     private final KernelLibrary library;
     private final ParameterTable table;
     /** The host buffers that are uploaded or viewed, or null for device-only vectors. */
-    private final FlatVectors host;
+    private FlatVectors host;
 
     private final boolean shared;
     private final DeviceTensor[] vectors;
@@ -160,6 +160,17 @@ public final class DeviceVectors implements AutoCloseable {
     /** Marks all sections for reloading, because the host buffers have changed or are about to. */
     public void markStale() {
         Arrays.fill(loaded, false);
+    }
+
+    /** Makes a device with separate memory load from other host buffers, which have the same element types. */
+    public void loadFrom(FlatVectors source) {
+        if (source != host) {
+            if (shared) {
+                throw new IllegalStateException("views of host memory cannot be loaded from other buffers");
+            }
+            host = source;
+            markStale();
+        }
     }
 
     /** Uploads a section unless the device already has its current values. */

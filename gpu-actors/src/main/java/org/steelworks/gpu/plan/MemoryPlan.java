@@ -79,8 +79,9 @@ public record MemoryPlan(
         // In fp32 the master weights serve as compute weights, so only the buckets that are not held need extra memory.
         long computeBytes =
                 mixed ? PassShape.computeWeightBytes(table, train.precision()) : (elements - heldElements) * FP32;
-        // two or more workers read a bucket's new weights from a copy in shared memory
-        computeBytes += workers - replicas > 1 ? PassShape.computeWeightBytes(table, train.precision()) / workers : 0;
+        // This worker's part of the copy in shared memory, which GPUs load from, and two or more CPU workers copy from.
+        boolean hasSharedCopy = OverlapRule.sharesWeights(train, workers) || workers - replicas > 1;
+        computeBytes += hasSharedCopy ? PassShape.computeWeightBytes(table, train.precision()) / workers : 0;
         if (shape.rolloutBatchSize() > 0 && RolloutRule.usesCpuDecoder(table.spec(), train)) {
             // The CPU decoder keeps its own copy of the weights.
             computeBytes += PassShape.computeWeightBytes(table.base(), train.precision());

@@ -17,6 +17,14 @@ public final class OverlapRule {
         return train.device() != TrainSpec.Device.CPU && train.optimizer().name() == OptimizerName.ADAMW;
     }
 
+    /**
+     * Whether a machine's workers load their devices from one shared copy of the weights, so that the next step waits
+     * for only one replica's update. A CPU computes in its own copy.
+     */
+    public static boolean sharesWeights(TrainSpec train, int workersOnMachine) {
+        return train.device() != TrainSpec.Device.CPU && workersOnMachine > 1;
+    }
+
     /** The forward pass starts once the embedding is updated, and can hide the update of the other sections. */
     static double savedSeconds(ParameterTable table, TrainSpec train, double updateSeconds, double forwardSeconds) {
         long laterElements = table.vectors().stream()

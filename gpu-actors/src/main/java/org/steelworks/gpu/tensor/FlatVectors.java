@@ -83,6 +83,11 @@ public final class FlatVectors {
         return new FlatVectors(table, List.copyOf(buffers), matrixType);
     }
 
+    /** Wraps other buffers with the sizes and element types of these. */
+    public FlatVectors withBuffers(List<ByteBuffer> others) {
+        return new FlatVectors(table, List.copyOf(others), matrixType, otherType);
+    }
+
     /** The element type of a vector, given that of the matrices. */
     public static DType type(FlatVector vector, DType matrixType) {
         return vector.kind() == VectorKind.MATMUL ? matrixType : DType.F32;

@@ -45,11 +45,17 @@ public final class BucketUpdater {
      * Runs the optimizer on the given buckets in order, unless {@code decision} skips the step.
      *
      * @param buckets whole units
+     * @param pass the name under which the update's traffic is reported
      * @param onBucketUpdated is called for each valid bucket as soon as its compute weights are ready
      * @return the buckets of the units whose reduced gradients were invalidated before they were fully read. Their
      *     state is undefined.
      */
-    public BitSet apply(Decision decision, int[] buckets, ReducedGradient gradient, IntConsumer onBucketUpdated)
+    public BitSet apply(
+            Decision decision,
+            int[] buckets,
+            ReducedGradient gradient,
+            HostTraffic.Pass pass,
+            IntConsumer onBucketUpdated)
             throws InterruptedException {
         BitSet invalidBuckets = new BitSet();
         if (!decision.apply()) {
@@ -65,7 +71,7 @@ public final class BucketUpdater {
             optimizer.update(unit, bucket -> state(bucket, gradient), step, plan);
             Arrays.stream(unit).forEach(this::refreshBf16Weights);
             if (optimizer instanceof AdamW) {
-                HostTraffic.count(HostTraffic.Pass.UPDATE, unit[0], trafficOf(unit[0], gradient, step));
+                HostTraffic.count(pass, unit[0], trafficOf(unit[0], gradient, step));
             }
             boolean valid = Arrays.stream(unit).allMatch(gradient::isValid);
             Arrays.stream(unit).forEach(valid ? onBucketUpdated : invalidBuckets::set);

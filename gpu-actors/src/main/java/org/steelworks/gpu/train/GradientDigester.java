@@ -60,6 +60,11 @@ final class GradientDigester implements RootListener, AutoCloseable {
     }
 
     @Override
+    public void beforeHostGradients() {
+        listener.beforeHostGradients();
+    }
+
+    @Override
     public void close() {
         pinned.close();
         BufferUtil.free(staging);

@@ -48,6 +48,7 @@ public final class LeafComputation implements AutoCloseable {
     private final TrainSpec train;
     private final RunSetup setup;
     private final LeafTree tree;
+    private final int sections;
     private final CausalLmLoss loss;
     private final LeafWork work;
 
@@ -63,6 +64,7 @@ public final class LeafComputation implements AutoCloseable {
         this.train = setup.train();
         this.setup = setup;
         this.tree = new LeafTree(train.leaves());
+        this.sections = ParameterTable.of(setup.model()).sections();
         this.loss = CausalLmLoss.of(train);
         this.work = work;
     }
@@ -119,7 +121,7 @@ public final class LeafComputation implements AutoCloseable {
             for (LeafRange checked : ranges) {
                 Pass pass = new Pass(substitute.orElse(work), audit.step(), checked, tokens, cancelled, listener);
                 for (int leaf = checked.from(); leaf < checked.to(); leaf++) {
-                    pass.compute(leaf, gradient, section -> digester.onLeafGradient(gradient, section));
+                    pass.compute(leaf, gradient, true, section -> digester.onLeafGradient(gradient, section));
                 }
                 digests.add(digester.finish(pass.sums()));
             }
@@ -201,7 +203,6 @@ public final class LeafComputation implements AutoCloseable {
 
     /** Handles a fully skipped micro-batch. Calls the listener in the same order as a real pass. */
     private MicroBatchLoss skipMicroBatch(GradientTarget target, SectionListener listener) {
-        int sections = ParameterTable.of(setup.model()).sections();
         IntStream.range(0, sections).forEach(listener::beforeForward);
         for (int section = sections - 1; section >= 0; section--) {
             if (!target.accumulate()) {
@@ -213,7 +214,7 @@ public final class LeafComputation implements AutoCloseable {
     }
 
     /** Forwards one micro-batch's section hooks. A leaf's gradient is complete only in its last micro-batch. */
-    private record SectionHooks(RootListener listener, IntConsumer onSectionComplete) implements SectionListener {
+    private record SectionHooks(IntConsumer onSectionStart, IntConsumer onSectionComplete) implements SectionListener {
         @Override
         public void onGradient(int section) {
             onSectionComplete.accept(section);
@@ -221,7 +222,7 @@ public final class LeafComputation implements AutoCloseable {
 
         @Override
         public void beforeForward(int section) {
-            listener.beforeForward(section);
+            onSectionStart.accept(section);
         }
     }
 
@@ -276,7 +277,7 @@ public final class LeafComputation implements AutoCloseable {
             } else {
                 pendingSums.push(topSum);
             }
-            compute(leaf, gradient, section -> {
+            compute(leaf, gradient, root != null || topSum.host() != null, section -> {
                 listener.onLeafGradient(gradient, section);
                 pool.move(gradient, sums.get(0), section, accumulate);
                 for (int i = 1; i < sums.size(); i++) {
@@ -329,7 +330,14 @@ public final class LeafComputation implements AutoCloseable {
                     .allMatch(train::skips);
         }
 
-        private void compute(int leaf, DeviceVectors gradient, IntConsumer onSectionComplete) {
+        private void compute(int leaf, DeviceVectors gradient, boolean writesHost, IntConsumer onSectionComplete) {
+            IntConsumer beforeForward = section -> {
+                listener.beforeForward(section);
+                // The backward pass starts in the last section.
+                if (writesHost && section == sections - 1) {
+                    listener.beforeHostGradients();
+                }
+            };
             int[] leafTokens = tokens.apply(leaf);
             int microBatchTokens = train.microBatch() * setup.sampleLength();
             double lossScale = loss.microBatchScale(train.accumulate());
@@ -346,7 +354,8 @@ public final class LeafComputation implements AutoCloseable {
                                 + (long) i * train.microBatch(),
                         microBatchSamples,
                         new GradientTarget(gradient, i > 0, lossScale),
-                        new SectionHooks(listener, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
+                        new SectionHooks(
+                                beforeForward, i == train.accumulate() - 1 ? onSectionComplete : section -> {}),
                         cancelled);
                 metrics = metrics.length == 0 ? result.metricSums().clone() : addInPlace(metrics, result.metricSums());
                 sum += result.value();

@@ -19,4 +19,10 @@ public interface RootListener {
 
     /** See {@link org.steelworks.gpu.model.SectionListener#beforeForward}. */
     default void beforeForward(int section) {}
+
+    /**
+     * Called before each backward pass that may write gradients to host memory, and so overwrite the last step's
+     * reduced gradient.
+     */
+    default void beforeHostGradients() {}
 }

@@ -36,6 +36,7 @@ import org.steelworks.core.step.LeafSums;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.GemmRate;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -54,6 +55,7 @@ import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedGradient;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
+import org.steelworks.gpu.state.MachineWeights;
 import org.steelworks.gpu.state.RunMemory;
 import org.steelworks.gpu.state.SnapshotPins;
 import org.steelworks.gpu.state.StateSource;
@@ -111,6 +113,9 @@ public final class RunDevice implements AutoCloseable {
     private final KernelLibrary compute;
     private final TrainSpec.Precision precision;
     private final RunKernels kernels;
+
+    /** The machine's shared copy of the compute weights in this generation, or null. */
+    private MachineWeights machineWeights;
 
     /**
      * Opens a run on the device named in its recipe. See {@link #RunDevice the constructor}.
@@ -337,9 +342,14 @@ public final class RunDevice implements AutoCloseable {
         return leaves.run(step, range, tokens, cancelled, listener);
     }
 
-    /** Like {@link #compute}, for an audited step. */
+    /**
+     * Like {@link #compute}, for an audited step.
+     *
+     * @param held the buckets that this worker updates itself
+     */
     public LeafSums computeAudited(
             AuditTask audit,
+            BitSet held,
             LeafRange range,
             IntFunction<int[]> tokens,
             BooleanSupplier cancelled,
@@ -352,7 +362,13 @@ public final class RunDevice implements AutoCloseable {
         DigestStream usedWeights = new DigestStream();
         for (int bucket = 0; bucket < memory.buckets().size(); bucket++) {
             DeviceProgress.advance();
-            usedWeights.put(memory.computeWeight(bucket));
+            ByteBuffer used = weights.host().bytes(memory.buckets().bucket(bucket));
+            boolean differsFromOwn = held.get(bucket) && !used.equals(memory.computeWeight(bucket));
+            usedWeights.put(used);
+            if (differsFromOwn) {
+                // All workers of a machine may have used the same wrong copy. No two have the same first leaf.
+                usedWeights.put(ByteBuffer.allocate(Integer.BYTES).putInt(0, range.from()));
+            }
         }
         onDigests.accept(new AuditDigests(usedWeights.digest(), ranges, updater.probe(audit.probes())));
         return sums;
@@ -451,7 +467,7 @@ public final class RunDevice implements AutoCloseable {
     /** Updates buckets on this thread. See {@link BucketUpdater#apply}. */
     public BitSet apply(Decision decision, int[] buckets, IntConsumer onBucketUpdated) throws InterruptedException {
         try (ReducedGradient gradient = beginUpdate(buckets)) {
-            return updater.apply(decision, buckets, gradient, onBucketUpdated);
+            return updater.apply(decision, buckets, gradient, HostTraffic.Pass.UPDATE, onBucketUpdated);
         }
     }
 
@@ -473,6 +489,20 @@ public final class RunDevice implements AutoCloseable {
     /** Makes a GPU reload the compute weights before their next use, because peers may replace them in host memory. */
     public void invalidateWeights() {
         weights.markStale();
+    }
+
+    /** Closes the machine's previous copy of the weights, and takes ownership of another one, which may be null. */
+    public void setMachineWeights(MachineWeights shared) {
+        useSharedWeights(false);
+        if (machineWeights != null) {
+            machineWeights.close();
+        }
+        machineWeights = shared;
+    }
+
+    /** Selects the weights of later passes: the machine's copy, or this worker's own. */
+    public void useSharedWeights(boolean shared) {
+        weights.loadFrom(shared ? machineWeights.pinnedFor(compute.memory().placement()) : memory.computeWeights());
     }
 
     /**
@@ -500,6 +530,7 @@ public final class RunDevice implements AutoCloseable {
         reducer.close();
         reduced.close();
         leaves.close();
+        setMachineWeights(null);
         weights.close();
         if (reference != null) {
             reference.close();

@@ -18,6 +18,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
@@ -40,6 +41,7 @@ import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceThread;
 import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.gpu.reduce.BucketReducer;
+import org.steelworks.gpu.state.MachineWeights;
 import org.steelworks.gpu.state.UnusedPages;
 import org.steelworks.gpu.train.RootListener;
 import org.steelworks.gpu.train.RunDevice;
@@ -48,8 +50,9 @@ import org.steelworks.gpu.train.RunDevice;
  * Runs a step's computations on the device thread and posts their results to the {@link StepMachine} on the agent thread. Called from
  * the agent thread only.
  *
- * <p>With an {@link UpdateThread}, the next step's forward pass follows the update section by section. The backward pass
- * and all other device tasks wait until the update has ended, so they see the same order as without that thread.
+ * <p>With an {@link UpdateThread}, the next step's forward pass follows the update section by section. The first backward
+ * pass that writes to host memory and all other device tasks wait until the update has ended, so they see the same order
+ * as without that thread.
  */
 final class DeviceTasks {
     private final RunSetup setup;
@@ -182,6 +185,8 @@ final class DeviceTasks {
                 ? sumWindow
                 : null;
         boolean inspects = machine.plan().inspectStep() == step;
+        boolean shared = machine.usesSharedWeights();
+        BitSet held = machine.heldBuckets();
         AtomicBoolean nonFinite = new AtomicBoolean();
         RootListener listener = new RootListener() {
             @Override
@@ -196,10 +201,11 @@ final class DeviceTasks {
             @Override
             public void beforeForward(int section) {
                 gate.await(section);
-                if (section == bucketsBySection.size() - 1) {
-                    // The backward pass starts in this section, and overwrites the gradient that the update reads.
-                    updateEnded.join();
-                }
+            }
+
+            @Override
+            public void beforeHostGradients() {
+                updateEnded.join();
             }
         };
         onDevice(
@@ -207,6 +213,7 @@ final class DeviceTasks {
                 "gradients of step " + step,
                 () -> {
                     try {
+                        runDevice.useSharedWeights(shared);
                         EffortMeter meter = new EffortMeter(device.progress(), setup);
                         long rewardsBeforeNs = runDevice.rewardNs();
                         IntFunction<int[]> tokens = leaf -> meter.count(tokens(computeId, step, leaf));
@@ -214,6 +221,7 @@ final class DeviceTasks {
                         LeafSums computed = audit.step() == step
                                 ? runDevice.computeAudited(
                                         audit,
+                                        held,
                                         leaves,
                                         tokens,
                                         cancelled,
@@ -302,6 +310,7 @@ final class DeviceTasks {
 
     void validate(long generation, long step, LeafRange batches, Consumer<LeafRange> requestBatches) {
         long computeId = currentComputeId.incrementAndGet();
+        boolean shared = machine.usesSharedWeights();
         ValidationRun run = new ValidationRun(
                 batches,
                 setup.train().microBatch() * setup.sampleLength(),
@@ -309,7 +318,10 @@ final class DeviceTasks {
                 (batch, tokens) -> onDevice(
                         Activity.VALIDATING,
                         "validation batch " + batch + " after step " + step,
-                        () -> runDevice.validationLoss(batch, tokens, () -> currentComputeId.get() != computeId),
+                        () -> {
+                            runDevice.useSharedWeights(shared);
+                            return runDevice.validationLoss(batch, tokens, () -> currentComputeId.get() != computeId);
+                        },
                         loss -> onValidationLoss(computeId, generation, step, batch, loss)));
         validation = run;
         run.poll(System.nanoTime());
@@ -359,9 +371,13 @@ final class DeviceTasks {
             onDevice(Activity.UPDATING, name, () -> runDevice.apply(decision, buckets, onUpdated), onApplied);
             return;
         }
+        int[] awaited = IntStream.of(buckets).filter(machine::isUpdateAwaited).toArray();
+        int[] replicas = IntStream.of(buckets)
+                .filter(bucket -> !machine.isUpdateAwaited(bucket))
+                .toArray();
         Runnable start = () -> {
-            updateEnded =
-                    deliver(updates.apply(decision, buckets, runDevice.beginUpdate(buckets), onUpdated), onApplied);
+            updateEnded = deliver(
+                    updates.apply(decision, awaited, replicas, runDevice.beginUpdate(buckets), onUpdated), onApplied);
         };
         onDevice(Activity.UPDATING, name, Executors.callable(start), started -> {});
     }
@@ -383,6 +399,22 @@ final class DeviceTasks {
      */
     void invalidateWeights() {
         onDevice(Activity.LOADING, "invalidate weights", Executors.callable(runDevice::invalidateWeights), done -> {});
+    }
+
+    /** Maps the machine's shared copy of the weights. The callback gets null if that failed. */
+    void joinWeights(Supplier<Optional<MachineWeights>> join, Consumer<MachineWeights> callback) {
+        Callable<MachineWeights> task = () -> {
+            MachineWeights joined = join.get().orElse(null);
+            runDevice.setMachineWeights(joined);
+            return joined;
+        };
+        onDevice(Activity.LOADING, "join the shared weights", task, callback);
+    }
+
+    /** Unmaps the shared copy, once the computations that read it have ended. */
+    void leaveWeights() {
+        Runnable task = () -> runDevice.setMachineWeights(null);
+        onDevice(Activity.LOADING, "leave the shared weights", Executors.callable(task), done -> {});
     }
 
     /** Returns memory to the system. That can take a second, which is too long for the agent thread. */

@@ -25,6 +25,7 @@ final class FrameItems {
             case GRADIENT -> FrameKey.gradient(runTag, generation, item.step(), sender, item.bucket(), item.node());
             case REDUCED -> FrameKey.reduced(runTag, generation, item.step(), sender, item.bucket());
             case WEIGHTS -> FrameKey.weights(runTag, generation, item.step(), sender, item.bucket());
+            case SHARED -> FrameKey.shared(runTag, generation, item.step(), sender, item.bucket());
             case STATE -> FrameKey.state(runTag, generation, item.step(), sender, item.bucket());
             case PREPARED -> FrameKey.prepared(runTag, generation, item.step(), sender);
         };
@@ -41,6 +42,7 @@ final class FrameItems {
             case GRADIENT -> ItemKind.GRADIENT;
             case REDUCED -> ItemKind.REDUCED;
             case WEIGHTS -> ItemKind.WEIGHTS;
+            case SHARED -> ItemKind.SHARED;
             case STATE -> ItemKind.STATE;
             case PREPARED -> ItemKind.PREPARED;
             case BLOCK, CREDIT, MISSING, ROUTED, ROUTES -> null;

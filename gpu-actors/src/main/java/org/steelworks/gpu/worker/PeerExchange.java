@@ -32,7 +32,6 @@ import org.steelworks.core.step.ItemKind;
 import org.steelworks.core.step.Prepared;
 import org.steelworks.core.step.StepMachine;
 import org.steelworks.core.tensor.Bfloat16;
-import org.steelworks.gpu.state.SharedWeights;
 import org.steelworks.gpu.train.RunDevice;
 
 /** Moves gradients, weights and optimizer state between a member's memory and its peers over the data plane. Agent thread only. */
@@ -41,6 +40,7 @@ final class PeerExchange {
     private static final int MAX_STATE_TRANSFERS = 8;
 
     private static final int STATE_PARTS = 3;
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
     private static final PeerId FEED = new PeerId("feed");
 
     private final long runTag;
@@ -51,7 +51,7 @@ final class PeerExchange {
     private final Consumer<StepNotice> report;
     private final Map<Item, ByteBuffer> arrivingState = new HashMap<>();
     private final StateBuffers stateBuffers = new StateBuffers(MAX_STATE_TRANSFERS);
-    private final SharedWeights sharedWeights;
+    private final WeightExchange weights;
     private final Set<PeerId> connected = new HashSet<>();
     /** Peers whose TCP outage was reported in this generation. */
     private final BitSet outageReported = new BitSet();
@@ -66,6 +66,7 @@ final class PeerExchange {
             DataPlane dataPlane,
             RunDevice runDevice,
             StepMachine machine,
+            WeightExchange weights,
             Consumer<StepNotice> report) {
         this.report = report;
         this.runTag = runTag;
@@ -73,7 +74,7 @@ final class PeerExchange {
         this.dataPlane = dataPlane;
         this.runDevice = runDevice;
         this.machine = machine;
-        this.sharedWeights = new SharedWeights(runDevice.memory(), dataPlane.memory());
+        this.weights = weights;
     }
 
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
@@ -90,17 +91,7 @@ final class PeerExchange {
                 .collect(Collectors.toSet()));
         arrivingState.clear();
         stateBuffers.clear();
-        BitSet shared = new BitSet();
-        for (int b = 0; selfIndex >= 0 && b < generation.bucketCount(); b++) {
-            // Shared memory saves copies only if there are several local readers.
-            shared.set(
-                    b,
-                    exchange.weightsReceivers(selfIndex, b).stream()
-                                    .filter(this::isLocal)
-                                    .count()
-                            > 1);
-        }
-        sharedWeights.enterGeneration(shared);
+        weights.enter(generation, exchange, selfIndex, this::isLocal);
     }
 
     /** See {@link StepEngine#openLinks}. */
@@ -178,8 +169,9 @@ final class PeerExchange {
                         peer,
                         item,
                         isLocal(peer)
-                                ? sharedWeights.of(b, item.step())
+                                ? weights.forLocalPeer(b, item.step())
                                 : runDevice.memory().computeWeight(b));
+            case SHARED -> push(peer, item, NO_BYTES);
             case STATE -> sendState(peer, item);
             case PREPARED -> throw new IllegalArgumentException("a Prepared item must be passed to sendPrepared");
         }
@@ -299,6 +291,7 @@ final class PeerExchange {
                     case GRADIENT -> runDevice.roots().receiveBuffer(b, item.node());
                     case REDUCED -> runDevice.reduced().receiveBuffer(b);
                     case WEIGHTS -> runDevice.memory().computeWeight(b);
+                    case SHARED -> NO_BYTES;
                     case STATE, PREPARED -> null;
                 };
         return memory != null && memory.remaining() == totalLength ? memory : null;
@@ -332,7 +325,7 @@ final class PeerExchange {
                     machine.onItem(key.sender(), item, nowNs);
                 }
             }
-            case GRADIENT, REDUCED, WEIGHTS -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
+            case GRADIENT, REDUCED, WEIGHTS, SHARED -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
             case BLOCK, CREDIT, ROUTED, ROUTES -> {}
         }
     }

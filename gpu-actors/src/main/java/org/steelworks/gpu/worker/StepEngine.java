@@ -57,6 +57,7 @@ final class StepEngine implements StepPort {
     private final BlockMemory blocks;
     private final LeafTree tree;
     private final DeviceTasks tasks;
+    private final WeightExchange weights;
     private final PeerExchange peers;
     private final LinkMonitor links;
     /** The number of item fragments received as of the last tick. */
@@ -102,7 +103,8 @@ final class StepEngine implements StepPort {
         Consumer<Runnable> whileOpen = task -> agentExecutor.accept(() -> runIfOpen(task));
         this.tasks = new DeviceTasks(
                 setup, device, updates, runDevice, blocks, machine, whileOpen, this::report, onFatalError);
-        this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, this::report);
+        this.weights = new WeightExchange(setup, dataPlane, runDevice.memory(), tasks);
+        this.peers = new PeerExchange(setup.run().tag(), self, dataPlane, runDevice, machine, weights, this::report);
         runDevice.setAnswerListener(prompt ->
                 coordinator.send(new WorkerProtocol.Answered(setup.run(), self, prompt.truncatedTo(MAX_TEXT_CHARS))));
     }
@@ -148,7 +150,7 @@ final class StepEngine implements StepPort {
 
     void enter(GenerationPlan plan, List<Endpoint> endpoints, Endpoint feed, long nowNs) {
         Generation generation = plan.generation();
-        if (generation.number() > machine.generation()) {
+        if (machine.wouldEnter(generation.number())) {
             cancelCompute();
             tasks.invalidateWeights();
             ExchangePlan exchange = new ExchangePlan(generation, tree);
@@ -232,6 +234,16 @@ final class StepEngine implements StepPort {
     @Override
     public void weightsArrived(int bucket) {
         tasks.weightsArrived(bucket);
+    }
+
+    @Override
+    public boolean agreeOnSharing() {
+        return weights.agree();
+    }
+
+    @Override
+    public void shareWeights(int bucket) {
+        weights.share(bucket);
     }
 
     @Override

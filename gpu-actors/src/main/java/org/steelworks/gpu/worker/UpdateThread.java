@@ -7,6 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceSettings;
 import org.steelworks.gpu.kernel.DeviceThread;
@@ -39,12 +40,18 @@ final class UpdateThread implements AutoCloseable {
         }
     }
 
-    /** Queues {@link BucketUpdater#apply}, and closes the gradient afterwards. */
+    /**
+     * Queues {@link BucketUpdater#apply}, and closes the gradient afterwards.
+     *
+     * @param awaited the buckets that a forward pass waits for, which come first
+     */
     CompletableFuture<BitSet> apply(
-            Decision decision, int[] buckets, ReducedGradient gradient, IntConsumer onBucketUpdated) {
+            Decision decision, int[] awaited, int[] replicas, ReducedGradient gradient, IntConsumer onBucketUpdated) {
         return submit("apply step " + decision.step(), () -> {
             try (gradient) {
-                return updater.apply(decision, buckets, gradient, onBucketUpdated);
+                BitSet lost = updater.apply(decision, awaited, gradient, HostTraffic.Pass.UPDATE, onBucketUpdated);
+                lost.or(updater.apply(decision, replicas, gradient, HostTraffic.Pass.REPLICA_UPDATE, onBucketUpdated));
+                return lost;
             }
         });
     }

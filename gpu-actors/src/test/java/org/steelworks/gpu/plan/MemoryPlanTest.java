@@ -64,6 +64,16 @@ class MemoryPlanTest {
     }
 
     @Test
+    void twoGpuWorkersEachCountHalfOfTheirSharedWeights() {
+        TrainSpec onGpu = trainSpec(TrainSpec.Precision.FP32, 0, TrainSpec.Device.CUDA);
+
+        assertThat(MemoryPlan.of(table, onGpu, 2, 2, 48, null, 256, false).computeWeights())
+                .isEqualTo(2 * PARAMETER_COUNT);
+        assertThat(MemoryPlan.of(table, onGpu, 1, 1, 48, null, 256, false).computeWeights())
+                .isZero();
+    }
+
+    @Test
     void shardingReducesTheStatePerWorker() {
         MemoryPlan plan = MemoryPlan.of(table, trainSpec(TrainSpec.Precision.FP32, 0), 4, 2, 48, null, 256, true);
         assertThat(plan.masterWeights()).isEqualTo(2 * PARAMETER_COUNT);

@@ -34,7 +34,7 @@ class CudaStepCountSystemTest {
                         "python3",
                         "bench/gpu_step.py",
                         "--json",
-                        "--set=train.reduce_dtype=bf16",
+                        "--set=train.steps=1000",
                         "--class-path=" + System.getProperty("java.class.path"))
                 .directory(Path.of(System.getProperty("steel.home")).toFile())
                 .redirectOutput(json.toFile())
@@ -52,19 +52,23 @@ class CudaStepCountSystemTest {
         double gradientGb = 2 * PARAMETERS;
         assertCount(step, "/part_gb/pcie", 8 * (WEIGHTS_GB + gradientGb));
         assertCount(step, "/part_gb/host_sums", (8 + 1) * gradientGb);
-        // Two holders each upcast (2 + 4 bytes), run AdamW (7 x 4) and round the matrices (4 + 2).
-        assertCount(step, "/part_gb/update", 2 * (34 * PARAMETERS + 6 * (PARAMETERS - EMBEDDING)));
-        // The primary and six readers each copy the weights.
-        assertCount(step, "/part_gb/weight_copies", 7 * 2 * WEIGHTS_GB);
+        // Each of two holders upcasts (2 + 4 bytes), runs AdamW (7 x 4) and rounds the matrices (4 + 2).
+        double updateGb = 34 * PARAMETERS + 6 * (PARAMETERS - EMBEDDING);
+        assertCount(step, "/part_gb/update", updateGb);
+        assertCount(step, "/part_gb/replica_update", updateGb);
+        assertThat(step.requiredAt("/part_seconds/replica_update").asDouble()).isZero();
+        // Only the primary copies the weights, into shared memory.
+        assertCount(step, "/part_gb/weight_copies", 2 * WEIGHTS_GB);
         // 18 layers have two causal products each, for 8 x 32 heads that flash attention pads to 64.
         assertCount(step, "/attention_forward_tflop", 18 * 2 * 8 * 32 * 64 * 2048.0 * 2048 / 1e12);
-        assertCount(step, "/days", 1_080_000 * step.required("step_seconds").asDouble() / 86_400);
+        assertCount(step, "/days", 1_000 * step.required("step_seconds").asDouble() / 86_400);
         assertCount(
                 step,
                 "/llama_1b/steelworks/matmul_tflop",
                 step.requiredAt("/llama_1b/transformers/matmul_tflop").asDouble());
-        assertThat(step.required("elementwise_gb").asDouble()).isPositive();
-        assertThat(step.required("idle_seconds").asDouble()).isPositive();
+        assertThat(step.required("kernels").asText()).isEqualTo("fused");
+        assertThat(step.required("elementwise_gb").asDouble()).isBetween(1.0, 120.0);
+        assertThat(step.required("idle_seconds").asDouble()).isBetween(0.3, 0.55);
     }
 
     private static void assertCount(JsonNode step, String pointer, double expected) {

@@ -12,6 +12,8 @@ public final class HostTraffic {
         GRADIENT_COPY,
         /** Runs AdamW, with the conversions before and after it. */
         UPDATE,
+        /** The same for a replica that no forward pass waits for. */
+        REPLICA_UPDATE,
         /** Copies compute weights between workers. */
         WEIGHT_COPY
     }

@@ -1,0 +1,7 @@
+package org.steelworks.core.step;
+
+import java.util.Set;
+import org.steelworks.core.generation.Member;
+
+/** A host's shared copy of the weights, and the members that have mapped it. It outlives their processes. */
+record SimMachineWeights(long[] weights, Set<Member> members) {}

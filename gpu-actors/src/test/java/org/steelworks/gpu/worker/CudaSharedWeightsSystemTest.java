@@ -1,0 +1,237 @@
+package org.steelworks.gpu.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Decision;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.spec.FeedForwardSpec;
+import org.steelworks.core.spec.LoraSpec;
+import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.MuonSpec;
+import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.spec.TrainSpec.Precision;
+import org.steelworks.core.tensor.HostTraffic;
+import org.steelworks.core.tensor.HostTraffic.Pass;
+import org.steelworks.gpu.fixture.StandIn;
+
+/** Tests the workers of a machine that load their GPUs from one copy of the weights. One worker is the reference. */
+@Tag("cuda")
+@Timeout(600)
+class CudaSharedWeightsSystemTest {
+    private static final ModelSpec MODEL = ModelSpec.builder()
+            .vocabSize(61)
+            .hiddenSize(16)
+            .layers(2)
+            .maxPositions(8)
+            .heads(2, 2)
+            .feedForward(FeedForwardSpec.swiGlu(24))
+            .build();
+
+    private final Set<Pass> passes = ConcurrentHashMap.newKeySet();
+
+    private record Result(List<Decision> decisions, Digest128 state) {}
+
+    @BeforeEach
+    void observe() {
+        HostTraffic.observe((pass, bucket, bytes) -> passes.add(pass));
+    }
+
+    @AfterEach
+    void stopObserving() {
+        HostTraffic.observe(HostTraffic.Observer.NONE);
+    }
+
+    @Test
+    void shouldKeepItsBitsWhileWorkersAreLostAndJoin() throws Exception {
+        RunSetup setup = setup(MODEL, Precision.BF16_MIXED, null, 20);
+        Result alone = alone(setup);
+        double pinnedBefore = StandIn.stats().get("locked bytes");
+
+        try (LocalRun run = LocalRun.overNetwork(setup, 3, 2, 3, Map.of())) {
+            run.runUntil(2);
+            assertShared(3);
+            run.kill(1, 1);
+            run.runUntil(7);
+            run.start(1, 2);
+            run.runUntil(16);
+            run.kill(0, 1);
+
+            assertThat(finish(run)).isEqualTo(alone);
+            assertThat(run.bucketLoadCount)
+                    .as("no state was loaded twice")
+                    .hasValueLessThanOrEqualTo(3 * run.buckets());
+        }
+        assertThat(mappings()).isEmpty();
+        assertThat(StandIn.stats().get("locked bytes")).isEqualTo(pinnedBefore);
+    }
+
+    /** In fp32, a holder's compute weights are its master weights. */
+    @Test
+    void shouldShareOneCopyOnEachMachine() throws Exception {
+        RunSetup setup = setup(MODEL, Precision.FP32, null, 10);
+        Result alone = alone(setup);
+
+        // With one replica, each machine's relays receive half of the weights from the other machine.
+        try (LocalRun run = LocalRun.overNetwork(setup, 4, 1, 2, Map.of())) {
+            run.runUntil(2);
+            assertThat(mappings().distinct()).hasSize(2);
+            StandIn.resetCounters();
+            assertThat(finish(run)).isEqualTo(alone);
+            assertThat(StandIn.stats().get("locked bytes up"))
+                    .as("the shared weights are pinned")
+                    .isPositive();
+        }
+    }
+
+    @Test
+    void shouldShareAnAdapterThatMuonUpdates() throws Exception {
+        RunSetup setup = setup(MODEL.withLora(LoraSpec.allLinear(MODEL, 4, 8)), Precision.FP32, MuonSpec.DEFAULT, 8);
+        Result alone = alone(setup);
+
+        try (LocalRun run = new LocalRun(setup, 2, 2)) {
+            run.runUntil(2);
+            assertThat(mappings().distinct()).hasSize(1);
+            assertThat(finish(run)).isEqualTo(alone);
+        }
+    }
+
+    @Test
+    void shouldCopyWeightsWithoutSharedMemory() throws Exception {
+        RunSetup setup = setup(MODEL, Precision.BF16_MIXED, null, 6);
+        Result alone = alone(setup);
+
+        try (LocalRun run = new LocalRun(setup, 3, 2, false)) {
+            assertThat(finish(run)).isEqualTo(alone);
+        }
+        assertThat(passes).contains(Pass.WEIGHT_COPY).doesNotContain(Pass.REPLICA_UPDATE);
+    }
+
+    /** A worker has four leaves, and only the last writes to the host. A leaf has two backward passes of attention. */
+    @Test
+    void shouldComputeLeavesWhileReplicasAreUpdated() throws Exception {
+        AtomicBoolean released = new AtomicBoolean();
+        HostTraffic.observe((pass, bucket, bytes) -> {
+            if (pass == Pass.REPLICA_UPDATE) {
+                passes.add(pass);
+                await().atMost(Duration.ofMinutes(1)).until(released::get);
+            }
+        });
+        try (LocalRun run = new LocalRun(setup(MODEL, Precision.BF16_MIXED, null, 3), 2, 2)) {
+            run.awaitIdle(0, 1);
+            run.awaitIdle(1, 1);
+            StandIn.resetCounters();
+            Thread releaser = new Thread(() -> {
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> StandIn.stats().launches("flash_bwd_dq_dk_dv") >= 2 * (8 + 2 * 3));
+                released.set(true);
+            });
+            releaser.start();
+
+            run.runToEnd();
+
+            assertThat(passes)
+                    .as("an update that ended only after those leaves")
+                    .contains(Pass.REPLICA_UPDATE);
+        }
+    }
+
+    /** Both workers hold every bucket, and compute the same wrong gradients. */
+    @Test
+    void shouldFindADamagedCopyInAnAudit() throws Exception {
+        AtomicReference<FileChannel> copy = new AtomicReference<>();
+        try (LocalRun run = new LocalRun(setup(MODEL, Precision.FP32, null, 9), 2, 2)) {
+            HostTraffic.observe((pass, bucket, bytes) -> damage(copy, pass));
+
+            run.runToEnd();
+
+            assertThat(run.pendingRollbackReason()).contains("weights");
+            assertThat(run.decisions).hasSizeLessThan(3);
+        } finally {
+            if (copy.get() != null) {
+                copy.get().close();
+            }
+        }
+    }
+
+    /** Opens the file while it has a name. Its first weight, which follows a page of header, is then kept at 1. */
+    private static synchronized void damage(AtomicReference<FileChannel> copy, Pass pass) {
+        try {
+            if (copy.get() == null && pass == Pass.SUM) {
+                copy.set(FileChannel.open(Path.of(mappings().findFirst().orElseThrow()), StandardOpenOption.WRITE));
+            } else if (pass == Pass.WEIGHT_COPY && copy.get() != null) {
+                copy.get().write(ByteBuffer.wrap(new byte[] {0, 0, (byte) 0x80, 0x3f}), 4096);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void assertShared(int workers) throws IOException {
+        assertThat(mappings().distinct()).singleElement().asString().endsWith("(deleted)");
+        assertThat(mappings().count()).isGreaterThanOrEqualTo(workers);
+        assertThat(passes).contains(Pass.REPLICA_UPDATE);
+    }
+
+    /** The file of each mapping of shared weights in this process. */
+    private static Stream<String> mappings() throws IOException {
+        return Files.readAllLines(Path.of("/proc/self/maps")).stream()
+                .filter(line -> line.contains("/group-weights-"))
+                .map(line -> line.substring(line.indexOf('/')));
+    }
+
+    private static Result alone(RunSetup setup) throws Exception {
+        try (LocalRun run = new LocalRun(setup, 1, 1)) {
+            return finish(run);
+        }
+    }
+
+    private static Result finish(LocalRun run) throws InterruptedException {
+        run.runToEnd();
+        return new Result(List.copyOf(run.decisions), run.stateDigest());
+    }
+
+    private static RunSetup setup(ModelSpec model, Precision precision, MuonSpec muon, int steps) {
+        TrainSpec train = new TrainSpec(
+                        steps,
+                        8,
+                        1,
+                        1,
+                        new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0.05, List.of(), 1.0, List.of(), muon),
+                        new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
+                        precision,
+                        7,
+                        60,
+                        new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
+                        TrainSpec.NonFinite.STOP,
+                        0,
+                        0,
+                        0,
+                        TrainSpec.Device.CUDA,
+                        List.of())
+                .withReduceDtype(precision == Precision.FP32 ? TrainSpec.ReduceDtype.FP32 : TrainSpec.ReduceDtype.BF16);
+        return new RunSetup(new RunId("shared"), model, train, 8, "", "", 1000, 0);
+    }
+}
