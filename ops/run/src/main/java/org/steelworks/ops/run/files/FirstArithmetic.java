@@ -29,7 +29,7 @@ public final class FirstArithmetic {
 
     public static void write(Arithmetic version, Path dir) throws IOException {
         if (!version.equals(read(dir))) {
-            new AtomicPublish(new DirectoryStore(dir))
+            new AtomicPublish(new DirectoryStore(Files.createDirectories(dir)))
                     .file("", FILE, (version + "\n").getBytes(StandardCharsets.UTF_8));
         }
     }
