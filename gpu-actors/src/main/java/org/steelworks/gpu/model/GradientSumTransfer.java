@@ -52,8 +52,10 @@ public final class GradientSumTransfer {
         for (FlatVector vector : leafGradient.vectors(section)) {
             try (TensorScope scope = new TensorScope()) {
                 DeviceTensor values = leafGradient.tensor(vector);
-                // On a GPU, cast to bf16 first to halve the PCIe traffic. On a CPU, the copy does the cast.
-                if (dtype == DType.BF16 && !library.memory().placement().sharesHostMemory()) {
+                // A copy within one memory does the cast itself. Casting first halves the PCIe traffic.
+                boolean copyCasts =
+                        library.memory().placement().sharesHostMemory() || (!accumulate && sum.host() == null);
+                if (dtype == DType.BF16 && !copyCasts) {
                     values = scope.own(library.kernel("narrow").call(values));
                 }
                 if (accumulate && sum.host() != null) {
