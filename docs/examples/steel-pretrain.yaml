@@ -11,6 +11,7 @@ train:
   global_batch: 512
   micro_batch: 8
   precision: bf16-mixed
+  reduce_dtype: bf16  # as in Steel-LLM's FSDP settings
   optimizer: {lr: 3.0e-4, betas: [0.9, 0.95], weight_decay: 0.05, grad_clip: 1.0}
   schedule: {name: cosine, warmup_steps: 1000, micro_steps: 8}
 checkpoint: {every_steps: 20000, keep_every: 20000}  # 54 checkpoints take 730 GB

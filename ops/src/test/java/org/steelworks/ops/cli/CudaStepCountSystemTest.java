@@ -51,6 +51,8 @@ class CudaStepCountSystemTest {
 
         double gradientGb = 2 * PARAMETERS;
         assertCount(step, "/part_gb/pcie", 8 * (WEIGHTS_GB + gradientGb));
+        // Four leaves are cast into sums (4 + 2 bytes). Four are cast first, and seven additions take 3 x 2 each.
+        assertCount(step, "/part_gb/leaf_sums", (4 * 6 + 4 * 6 + 7 * 6) * PARAMETERS);
         assertCount(step, "/part_gb/host_sums", (8 + 1) * gradientGb);
         // Each of two holders upcasts (2 + 4 bytes), runs AdamW (7 x 4) and rounds the matrices (4 + 2).
         double updateGb = 34 * PARAMETERS + 6 * (PARAMETERS - EMBEDDING);
