@@ -45,7 +45,7 @@ import org.steelworks.gpu.worker.WorkerEngine;
 import org.steelworks.gpu.worker.WorkerSettings;
 
 /**
- * Runs the workers of one machine in this process, and counts their passes over host memory in their second step. Each
+ * Runs the workers of one machine in this process, and counts their host memory traffic in their second step. Each
  * pass is proportional to its bucket's length, so a small model gives the bytes per element of any model.
  */
 final class HostPasses implements HostTraffic.Observer, WorkerDependencies, ChunkSink {

@@ -4,7 +4,7 @@
     python bench/gpu_step.py [--json] [--set KEY=VALUE]...
 
 One worker opens the full-size run and computes its leaves. The stand-in counts their FLOPs, launches, device memory
-traffic and PCIe copies. All workers of the machine then train a small model, and report their passes over host memory.
+traffic and PCIe copies. All workers of the machine then train a small model, and report their host memory traffic.
 Those bytes per element are multiplied by the full model's elements, for each kind of vector.
 
 The script builds the checkout, and installs PyTorch for CUDA and transformers into .steel, if they are missing.

@@ -1,7 +1,7 @@
 package org.steelworks.core.tensor;
 
 /**
- * Reports a step's passes over host memory to an observer, such as {@code bench/gpu_step.py}. A pass reads each operand
+ * Reports a step's host memory traffic to an observer, such as {@code bench/gpu_step.py}. A pass reads each operand
  * once and writes each result once, whatever the caches hold. Copies to and from a GPU are not reported. Thread-safe.
  */
 public final class HostTraffic {
