@@ -3,6 +3,7 @@ package org.steelworks.gpu.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryType;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -123,15 +124,21 @@ class CudaMemorySystemTest {
         return bytes;
     }
 
-    /** Returns the minimum of three heap measurements, because objects with cleaners survive one garbage collection. */
+    /**
+     * Returns the minimum of four heap measurements. Objects with cleaners survive one garbage collection, and the serial
+     * collector removes all dead objects only in every fourth.
+     */
     private static long usedHeapBytes(LocalRun run) throws InterruptedException {
         long usedHeapBytes = Long.MAX_VALUE;
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 4; i++) {
             runSteps(run, 1);
             System.gc();
-            usedHeapBytes = Math.min(
-                    usedHeapBytes,
-                    ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+            // The current usage would include what the running workers have allocated since the collection.
+            long survivingBytes = ManagementFactory.getMemoryPoolMXBeans().stream()
+                    .filter(pool -> pool.getType() == MemoryType.HEAP)
+                    .mapToLong(pool -> pool.getCollectionUsage().getUsed())
+                    .sum();
+            usedHeapBytes = Math.min(usedHeapBytes, survivingBytes);
         }
         return usedHeapBytes;
     }
