@@ -23,8 +23,8 @@ class CudaStepCountSystemTest {
 
     private static final double WEIGHTS_GB = 2 * PARAMETERS + 2 * EMBEDDING;
 
-    /** Norm weights and token ids are left out of the expected values. */
-    private static final double PERCENT = 0.1;
+    /** The expected values leave out the norm weights, and each micro-batch's uploads of up to 2 MB. */
+    private static final double PERCENT = 0.4;
 
     @Test
     void shouldCountAStepOfSteelLlm(@TempDir Path folder) throws Exception {
