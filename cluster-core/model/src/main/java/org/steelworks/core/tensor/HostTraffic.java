@@ -1,7 +1,7 @@
 package org.steelworks.core.tensor;
 
 /**
- * Reports a step's passes over host memory to an observer, such as {@code bench/gpu_step.py}. A pass reads each operand
+ * Reports a step's host memory traffic to an observer, such as {@code bench/gpu_step.py}. A pass reads each operand
  * once and writes each result once, whatever the caches hold. Copies to and from a GPU are not reported. Thread-safe.
  */
 public final class HostTraffic {
@@ -12,6 +12,8 @@ public final class HostTraffic {
         GRADIENT_COPY,
         /** Runs AdamW, with the conversions before and after it. */
         UPDATE,
+        /** The same for a replica that no forward pass waits for. */
+        REPLICA_UPDATE,
         /** Copies compute weights between workers. */
         WEIGHT_COPY
     }
