@@ -1,19 +1,60 @@
 package org.steelworks.core.run;
 
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.reason.Reason;
 
-/** Adapts the coordinator actor to the callbacks that the run's storage needs. */
-final class CoordinatorHost implements RunStorage.Host {
+/** Adapts the coordinator actor to what the run's decisions and its storage need. */
+final class CoordinatorHost implements RunEnvironment, RunStorage.Host {
     private final ActorContext<RunCoordinator.Command> context;
     private final ActorRef<RunCoordinator.Command> self;
+    private final ActorRef<RunUpdate> parent;
+    private final ActorRef<SlotProtocol.FromSlot> inbox;
 
-    CoordinatorHost(ActorContext<RunCoordinator.Command> context) {
+    CoordinatorHost(ActorContext<RunCoordinator.Command> context, ActorRef<RunUpdate> parent) {
         this.context = context;
         this.self = context.getSelf();
+        this.parent = parent;
+        this.inbox = context.messageAdapter(SlotProtocol.FromSlot.class, RunCoordinator.SlotMessage::new);
+    }
+
+    @Override
+    public long nowNs() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public void report(RunUpdate update) {
+        parent.tell(update);
+    }
+
+    @Override
+    public ActorRef<SlotProtocol.FromSlot> inbox() {
+        return inbox;
+    }
+
+    @Override
+    public void post(Runnable input) {
+        tell(driver -> input.run());
+    }
+
+    @Override
+    public <T> void await(String operation, CompletionStage<T> work, Consumer<T> input) {
+        context.pipeToSelf(
+                work,
+                (result, failure) -> failure == null
+                        ? new RunCoordinator.Input(driver -> input.accept(result))
+                        : new RunCoordinator.StorageFailed(operation, failure));
+    }
+
+    private void tell(Consumer<RunDriver> input) {
+        self.tell(new RunCoordinator.Input(input));
     }
 
     @Override
@@ -25,21 +66,21 @@ final class CoordinatorHost implements RunStorage.Host {
 
     @Override
     public void onCheckpointStored(long step) {
-        self.tell(new RunCoordinator.CheckpointStored(step));
+        tell(driver -> driver.onStored(step));
     }
 
     @Override
     public void published(long step) {
-        self.tell(new RunCoordinator.CheckpointPublished(step));
+        tell(driver -> driver.onPublished(step));
     }
 
     @Override
     public void onStorageBlocked(Reason reason) {
-        self.tell(new RunCoordinator.StorageBlocked(reason));
+        tell(driver -> driver.onStorageBlocked(reason));
     }
 
     @Override
     public void publishFailed(long step, Reason reason) {
-        self.tell(new RunCoordinator.CheckpointFailed(step, reason));
+        tell(driver -> driver.onPublishFailed(step, reason));
     }
 }

@@ -4,7 +4,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -20,14 +20,11 @@ import org.apache.pekko.persistence.typed.javadsl.Effect;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventSourcedBehavior;
 import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
-import org.steelworks.core.generation.Chapter;
-import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
-import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.RunCaveat;
 
@@ -40,7 +37,7 @@ import org.steelworks.core.run.machine.RunCaveat;
  * actor throws and its parent restarts it. After {@link RunUpdate.Finished}, {@link RunUpdate.Stopped} or
  * {@link RunUpdate.Failed}, it only releases workers and waits to be stopped.
  *
- * <p>States: opening storage → running (see {@link RunDriver}) → closing storage → done.
+ * <p>This actor only carries messages and journal writes. {@link RunDriver} decides, and {@link RunLife} has the states.
  */
 public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Command, RunEvent, RunState> {
     private static final Duration TICK = Duration.ofMillis(20);
@@ -71,35 +68,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private record Opened(RunStorage.History history, Throwable failure) implements Command {}
 
-    private record Slots(Set<ActorRef<ToSlot>> present) implements Command {}
+    record SlotMessage(SlotProtocol.FromSlot message) implements Command {}
 
-    private record FaultySlots(Set<ActorRef<ToSlot>> faulty) implements Command {}
-
-    private record SlotMessage(SlotProtocol.FromSlot message) implements Command {}
-
-    record Recorded(RunStorage.Outcome outcome) implements Command {}
-
-    record BaseFound(RunStorage.FoundBase found) implements Command {}
-
-    record ChapterBegun(Chapter chapter, Reason reason) implements Command {}
-
-    record DataChangeScheduled(DataPlace place, RunStorage.DataChangeSummary effect) implements Command {}
+    /** A result or a timer for the driver. It is dropped once the run has ended. */
+    record Input(Consumer<RunDriver> action) implements Command {}
 
     record StorageFailed(String operation, Throwable failure) implements Command {}
-
-    record FeedFailed(String reason) implements Command {}
-
-    record StorageBlocked(Reason reason) implements Command {}
-
-    record CheckpointStored(long step) implements Command {}
-
-    record CheckpointPublished(long step) implements Command {}
-
-    record CheckpointFailed(long step, Reason reason) implements Command {}
-
-    private record Tick() implements Command {}
-
-    private record Flush() implements Command {}
 
     private record Closed(Throwable failure) implements Command {}
 
@@ -110,9 +84,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final Clock clock;
+    private final RunLife life;
     private RunDriver driver;
-    private RunUpdate finalUpdate;
-    private boolean resultSent;
 
     private RunCoordinator(
             ActorContext<Command> context,
@@ -130,6 +103,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         this.feed = feed;
         this.parent = parent;
         this.clock = clock;
+        this.life = new RunLife(assignment.setup().run());
     }
 
     /** Creates the coordinator's behaviour. The actor system must have a persistence journal. */
@@ -185,52 +159,34 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .onCommand(Begin.class, this::onBegin)
                 .onCommand(Opened.class, this::onOpened)
                 .onCommand(Closed.class, this::onClosed)
-                .onCommand(command -> driver == null && finalUpdate == null, (state, command) -> Effect()
-                        .stash())
-                .onCommand(command -> driver == null || finalUpdate != null, this::onAfterEnd)
-                .onCommand(SchedulerCommand.class, this::onSchedulerCommand)
-                .onCommand(GetStatus.class, (state, get) -> Effect().reply(get.replyTo(), driver.status()))
-                .onCommand(Slots.class, (state, slots) -> process(() -> driver.onSlots(slots.present())))
-                .onCommand(FaultySlots.class, (state, slots) -> process(() -> driver.onFaultySlots(slots.faulty())))
-                .onCommand(
-                        SlotMessage.class,
-                        (state, slotMessage) -> process(() -> driver.onSlotMessage(slotMessage.message())))
-                .onCommand(DataChangePending.class, (state, data) -> process(() -> driver.onDataChangePending()))
-                .onCommand(FeedMoved.class, (state, moved) -> process(() -> driver.onFeedMoved(moved.reason())))
-                .onCommand(
-                        DataChangeScheduled.class,
-                        (state, data) -> process(() -> driver.onDataChangeScheduled(data.place(), data.effect())))
-                .onCommand(Recorded.class, (state, recorded) -> process(() -> driver.onRecorded(recorded.outcome())))
-                .onCommand(
-                        ChapterBegun.class,
-                        (state, begun) -> process(() -> driver.onChapter(begun.chapter(), begun.reason())))
-                .onCommand(BaseFound.class, (state, base) -> process(() -> driver.onBaseFound(base.found())))
-                .onCommand(FeedFailed.class, (state, failed) -> process(() -> driver.onFeedFailed(failed.reason())))
-                .onCommand(
-                        ShardDamaged.class, (state, damaged) -> process(() -> driver.onShardDamaged(damaged.reason())))
-                .onCommand(
-                        StorageBlocked.class, (state, files) -> process(() -> driver.onStorageBlocked(files.reason())))
-                .onCommand(CheckpointStored.class, (state, done) -> process(() -> driver.onStored(done.step())))
-                .onCommand(CheckpointPublished.class, (state, done) -> process(() -> driver.onPublished(done.step())))
-                .onCommand(
-                        CheckpointFailed.class,
-                        (state, failed) -> process(() -> driver.onPublishFailed(failed.step(), failed.reason())))
-                .onCommand(Tick.class, (state, tick) -> process(() -> driver.onTick()))
-                .onCommand(Flush.class, (state, flush) -> process(() -> {}))
-                .onCommand(StorageFailed.class, this::onStorageFailed)
-                .build();
+                .onAnyCommand(this::onCommand);
+    }
+
+    private Effect<RunEvent, RunState> onCommand(RunState state, Command command) {
+        if (driver == null && !life.hasResult()) {
+            return Effect().stash();
+        } else if (driver == null || state.ended() != null) {
+            return onAfterEnd(command);
+        } else if (command instanceof GetStatus get) {
+            return Effect().reply(get.replyTo(), driver.status());
+        } else if (command instanceof StorageFailed failed) {
+            throw new IllegalStateException(
+                    "run " + run() + ": " + failed.operation() + " failed: " + message(failed.failure()),
+                    failed.failure());
+        }
+        passToDriver(command);
+        return persistChanges();
     }
 
     // ---- start-up
 
     private Effect<RunEvent, RunState> onBegin(RunState state, Begin begin) {
         if (state.fence() > assignment.fence()) {
-            finalUpdate = new RunUpdate.Failed(
+            life.onResult(new RunUpdate.Failed(
                     0,
                     "run " + run() + " was taken over by a scheduler with fencing number " + state.fence()
-                            + ", this one has " + assignment.fence());
-            parent.tell(finalUpdate);
-            resultSent = true;
+                            + ", this one has " + assignment.fence()));
+            reportResult();
             return Effect().none().thenUnstashAll();
         }
         List<RunEvent> events = new ArrayList<>();
@@ -257,54 +213,56 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private Effect<RunEvent, RunState> onOpened(RunState state, Opened opened) {
         if (opened.failure() != null) {
-            finalUpdate = new RunUpdate.Failed(
-                    0, "the files of run " + run() + " cannot be opened: " + message(opened.failure()));
+            life.onResult(new RunUpdate.Failed(
+                    0, "the files of run " + run() + " cannot be opened: " + message(opened.failure())));
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
         long lastStep = assignment.plan().lastStep();
         if (state.ended() != null && state.ended().completed() && state.ended().step() >= lastStep) {
-            finalUpdate = new RunUpdate.Finished(
+            life.onResult(new RunUpdate.Finished(
                     state.ended().step(),
-                    RunCaveat.of(state.plan(), opened.history().audits(), lastStep));
+                    RunCaveat.of(state.plan(), opened.history().audits(), lastStep)));
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
-        ActorRef<SlotProtocol.FromSlot> slots = context.messageAdapter(SlotProtocol.FromSlot.class, SlotMessage::new);
-        ports.start(new CoordinatorHost(context));
+        CoordinatorHost host = new CoordinatorHost(context, parent);
+        ports.start(host);
         RunStorage.History history = state.complete(opened.history());
         if (!history.equals(opened.history())) {
             ports.storeAudits(history.audits());
         }
-        driver = new RunDriver(assignment, state, history, ports, feed, parent, slots, context);
+        driver = new RunDriver(assignment, state, history, ports, feed, life, host);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class,
                 listing -> listing.isForKey(SlotProtocol.KEY)
-                        ? new Slots(listing.getAllServiceInstances(SlotProtocol.KEY))
-                        : new FaultySlots(listing.getAllServiceInstances(SlotProtocol.FAULTY_KEY)));
+                        ? new Input(target -> target.onSlots(listing.getAllServiceInstances(SlotProtocol.KEY)))
+                        : new Input(target ->
+                                target.onFaultySlots(listing.getAllServiceInstances(SlotProtocol.FAULTY_KEY))));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.FAULTY_KEY, listings));
-        timers.startTimerWithFixedDelay(new Tick(), TICK);
+        timers.startTimerWithFixedDelay(new Input(RunDriver::onTick), TICK);
         return Effect().none().thenUnstashAll();
     }
 
     // ---- running
 
-    private Effect<RunEvent, RunState> onSchedulerCommand(RunState state, SchedulerCommand request) {
-        if (request.command() instanceof RunCommand.Scale scale) {
-            return process(() -> driver.onScale(scale));
-        } else if (request.command() instanceof RunCommand.Pause) {
-            return process(driver::onPause);
+    private void passToDriver(Command command) {
+        if (command instanceof SlotMessage slot) {
+            driver.onSlotMessage(slot.message());
+        } else if (command instanceof Input input) {
+            input.action().accept(driver);
+        } else if (command instanceof SchedulerCommand request) {
+            driver.onSchedulerCommand(request.command());
+        } else if (command instanceof FeedMoved moved) {
+            driver.onFeedMoved(moved.reason());
+        } else if (command instanceof ShardDamaged damaged) {
+            driver.onShardDamaged(damaged.reason());
+        } else if (command instanceof DataChangePending) {
+            driver.onDataChangePending();
         }
-        return process(request.command() instanceof RunCommand.Stop ? driver::onStop : driver::onSuspend);
     }
 
-    private Effect<RunEvent, RunState> onStorageFailed(RunState state, StorageFailed failed) {
-        throw new IllegalStateException(
-                "run " + run() + ": " + failed.operation() + " failed: " + message(failed.failure()), failed.failure());
-    }
-
-    /** Passes an input to the driver, persists the resulting events, and only then runs their side effects. */
-    private Effect<RunEvent, RunState> process(Runnable input) {
-        input.run();
+    /** Persists the events of an input, and only then runs their side effects. */
+    private Effect<RunEvent, RunState> persistChanges() {
         driver.publishChanges();
         List<RunDriver.JournalWrite> writes = driver.takeJournalWrites();
         if (writes.isEmpty()) {
@@ -316,10 +274,10 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             writes.forEach(write -> write.onDurable().run());
             driver.publishChanges();
             if (state.ended() != null) {
-                finalUpdate = driver.result();
+
                 close();
             } else if (driver.hasJournalWrites()) {
-                context.getSelf().tell(new Flush());
+                context.getSelf().tell(new Input(RunDriver::publishChanges));
             }
         });
     }
@@ -332,24 +290,28 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     }
 
     private Effect<RunEvent, RunState> onClosed(RunState state, Closed closed) {
-        if (closed.failure() != null && !(finalUpdate instanceof RunUpdate.Failed)) {
+        if (closed.failure() != null && !(life.result() instanceof RunUpdate.Failed)) {
             throw new IllegalStateException(
                     "run " + run() + ": closing its files failed: " + message(closed.failure()), closed.failure());
         }
-        resultSent = true;
-        parent.tell(finalUpdate);
+        reportResult();
         return Effect().none();
+    }
+
+    private void reportResult() {
+        life.onClosed();
+        parent.tell(life.result());
     }
 
     /**
      * Handles messages after the run has ended: releases slots that accept a claim late, and repeats the final result.
      */
-    private Effect<RunEvent, RunState> onAfterEnd(RunState state, Command command) {
+    private Effect<RunEvent, RunState> onAfterEnd(Command command) {
         if (command instanceof SlotMessage slotMessage
                 && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
-        } else if (command instanceof SchedulerCommand && resultSent) {
-            parent.tell(finalUpdate);
+        } else if (command instanceof SchedulerCommand && life.is(RunLife.State.ENDED)) {
+            parent.tell(life.result());
         } else if (command instanceof GetStatus get && driver != null) {
             get.replyTo().tell(driver.status());
         }

@@ -3,12 +3,14 @@ package org.steelworks.core.run;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
@@ -24,27 +26,16 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
+import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
 
 /**
  * Drives a run's {@link CoordinatorMachine}: passes inputs to it and carries out its effects. Effects that must wait
- * for a journal write are collected as {@link JournalWrite}s. Confined to the coordinator's thread.
+ * for a journal write are collected as {@link JournalWrite}s. Time and messages go through a {@link RunEnvironment}. Confined to one thread.
  */
 final class RunDriver implements CoordinatorPort {
-    /**
-     * How long after start-up a stop waits for the running generation's workers to register, so that their newest state
-     * is saved.
-     */
-    private static final long STOP_GRACE_NS = 5_000_000_000L;
-    /** The longer wait while steps are unsaved. Nodes need some time to rejoin a restarted control node. */
-    private static final long RETURN_GRACE_NS = 30_000_000_000L;
-
-    /** The shorter grace period on node shutdown. The node's own workers either register at once or have no state. */
-    private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
-    /** The delay before a lack of workers is reported, since forming a generation briefly passes through that state. */
-    private static final long WAITING_REPORT_DELAY_NS = 2_000_000_000L;
-
+    private static final Logger LOG = LoggerFactory.getLogger(RunDriver.class);
     private static final long TIMES_INTERVAL_NS = 2_000_000_000L;
 
     /** An event to journal, and the action to run once it is durable. */
@@ -54,39 +45,28 @@ final class RunDriver implements CoordinatorPort {
     private final RunId run;
     private final RunStorage ports;
     private final RunFeed feed;
-    private final ActorRef<RunUpdate> parent;
-    private final ActorContext<RunCoordinator.Command> context;
-    private final Logger log;
+    private final RunLife life;
+    private final RunEnvironment environment;
     private final CoordinatorMachine stateMachine;
     private final SlotTable slots = new SlotTable();
     private final PlanDelivery planDelivery = new PlanDelivery();
     private final List<JournalWrite> pendingJournalWrites = new ArrayList<>();
     private final DataStallMonitor dataStalls = new DataStallMonitor(this::publishEvent);
-    private final long startNs;
+
     private final Chapters chapters;
     private final AutomaticExclusions exclusions;
     private final WorkerRoster roster;
+    private final RunReports reports;
+    private final StopTiming stops;
 
     private AuditRecord audits = AuditRecord.EMPTY;
     private GenerationPlan pendingPlan;
     private int pendingDataChanges;
     private long durableStep;
     private long servedGeneration;
-    private long timesShownNs = nowNs();
+    private long timesShownNs;
     private List<WorkerTime> shownTimes = List.of();
-    private boolean stopRequested;
-    private boolean stopPending;
-    private boolean suspending;
-    private boolean pausing;
-    private RunUpdate.Limits reportedLimits = RunUpdate.Limits.NONE;
-    private long withoutWorkersSinceNs = -1;
     private Reason shardCorruption = Reason.NONE;
-    private Reason reportedWaitReason = Reason.NONE;
-    private RunUpdate result;
-    private RunUpdate.Regrouped reportedMembership;
-    private long reportedMembershipChanges;
-    /** What the run's slots were waiting for at the last tick. */
-    private Reason slotWaitReason = Reason.NONE;
 
     RunDriver(
             RunAssignment assignment,
@@ -94,25 +74,28 @@ final class RunDriver implements CoordinatorPort {
             RunStorage.History history,
             RunStorage ports,
             RunFeed feed,
-            ActorRef<RunUpdate> parent,
-            ActorRef<SlotProtocol.FromSlot> inbox,
-            ActorContext<RunCoordinator.Command> context) {
+            RunLife life,
+            RunEnvironment environment) {
         this.assignment = assignment;
         this.run = assignment.setup().run();
         this.ports = ports;
         this.feed = feed;
-        this.parent = parent;
-        this.context = context;
-        this.log = context.getLog();
-        this.startNs = nowNs();
-        this.chapters = new Chapters(assignment, state.chapter(), history, ports, context, pendingJournalWrites::add);
+        this.life = life;
+        this.environment = environment;
+        this.timesShownNs = nowNs();
+        this.chapters = new Chapters(assignment, state.chapter(), history, pendingJournalWrites::add);
         this.durableStep = history.lastRecordedStep();
         this.stateMachine =
                 new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
         this.exclusions = new AutomaticExclusions(assignment.setup().objective(), assignment.excludesFaulty());
-        this.roster =
-                new WorkerRoster(assignment, slots, exclusions, stateMachine, chapters, inbox, this::publishEvent, log);
-        this.stopRequested = state.stopRequested();
+        this.roster = new WorkerRoster(
+                assignment, slots, exclusions, stateMachine, chapters, life, environment, this::publishEvent);
+        this.reports = new RunReports(assignment, stateMachine, slots, life, environment);
+        this.stops = new StopTiming(life, stateMachine, nowNs());
+        stateMachine.takeover().rollback(history.requiredRollback());
+        if (chapters.current().fingerprint() != null) {
+            startRecoveredRollback(chapters.current().fingerprint());
+        }
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
             stateMachine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
@@ -122,17 +105,19 @@ final class RunDriver implements CoordinatorPort {
         if (history.validationMissing()) {
             stateMachine.takeover().markValidationMissing(history.lastRecordedStep());
         }
-        this.stopPending = state.stopRequested();
+        if (state.stopRequested()) {
+            life.onRequest(RunLife.Request.STOP);
+        }
         if (history.lastRecordedStep() > 0) {
-            parent.tell(new RunUpdate.ResumedFrom(history.lastRecordedStep(), 0));
+            environment.report(new RunUpdate.ResumedFrom(history.lastRecordedStep(), 0));
         }
         if (!feed.placementReason().isEmpty()) {
             publishEvent(feedNotice(feed.placementReason()));
         }
     }
 
-    private static long nowNs() {
-        return System.nanoTime();
+    private long nowNs() {
+        return environment.nowNs();
     }
 
     // ---- queries from the actor
@@ -147,24 +132,8 @@ final class RunDriver implements CoordinatorPort {
         return taken;
     }
 
-    /** Returns the final update for the parent, or null until the run ends. */
-    RunUpdate result() {
-        return result;
-    }
-
     RunStatus status() {
-        GenerationPlan plan = stateMachine.plan();
-        return new RunStatus(
-                run,
-                stateMachine.phase(),
-                stateMachine.generationNumber(),
-                plan == null ? List.of() : plan.generation().members(),
-                slots.heldCount(),
-                Math.max(0, stateMachine.lastAcceptedStep()),
-                assignment.setup().train().device().key(),
-                !reportedWaitReason.isEmpty()
-                        ? reportedWaitReason.english()
-                        : plan == null ? "waiting for workers" : plan.reason());
+        return reports.status();
     }
 
     /**
@@ -172,9 +141,9 @@ final class RunDriver implements CoordinatorPort {
      * constant time if nothing has changed.
      */
     void publishChanges() {
-        if (stateMachine.pendingRollback() != null && maySwitchChapter()) {
+        if (stateMachine.pendingRollback() != null && life.admitsWorkers()) {
             pendingPlan = null;
-            chapters.rollBack(stateMachine.pendingRollback());
+            rollBack(stateMachine.pendingRollback());
             journalVerdict();
         }
         GenerationPlan plan = stateMachine.plan();
@@ -185,11 +154,13 @@ final class RunDriver implements CoordinatorPort {
             slots.forgetEndpoints(Set.copyOf(plan.generation().members()));
             dataStalls.generation(servedGeneration);
             ports.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
-            ActorRef<RunCoordinator.Command> self = context.getSelf();
-            feed.serve(run, plan, endpoints(plan), reason -> self.tell(new RunCoordinator.FeedFailed(reason)));
+
+            feed.serve(run, plan, endpoints(plan), reason -> environment.post(() -> onFeedFailed(reason)));
         }
-        reportWaiting();
-        reportMembership();
+        if (stateMachine.phase() == CoordinatorMachine.Phase.RUNNING) {
+            life.onGenerationRuns();
+        }
+        reports.afterInput();
     }
 
     /** The new chapter may have to wait for disk space or for the mirror. A wrong device is excluded before that. */
@@ -199,29 +170,6 @@ final class RunDriver implements CoordinatorPort {
                     new RunEvent.RollbackDecided(
                             assignment.fence(), chapters.current().number(), audits),
                     stateMachine::excludeBlamedWorkers));
-        }
-    }
-
-    private void reportMembership() {
-        GenerationPlan plan = stateMachine.plan();
-        long generation = plan == null ? 0 : plan.generation().number();
-        if (reportedMembership != null
-                && reportedMembership.generation() == generation
-                && reportedMembershipChanges == stateMachine.membershipChanges()) {
-            return;
-        }
-        reportedMembershipChanges = stateMachine.membershipChanges();
-        List<String> members = plan == null
-                ? List.of()
-                : plan.generation().members().stream()
-                        .filter(stateMachine::isRegistered)
-                        .map(member -> member.worker().toString())
-                        .toList();
-        RunUpdate.Regrouped membership = new RunUpdate.Regrouped(
-                generation, members, assignment.setup().train().device().key());
-        if (result == null && !membership.equals(reportedMembership)) {
-            reportedMembership = membership;
-            parent.tell(membership);
         }
     }
 
@@ -235,31 +183,7 @@ final class RunDriver implements CoordinatorPort {
                     "",
                     step,
                     ReasonCode.ROLLED_BACK.of(reachedStep, step, reachedStep - step)));
-            parent.tell(new RunUpdate.ResumedFrom(step, reachedStep - step));
-        }
-    }
-
-    private int requiredWorkers() {
-        return stateMachine.plan() == null
-                ? Math.min(assignment.plan().minWorkers(), assignment.plan().leaves())
-                : 1;
-    }
-
-    private void reportWaiting() {
-        long now = nowNs();
-        if (result != null || stateMachine.phase() != CoordinatorMachine.Phase.WAITING) {
-            withoutWorkersSinceNs = -1;
-        } else if (withoutWorkersSinceNs < 0) {
-            withoutWorkersSinceNs = now;
-        }
-        boolean lacksWorkers = withoutWorkersSinceNs >= 0 && now - withoutWorkersSinceNs >= WAITING_REPORT_DELAY_NS;
-        Reason reason = stateMachine.blockedReason();
-        if (reason.isEmpty() && lacksWorkers) {
-            reason = slotWaitReason;
-        }
-        if (!reason.equals(reportedWaitReason)) {
-            reportedWaitReason = reason;
-            parent.tell(new RunUpdate.Waiting(reason));
+            environment.report(new RunUpdate.ResumedFrom(step, reachedStep - step));
         }
     }
 
@@ -274,13 +198,23 @@ final class RunDriver implements CoordinatorPort {
         exclusions.onExcluded(faulty).forEach(stateMachine::onExcluded);
     }
 
-    void onScale(RunCommand.Scale scale) {
-        roster.onScale(scale);
+    /** Only a stop is journalled. The next scheduler decides about a pause again, and resumes a suspended run. */
+    void onSchedulerCommand(RunCommand command) {
+        if (command instanceof RunCommand.Scale scale) {
+            roster.onScale(scale);
+        } else if (command instanceof RunCommand.Pause) {
+            life.onRequest(RunLife.Request.PAUSE);
+        } else if (command instanceof RunCommand.Suspend) {
+            requestEnd(RunLife.Request.SUSPEND);
+        } else if (command instanceof RunCommand.Stop && life.accepts(RunLife.Request.STOP)) {
+            pendingJournalWrites.add(new JournalWrite(
+                    new RunEvent.StopRequested(assignment.fence()), () -> requestEnd(RunLife.Request.STOP)));
+        }
     }
 
-    /** Not journalled, because the next scheduler decides again whether the run must pause. */
-    void onPause() {
-        pausing = true;
+    private void requestEnd(RunLife.Request request) {
+        life.onRequest(request);
+        stops.stopWhenDue(nowNs());
     }
 
     void onSlotMessage(SlotProtocol.FromSlot message) {
@@ -298,8 +232,8 @@ final class RunDriver implements CoordinatorPort {
             if (!roster.acceptsKernels(slot, offered)) {
                 return;
             }
-            chapters.startPendingRollback(offered.fingerprint());
-            if (chapters.isSwitching() && !stateMachine.isRegistered(offered.member())) {
+            startRecoveredRollback(offered.fingerprint());
+            if (life.is(RunLife.State.ROLLING_BACK) && !stateMachine.isRegistered(offered.member())) {
                 // The worker registers again when its slot is next claimed.
                 roster.release(slot, "the run begins a new chapter first");
             } else {
@@ -333,58 +267,18 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    void onStop() {
-        if (stopRequested || result != null) {
-            return;
-        }
-        stopRequested = true;
-        pendingJournalWrites.add(new JournalWrite(new RunEvent.StopRequested(assignment.fence()), () -> {
-            stopPending = true;
-            stopWhenDue();
-        }));
-    }
-
-    /** Handles node shutdown. It is not journalled, so the next coordinator resumes the run. */
-    void onSuspend() {
-        if (!stopRequested && !suspending && result == null) {
-            suspending = true;
-            stopPending = true;
-            stopWhenDue();
-        }
-    }
-
-    /**
-     * Applies a pending stop, unless the workers of a recovered plan may still be about to register with newer state.
-     */
-    private void stopWhenDue() {
-        if (!stopPending
-                || chapters.isSwitching()
-                || (stopRequested ? awaitsUnsavedSteps() : isInGracePeriod(SUSPEND_GRACE_NS))) {
-            return;
-        }
-        stopPending = false;
-        if (stopRequested) {
-            stateMachine.onStopRequested(nowNs());
-        } else {
-            stateMachine.onSuspended(nowNs());
-        }
-    }
-
     void onTick() {
         roster.admitJoiners();
         roster.claim();
         exclusions.resend(nowNs());
-        stopWhenDue();
-        if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && maySwitchChapter()) {
-            chapters.switchFingerprintIfAllowed(slots.memberCount(), nowNs());
+        stops.stopWhenDue(nowNs());
+        if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && life.admitsWorkers()) {
+            switchFingerprintIfAllowed();
         }
         roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
         stateMachine.onTick(nowNs());
-        if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING) {
-            slotWaitReason = slots.waitReason(requiredWorkers());
-        }
-        reportLimits();
-        pauseWhenDue();
+        reports.onTick();
+        stops.pauseWhenDue(nowNs());
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
                 && !stateMachine.balance().times().equals(shownTimes)) {
             timesShownNs = nowNs();
@@ -393,45 +287,50 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    private void reportLimits() {
-        RunUpdate.Limits limits =
-                new RunUpdate.Limits(Math.max(requiredWorkers(), slots.usableCount()), stateMachine.canSave());
-        if (result == null && !limits.equals(reportedLimits)) {
-            reportedLimits = limits;
-            parent.tell(limits);
+    /**
+     * Starts the rollback that the run folder records, if any, before a worker is admitted.
+     *
+     * @param fingerprint the chapter's fingerprint, or the first worker's if no remaining checkpoint records it
+     */
+    private void startRecoveredRollback(Fingerprint fingerprint) {
+        stateMachine.takeover().takeRollback().ifPresent(rollback -> {
+            chapters.assumeFingerprint(fingerprint);
+            rollBack(rollback);
+        });
+    }
+
+    private void rollBack(PendingRollback rollback) {
+        switchChapter(
+                "rolling back to a trusted checkpoint",
+                ports.rollBack(
+                        chapters.current(),
+                        rollback.lastGoodStep(),
+                        rollback.reason().english()),
+                ReasonCode.STEPS_RECOMPUTED.of());
+    }
+
+    /** Starts a chapter with the refused workers if {@link ChapterRule} allows it. */
+    private void switchFingerprintIfAllowed() {
+        if (chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs()) instanceof ChapterRule.Begin begin) {
+            switchChapter(
+                    "beginning a new chapter",
+                    ports.beginChapter(chapters.current(), begin.fingerprint()),
+                    begin.reason());
         }
     }
 
-    /** Repeats the request, because a rollback or a drain may come first. */
-    private void pauseWhenDue() {
-        pausing &= reportedLimits.canSave();
-        if (pausing && maySwitchChapter() && !awaitsUnsavedSteps()) {
-            stateMachine.onPauseRequested(nowNs());
-        }
-    }
-
-    private boolean awaitsUnsavedSteps() {
-        return isInGracePeriod(STOP_GRACE_NS)
-                || (isInGracePeriod(RETURN_GRACE_NS)
-                        && !stateMachine.possibleHolders().isEmpty());
-    }
-
-    private boolean isInGracePeriod(long graceNs) {
-        return stateMachine.phase() == CoordinatorMachine.Phase.WAITING
-                && stateMachine.plan() != null
-                && nowNs() - startNs < graceNs;
-    }
-
-    private boolean maySwitchChapter() {
-        return result == null && !chapters.isSwitching();
+    private void switchChapter(String operation, CompletionStage<Chapter> begun, Reason reason) {
+        life.onChapterRequested();
+        environment.await(operation, begun, next -> onChapter(next, reason));
     }
 
     /** Continues the run after storage has switched to a new chapter. Previously refused slots are claimed again. */
-    void onChapter(Chapter next, Reason reason) {
-        if (result != null) {
+    private void onChapter(Chapter next, Reason reason) {
+        if (life.hasResult()) {
             return;
         }
         chapters.onBegun(next, () -> {
+            life.onChapterBegun();
             reportRollback(next.step());
             durableStep = next.step();
             roster.clearRefusals();
@@ -449,7 +348,7 @@ final class RunDriver implements CoordinatorPort {
         });
     }
 
-    void onRecorded(RunStorage.Outcome outcome) {
+    private void onRecorded(RunStorage.Outcome outcome) {
         if (outcome instanceof RunStorage.ReplayMismatch differs) {
             if (!stateMachine.onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
                 failWithoutSaving(Reason.plain(differs.reason()));
@@ -459,14 +358,7 @@ final class RunDriver implements CoordinatorPort {
         RunProgress progress = ((RunStorage.Durable) outcome).progress();
         chapters.mismatchedWorkers().clearRequest();
         durableStep = Math.max(durableStep, progress.step());
-        parent.tell(new RunUpdate.Progress(
-                progress.step(),
-                assignment.plan().lastStep(),
-                progress.loss(),
-                progress.tokensPerSecond(),
-                progress.generation(),
-                progress.workers(),
-                progress.leading()));
+        reports.onRecorded(progress);
         stateMachine.onRecorded(progress.step(), nowNs());
         journalWhenRecorded();
     }
@@ -475,8 +367,8 @@ final class RunDriver implements CoordinatorPort {
      * Saves a checkpoint and fails the run, because a data loading error is not transient. The run can be resumed once
      * the data is fixed.
      */
-    void onFeedFailed(String reason) {
-        if (result == null) {
+    private void onFeedFailed(String reason) {
+        if (!life.hasResult()) {
             stateMachine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
         }
     }
@@ -486,7 +378,7 @@ final class RunDriver implements CoordinatorPort {
      * not have read the shard. Storage determines that later.
      */
     void onShardDamaged(Reason reason) {
-        if (result == null) {
+        if (!life.hasResult()) {
             shardCorruption = reason;
             stateMachine.onFailure(reason, nowNs());
         }
@@ -500,14 +392,14 @@ final class RunDriver implements CoordinatorPort {
 
     /** Applies a stored data change as soon as possible. */
     void onDataChangePending() {
-        if (result == null) {
+        if (!life.hasResult()) {
             stateMachine.onDataChanged(nowNs());
         }
     }
 
     /** Handles a move of the data loader to another node. Members receive its address with the next generation. */
     void onFeedMoved(Reason reason) {
-        if (result == null) {
+        if (!life.hasResult()) {
             publishEvent(feedNotice(reason));
             stateMachine.onFeedMoved(reason, nowNs());
         }
@@ -522,7 +414,7 @@ final class RunDriver implements CoordinatorPort {
                 reason);
     }
 
-    void onDataChangeScheduled(DataPlace changePoint, RunStorage.DataChangeSummary effect) {
+    private void onDataChangeScheduled(DataPlace changePoint, RunStorage.DataChangeSummary effect) {
         pendingDataChanges--;
         dataEvent(RunNotice.Type.DATA_ADDED, changePoint, effect.added());
         dataEvent(RunNotice.Type.DATA_MIXED, changePoint, effect.mixed());
@@ -671,7 +563,7 @@ final class RunDriver implements CoordinatorPort {
         pendingPlan = null;
         pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.GenerationFormed(assignment.fence(), plan, feed.endpoint()), () -> {
-                    log.info(
+                    LOG.info(
                             "run {} generation {}: {} from step {}, {}",
                             run,
                             plan.generation().number(),
@@ -685,11 +577,10 @@ final class RunDriver implements CoordinatorPort {
     @Override
     public void persistDataChangePoint(DataPlace changePoint) {
         pendingDataChanges++;
-        context.pipeToSelf(
+        environment.await(
+                "applying the data change",
                 ports.scheduleDataChanges(changePoint),
-                (effect, failure) -> failure == null
-                        ? new RunCoordinator.DataChangeScheduled(changePoint, effect)
-                        : new RunCoordinator.StorageFailed("applying the data change", failure));
+                effect -> onDataChangeScheduled(changePoint, effect));
     }
 
     @Override
@@ -700,25 +591,20 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void findBase() {
-        context.pipeToSelf(
-                ports.findBase(chapters.current()),
-                (found, failure) -> failure == null
-                        ? new RunCoordinator.BaseFound(found)
-                        : new RunCoordinator.StorageFailed("looking for a checkpoint", failure));
+        environment.await("looking for a checkpoint", ports.findBase(chapters.current()), this::onBaseFound);
     }
 
     @Override
     public void record(List<StableStep> stableSteps) {
-        context.pipeToSelf(
+        environment.await(
+                "recording steps",
                 ports.record(stableSteps.stream().map(dataStalls::record).toList()),
-                (outcome, failure) -> failure == null
-                        ? new RunCoordinator.Recorded(outcome)
-                        : new RunCoordinator.StorageFailed("recording steps", failure));
+                this::onRecorded);
     }
 
     @Override
     public void publishEvent(RunNotice notice) {
-        log.info(
+        LOG.info(
                 "run {} {} generation {} step {} {}: {}",
                 run,
                 notice.type(),
@@ -761,12 +647,12 @@ final class RunDriver implements CoordinatorPort {
     }
 
     private void end(long step, boolean completed, RunUpdate update, Reason failure) {
-        if (result != null) {
+        if (life.hasResult()) {
             return;
         }
-        result = update;
+        life.onResult(update);
         pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
-        roster.close(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
+        roster.releaseAll(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
     }
 }

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -28,6 +29,8 @@ import org.steelworks.core.spec.TrainSpec;
  * {@link CoordinatorMachine}. Confined to the coordinator's thread.
  */
 final class WorkerRoster {
+    private static final Logger LOG = LoggerFactory.getLogger(WorkerRoster.class);
+
     /** If every slot stays refused for this long, the run fails instead of waiting for compatible workers. */
     private static final long ALL_REFUSED_TIMEOUT_NS = 5_000_000_000L;
 
@@ -36,9 +39,10 @@ final class WorkerRoster {
     private final AutomaticExclusions exclusions;
     private final CoordinatorMachine machine;
     private final Chapters chapters;
-    private final ActorRef<SlotProtocol.FromSlot> inbox;
+    private final RunLife life;
+    private final RunEnvironment environment;
     private final Consumer<RunNotice> events;
-    private final Logger log;
+
     private final RunId run;
     private final PendingJoins joins = new PendingJoins();
     /** Whether each slot's worker failed the test of the fused kernels. Filled only until the run has a fingerprint. */
@@ -50,7 +54,6 @@ final class WorkerRoster {
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
     private long allRefusedSinceNs = -1;
-    private boolean closed;
 
     WorkerRoster(
             RunAssignment assignment,
@@ -58,17 +61,18 @@ final class WorkerRoster {
             AutomaticExclusions exclusions,
             CoordinatorMachine machine,
             Chapters chapters,
-            ActorRef<SlotProtocol.FromSlot> inbox,
-            Consumer<RunNotice> events,
-            Logger log) {
+            RunLife life,
+            RunEnvironment environment,
+            Consumer<RunNotice> events) {
         this.assignment = assignment;
         this.slots = slots;
         this.exclusions = exclusions;
         this.machine = machine;
         this.chapters = chapters;
-        this.inbox = inbox;
+        this.life = life;
+        this.environment = environment;
         this.events = events;
-        this.log = log;
+
         this.run = assignment.setup().run();
         this.maxWorkers = clampWorkerCount(assignment.workers());
     }
@@ -88,7 +92,7 @@ final class WorkerRoster {
             machine.onShrinkCancelled(nowNs());
         }
         if (next != maxWorkers) {
-            log.info("run {} continues with up to {} workers instead of {}", run, next, maxWorkers);
+            LOG.info("run {} continues with up to {} workers instead of {}", run, next, maxWorkers);
             maxWorkers = next;
             claim();
         }
@@ -99,7 +103,7 @@ final class WorkerRoster {
     }
 
     void claim() {
-        if (closed || chapters.isSwitching()) {
+        if (!life.admitsWorkers()) {
             return;
         }
         long now = nowNs();
@@ -122,7 +126,7 @@ final class WorkerRoster {
             slots.limitKinds(gpus, slotLimit - gpus);
         }
         for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
-            slot.tell(new SlotProtocol.Claim(chapters.setup(), inbox));
+            slot.tell(new SlotProtocol.Claim(chapters.setup(), environment.inbox()));
         }
         for (ActorRef<ToSlot> slot : slots.surplus(slotLimit, holders, now)) {
             Member member = slots.memberOf(slot);
@@ -148,7 +152,7 @@ final class WorkerRoster {
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
             if (!slots.markClaimed(claimed.slot(), claimed.worker(), nowNs())) {
-                log.debug("slot {} answered but is not listed", claimed.worker());
+                LOG.debug("slot {} answered but is not listed", claimed.worker());
             }
         } else if (message instanceof SlotProtocol.Busy busy) {
             onBusy(busy);
@@ -202,7 +206,7 @@ final class WorkerRoster {
     }
 
     void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
-        if (chapters.isSwitching()) {
+        if (life.is(RunLife.State.ROLLING_BACK)) {
             return;
         }
         boolean first = chapters.current().fingerprint() == null;
@@ -256,7 +260,7 @@ final class WorkerRoster {
 
     /** Lets joining workers and members open their links, and registers the workers once they have had time for it. */
     void admitJoiners() {
-        if (closed || chapters.isSwitching()) {
+        if (!life.admitsWorkers()) {
             return;
         }
         withSlot(joins.takeDue(isTraining(), nowNs())).forEach(member -> machine.onRegistered(member, 0, nowNs()));
@@ -299,7 +303,7 @@ final class WorkerRoster {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
             slots.markRefused(slot, reason, nowNs());
-            if (chapters.isSwitching()) {
+            if (life.is(RunLife.State.ROLLING_BACK)) {
                 blamed.add(slot);
             }
             // The exclusion goes first, so that no other run can claim the released slot.
@@ -333,10 +337,10 @@ final class WorkerRoster {
     /** Returns the refusal reasons once every slot has been refused for {@link #ALL_REFUSED_TIMEOUT_NS}, otherwise empty. */
     Optional<Reason> persistentRefusals() {
         boolean isWaiting = machine.phase() == CoordinatorMachine.Phase.WAITING
-                && !chapters.isSwitching()
+                && life.admitsWorkers()
                 && !chapters.mismatchedWorkers().mayJoin();
         Reason refusals = isWaiting ? slots.refusalsIfAllRefused() : Reason.NONE;
-        if (refusals.isEmpty() || closed) {
+        if (refusals.isEmpty()) {
             allRefusedSinceNs = -1;
         } else if (allRefusedSinceNs < 0) {
             allRefusedSinceNs = nowNs();
@@ -346,13 +350,13 @@ final class WorkerRoster {
         return Optional.empty();
     }
 
-    /** Releases all slots and stops claiming new ones. Called when the run ends. */
-    void close(String reason) {
-        closed = true;
+    /** Releases all slots. Called when the run ends. */
+    void releaseAll(String reason) {
+
         slots.claims().forEach(slot -> release(slot, reason));
     }
 
-    private static long nowNs() {
-        return System.nanoTime();
+    private long nowNs() {
+        return environment.nowNs();
     }
 }

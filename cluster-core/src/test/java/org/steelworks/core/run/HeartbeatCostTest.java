@@ -10,13 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.Endpoint;
@@ -69,6 +67,31 @@ class HeartbeatCostTest {
 
         @Override
         public void serve(RunId run, GenerationPlan plan, List<Endpoint> members, Consumer<String> onFailure) {}
+    }
+
+    /** The test delivers every input itself. */
+    private static final class StoppedTime implements RunEnvironment {
+        private final ActorRef<SlotProtocol.FromSlot> inbox =
+                TestInbox.<SlotProtocol.FromSlot>create().getRef();
+
+        @Override
+        public long nowNs() {
+            return 0;
+        }
+
+        @Override
+        public void report(RunUpdate update) {}
+
+        @Override
+        public ActorRef<SlotProtocol.FromSlot> inbox() {
+            return inbox;
+        }
+
+        @Override
+        public void post(Runnable input) {}
+
+        @Override
+        public <T> void await(String operation, CompletionStage<T> work, Consumer<T> input) {}
     }
 
     private record Worker(Member member, ActorRef<SlotProtocol.ToSlot> slot) {
@@ -133,21 +156,15 @@ class HeartbeatCostTest {
         RunSpec.Training spec = new RecipeReader(path -> TestModels.small().build())
                 .read(RECIPE.formatted(workers), "recipe.yaml", folder, Overrides.none())
                 .training();
-        AtomicReference<RunDriver> driver = new AtomicReference<>();
-        BehaviorTestKit.create(Behaviors.<RunCoordinator.Command>setup(context -> {
-            driver.set(new RunDriver(
-                    RunAssignment.of(RUN, spec, "/checkpoints", 1, step -> false, 0, workers, 1),
-                    RunState.empty(),
-                    new RunStorage.History(
-                            0, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY),
-                    new InMemoryRunStorage(new InMemoryRunStorage.Disk()),
-                    new IdleFeed(),
-                    TestInbox.<RunUpdate>create().getRef(),
-                    TestInbox.<SlotProtocol.FromSlot>create().getRef(),
-                    context));
-            return Behaviors.empty();
-        }));
-        return driver.get();
+        return new RunDriver(
+                RunAssignment.of(RUN, spec, "/checkpoints", 1, step -> false, 0, workers, 1),
+                RunState.empty(),
+                new RunStorage.History(
+                        0, 0, DataPlace.NONE, false, Chapter.first(null), false, null, AuditRecord.EMPTY),
+                new InMemoryRunStorage(new InMemoryRunStorage.Disk()),
+                new IdleFeed(),
+                new RunLife(RUN),
+                new StoppedTime());
     }
 
     private static void send(RunDriver driver, SlotProtocol.FromSlot message) {

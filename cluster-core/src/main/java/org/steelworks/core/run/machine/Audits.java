@@ -36,6 +36,7 @@ final class Audits {
     private final CoordinatorPort port;
     private final Generations generations;
     private final Notices notices;
+    private final Rollbacks rollbacks;
     private final List<AuditRule.Attempt> attempts = new ArrayList<>();
     private final Map<Member, Reason> leaving = new TreeMap<>();
     private AuditRecord stored = AuditRecord.EMPTY;
@@ -52,15 +53,13 @@ final class Audits {
     /** Whether a vote is due as soon as there are enough members. */
     private boolean voteDue;
 
-    /** The rollback for differing replicas, while a vote looks for their cause. */
-    private PendingRollback deferredRollback;
-
-    Audits(RunPlanSettings run, CoordinatorPort port, Generations generations, Notices notices) {
+    Audits(RunPlanSettings run, CoordinatorPort port, Generations generations, Notices notices, Rollbacks rollbacks) {
         this.run = run;
         this.settings = run.audit();
         this.port = port;
         this.generations = generations;
         this.notices = notices;
+        this.rollbacks = rollbacks;
         this.dueStep = firstDueAfter(0);
     }
 
@@ -157,7 +156,7 @@ final class Audits {
         coverage.onChapter(step, generations.number());
         attempts.clear();
         leaving.clear();
-        deferredRollback = null;
+
         voteDue = false;
         waivedStep = 0;
         dueStep = firstDueAfter(step);
@@ -219,7 +218,7 @@ final class Audits {
 
     /** Handles a clean periodic audit, which counts even if its generation is being stopped. */
     void onPeriodicClean(StepNotice.Audited notice) {
-        if (notice.step() > reportedStep && deferredRollback == null) {
+        if (notice.step() > reportedStep && rollbacks.deferred() == null) {
             reportedStep = notice.step();
             if (!attempts.isEmpty()) {
                 reportDispute(notice.step());
@@ -244,7 +243,7 @@ final class Audits {
         List<WorkerId> workers = workers();
         attempts.add(new AuditRule.Attempt(workers, result));
         result.involved().forEach(member -> coverage.dispute(workers.get(member), step));
-        if (!result.otherWeights().isEmpty() && deferredRollback == null) {
+        if (!result.otherWeights().isEmpty() && rollbacks.deferred() == null) {
             deferRollback(differingWeights(step - 1, result.otherWeights()));
         }
         AuditRule.Verdict verdict = AuditRule.decide(attempts);
@@ -261,13 +260,13 @@ final class Audits {
             waivedStep = step;
             voteDue = true;
             reportDispute(step);
-        } else if (deferredRollback == null) {
+        } else if (rollbacks.deferred() == null) {
             vouch(step, step - 1);
         }
         voteDue &= workers.size() < AuditRule.QUORUM;
         dueStep = notice.nextStep();
-        return deferredRollback != null
-                ? new RollBack(deferredRollback)
+        return rollbacks.deferred() != null
+                ? new RollBack(rollbacks.deferred())
                 : new Regroup(ReasonCode.TRAINING_RESUMES.of(step - 1), takeLeaving());
     }
 
@@ -281,7 +280,8 @@ final class Audits {
 
     private PendingRollback blame(WorkerId worker, long step) {
         long lastGoodStep = Math.min(
-                coverage.lastGoodStep(worker, step), deferredRollback == null ? step : deferredRollback.lastGoodStep());
+                coverage.lastGoodStep(worker, step),
+                rollbacks.deferred() == null ? step : rollbacks.deferred().lastGoodStep());
         PendingRollback rollback =
                 new PendingRollback(lastGoodStep, ReasonCode.AUDIT_FAULTY.of(worker, step, lastGoodStep), List.of());
         coverage.blame(worker, lastGoodStep, step - 1);
@@ -296,14 +296,9 @@ final class Audits {
 
     /** Keeps a rollback for differing replicas until a vote has ended, and returns whether a vote is possible. */
     boolean deferRollback(PendingRollback rollback) {
-        deferredRollback = storeRollback(rollback);
+        rollbacks.deferUntilVote(storeRollback(rollback));
         voteDue = true;
         return settings.enabled() && generations.size() >= AuditRule.QUORUM;
-    }
-
-    /** Null unless a rollback waits for a vote. */
-    PendingRollback deferredRollback() {
-        return deferredRollback;
     }
 
     /**
@@ -317,7 +312,9 @@ final class Audits {
         }
         long lastGoodStep = Math.min(
                 AuditRecord.stepBefore(stored.unchecked()).orElse(0),
-                deferredRollback == null ? Long.MAX_VALUE : deferredRollback.lastGoodStep());
+                rollbacks.deferred() == null
+                        ? Long.MAX_VALUE
+                        : rollbacks.deferred().lastGoodStep());
         Reason reason = ReasonCode.AUDIT_REPLAY_DIFFERS.of(mismatch, lastGoodStep);
         notices.emit(Type.DISPUTED, lastGoodStep, reason);
         return storeRollback(new PendingRollback(lastGoodStep, reason, List.of()));

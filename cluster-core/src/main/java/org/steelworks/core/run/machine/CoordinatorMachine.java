@@ -20,7 +20,7 @@ import org.steelworks.core.run.machine.RunNotice.Type;
  * <p>Legal transitions: WAITING → STOPPING (enough workers, or a lost worker) → FINDING_BASE (if some bucket has no
  * holder) → JOURNALING → FORMING (plan sent) → RUNNING (all ready) → ENDING (all finished the last step) → ENDED. A
  * lost worker, a new worker, a stop request or a stalled step leads from any intermediate phase back to STOPPING.
- * STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. Messages are resent until
+ * STOPPING returns to WAITING while recorded steps depend on {@link MissingHolders}. ENDED is final. Messages are resent until
  * answered, and answers for older generations are dropped.
  *
  * <p>This class makes the transitions. {@link Membership} tracks workers, {@link ProgressWatch} detects failures,
@@ -37,7 +37,18 @@ public final class CoordinatorMachine {
         FORMING,
         RUNNING,
         ENDING,
-        ENDED
+        ENDED;
+
+        boolean mayFollow(Phase previous) {
+            return switch (this) {
+                case WAITING, STOPPING, ENDED -> previous != ENDED;
+                case FINDING_BASE -> previous == STOPPING;
+                case JOURNALING -> previous == STOPPING || previous == FINDING_BASE;
+                case FORMING -> previous == JOURNALING;
+                case RUNNING -> previous == FORMING || previous == WAITING;
+                case ENDING -> previous == RUNNING;
+            };
+        }
     }
 
     /**
@@ -62,6 +73,7 @@ public final class CoordinatorMachine {
     private final PendingData pendingData = new PendingData();
     private final StopRound stopRound = new StopRound();
     private final LastStepReports lastStepReports = new LastStepReports();
+    private final Rollbacks rollbacks = new Rollbacks();
     private final RunHistory history;
     private final CheckpointScheduler saves;
     private final Notices notices;
@@ -99,9 +111,10 @@ public final class CoordinatorMachine {
         this.saves = new CheckpointScheduler(settings, port, history);
         this.notices = new Notices(port, generations, history);
         this.stopIntent = new StopIntent(saves);
-        this.audits = new Audits(settings, port, generations, notices);
+        this.audits = new Audits(settings, port, generations, notices, rollbacks);
         this.balance = new WorkBalance(settings, generations, notices);
-        this.workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits);
+        this.workers =
+                new Membership(settings, port, generations, history, stopRound, liveness, notices, audits, rollbacks);
         this.recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         this.planner = new GenerationPlanner(
                 settings,
@@ -127,7 +140,8 @@ public final class CoordinatorMachine {
                 recorder,
                 planner,
                 progressWatch,
-                audits);
+                audits,
+                rollbacks);
     }
 
     public Phase phase() {
@@ -181,6 +195,9 @@ public final class CoordinatorMachine {
 
     /** The only place where the phase changes. */
     private void enter(Phase next, long nowNs) {
+        if (!next.mayFollow(phase)) {
+            throw new IllegalStateException("a run cannot change from phase " + phase + " to " + next);
+        }
         if (next != Phase.WAITING) {
             takeover.complete();
         }
@@ -217,7 +234,7 @@ public final class CoordinatorMachine {
      * ({@link PendingRollback}).
      */
     public void onChapter(long step) {
-        if (workers.pendingRollback() != null) {
+        if (rollbacks.due() != null) {
             workers.discardState();
         }
         if (phase != Phase.WAITING || !workers.isEmpty()) {
@@ -226,7 +243,7 @@ public final class CoordinatorMachine {
         }
         takeover.beginChapter(step);
         if (stopIntent.isEnding()) {
-            end(step, false);
+            end(step, false, Math.max(lastTickNs, phaseStartNs));
         }
     }
 
@@ -273,7 +290,7 @@ public final class CoordinatorMachine {
     }
 
     private void tryLeaveWaiting(long nowNs) {
-        if (workers.pendingRollback() != null || workers.awaitsHolders()) {
+        if (rollbacks.due() != null || workers.awaitsHolders()) {
             return;
         }
         if (workers.areAllReattached()) {
@@ -448,8 +465,8 @@ public final class CoordinatorMachine {
         switch (phase) {
             // No worker has state newer than the newest checkpoint.
             case WAITING, FINDING_BASE -> {
-                if (workers.pendingRollback() == null) {
-                    end(history.lastCheckpointStep(), false);
+                if (rollbacks.due() == null) {
+                    end(history.lastCheckpointStep(), false, nowNs);
                 }
             }
             case FORMING, JOURNALING, RUNNING -> changeGeneration(reason, nowNs);
@@ -484,7 +501,7 @@ public final class CoordinatorMachine {
             notices.emit(Type.WAITING, lastAcceptedStep(), ReasonCode.NO_WORKER_LEFT.of(reason));
             enter(Phase.WAITING, nowNs);
             if (stopIntent.isEnding()) {
-                end(history.lastCheckpointStep(), false);
+                end(history.lastCheckpointStep(), false, nowNs);
             }
             return;
         }
@@ -544,7 +561,7 @@ public final class CoordinatorMachine {
             notices.emit(Type.WAITING, lastAcceptedStep(), workers.holderWaitReason());
             enter(Phase.WAITING, nowNs);
         } else {
-            end(history.lastCheckpointStep(), false);
+            end(history.lastCheckpointStep(), false, nowNs);
         }
     }
 
@@ -578,8 +595,8 @@ public final class CoordinatorMachine {
             return;
         }
         Reason reason = generations.commit();
-        if (audits.deferredRollback() != null && plan().audit().mode() != AuditPlan.Mode.VOTE) {
-            rollBack(audits.deferredRollback(), nowNs);
+        if (rollbacks.deferred() != null && plan().audit().mode() != AuditPlan.Mode.VOTE) {
+            rollBack(rollbacks.deferred(), nowNs);
             return;
         }
         lastStepReports.reset();
@@ -715,23 +732,22 @@ public final class CoordinatorMachine {
         long step = plan().lastStep();
         boolean completed = step >= settings.lastStep() && !recorder.lacksValidation(step);
         if (completed || stopIntent.isEnding()) {
-            enter(Phase.ENDED, nowNs);
-            end(step, completed);
+            end(step, completed, nowNs);
         } else {
             changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
         }
     }
 
-    private void end(long step, boolean completed) {
-        if (audits.deferredRollback() != null) {
-            rollBack(audits.deferredRollback(), phaseStartNs);
+    private void end(long step, boolean completed, long nowNs) {
+        if (rollbacks.deferred() != null) {
+            rollBack(rollbacks.deferred(), nowNs);
         } else if (!completed && stopIntent.isFailing()) {
             fail(stopIntent.failure());
         } else if (!completed && stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
             // This checkpoint was only for draining workers. Release them and resume training.
             stopIntent.resume();
             workers.releaseAllDrained();
-            changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), Math.max(lastTickNs, phaseStartNs));
+            changeGeneration(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
         } else {
             if (completed) {
                 audits.onCompleted(step);
@@ -800,7 +816,7 @@ public final class CoordinatorMachine {
     }
 
     private void rollBack(PendingRollback rollback, long nowNs) {
-        workers.setPendingRollback(rollback);
+        rollbacks.setDue(rollback);
         planner.setReason(rollback.reason());
         saves.onRollback();
         generations.dropPending();
@@ -866,7 +882,7 @@ public final class CoordinatorMachine {
 
     /** Returns the pending rollback of suspect state, or null if there is none. Beginning a chapter clears it. */
     public PendingRollback pendingRollback() {
-        return workers.pendingRollback();
+        return rollbacks.due();
     }
 
     /** Called when the checkpoint of {@code step} is on disk and valid. */

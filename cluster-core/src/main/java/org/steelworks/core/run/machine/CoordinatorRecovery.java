@@ -25,6 +25,7 @@ public final class CoordinatorRecovery {
     private final GenerationPlanner planner;
     private final ProgressWatch watch;
     private final Audits audits;
+    private final Rollbacks rollbacks;
     private boolean recovering;
 
     CoordinatorRecovery(
@@ -38,7 +39,8 @@ public final class CoordinatorRecovery {
             StepRecorder recorder,
             GenerationPlanner planner,
             ProgressWatch watch,
-            Audits audits) {
+            Audits audits,
+            Rollbacks rollbacks) {
         this.settings = settings;
         this.generations = generations;
         this.history = history;
@@ -50,6 +52,7 @@ public final class CoordinatorRecovery {
         this.planner = planner;
         this.watch = watch;
         this.audits = audits;
+        this.rollbacks = rollbacks;
     }
 
     /**
@@ -96,11 +99,22 @@ public final class CoordinatorRecovery {
         audits.recover(record, history.highestAccepted());
     }
 
+    /** Restores the rollback that the run folder records, or null. */
+    public void rollback(PendingRollback recorded) {
+        rollbacks.recover(recorded);
+    }
+
+    /** Returns that rollback once. It must start before any worker registers. */
+    public Optional<PendingRollback> takeRollback() {
+        return rollbacks.takeRecovered();
+    }
+
     /** Forgets everything after {@code step}, where a new chapter begins. */
     void beginChapter(long step) {
         history.truncateAfter(step);
         workers.missing().clear();
         generations.closeChapterAt(generations.number());
+        rollbacks.clear();
         audits.onChapter(step);
         recorder.markValidationMissing(-1);
         planner.beginChapter();

@@ -30,6 +30,7 @@ final class Membership {
     private final Liveness liveness;
     private final Notices notices;
     private final Audits audits;
+    private final Rollbacks rollbacks;
     private final NavigableSet<Member> registered = new TreeSet<>();
     /** The members that re-registered after a coordinator restart and are still running the recovered generation. */
     private final Set<Member> reattachedMembers = new HashSet<>();
@@ -45,7 +46,6 @@ final class Membership {
     private int memberLimit = Integer.MAX_VALUE;
 
     private long changes;
-    private PendingRollback pendingRollback;
 
     Membership(
             RunPlanSettings settings,
@@ -55,7 +55,8 @@ final class Membership {
             StopRound stopRound,
             Liveness liveness,
             Notices notices,
-            Audits audits) {
+            Audits audits,
+            Rollbacks rollbacks) {
         this.settings = settings;
         this.port = port;
         this.generations = generations;
@@ -64,6 +65,7 @@ final class Membership {
         this.liveness = liveness;
         this.notices = notices;
         this.audits = audits;
+        this.rollbacks = rollbacks;
     }
 
     boolean contains(Member member) {
@@ -155,7 +157,7 @@ final class Membership {
 
     /** Expels a worker. A silent worker may only be cut off, so its own node decides whether to kill the process. */
     void expel(Member member, Reason reason) {
-        expel(member, reason, pendingRollback == null && !liveness.allResponsive(List.of(member)));
+        expel(member, reason, rollbacks.due() == null && !liveness.allResponsive(List.of(member)));
     }
 
     private void expel(Member member, Reason reason, boolean keepsState) {
@@ -363,15 +365,6 @@ final class Membership {
 
     // ---- suspect state
 
-    /** Returns the pending rollback, or null if no state is suspect. */
-    PendingRollback pendingRollback() {
-        return pendingRollback;
-    }
-
-    void setPendingRollback(PendingRollback rollback) {
-        pendingRollback = rollback;
-    }
-
     /** Reports that a member's replica differs from the primary's, and returns the rollback that repairs it. */
     PendingRollback onReplicaMismatch(Member member, StepNotice.Differs notice) {
         Member primary = generations.members().get(notice.primary());
@@ -387,7 +380,7 @@ final class Membership {
     void excludeBlamed() {
         all().stream()
                 .filter(member -> audits.isFaulty(member.worker()))
-                .forEach(member -> excludeFaulty(member, pendingRollback.reason()));
+                .forEach(member -> excludeFaulty(member, rollbacks.due().reason()));
     }
 
     /**
@@ -397,14 +390,13 @@ final class Membership {
     void discardState() {
         excludeBlamed();
         for (Member member : List.copyOf(registered)) {
-            if (pendingRollback.suspects().contains(member)) {
-                expel(member, pendingRollback.reason());
+            if (rollbacks.due().suspects().contains(member)) {
+                expel(member, rollbacks.due().reason());
             } else {
                 remove(member);
-                port.release(member, pendingRollback.reason().english());
+                port.release(member, rollbacks.due().reason().english());
             }
         }
         draining.clear();
-        pendingRollback = null;
     }
 }

@@ -1,0 +1,59 @@
+package org.steelworks.core.run;
+
+import org.steelworks.core.run.machine.CoordinatorMachine;
+
+/**
+ * Decides when the {@link CoordinatorMachine} learns of a run's request to stop, suspend or pause. After a takeover, the
+ * workers of the recovered generation first get time to register, so that their newest state is saved.
+ */
+final class StopTiming {
+    private static final long STOP_GRACE_NS = 5_000_000_000L;
+    /** The longer wait while steps are unsaved. Nodes need some time to rejoin a restarted control node. */
+    private static final long RETURN_GRACE_NS = 30_000_000_000L;
+    /** The shorter wait on node shutdown. The node's own workers either register at once or have no state. */
+    private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
+
+    private final RunLife life;
+    private final CoordinatorMachine machine;
+    private final long startNs;
+
+    StopTiming(RunLife life, CoordinatorMachine machine, long startNs) {
+        this.life = life;
+        this.machine = machine;
+        this.startNs = startNs;
+    }
+
+    void stopWhenDue(long nowNs) {
+        if (!life.is(RunLife.State.STOPPING)) {
+            return;
+        }
+        if (life.request() == RunLife.Request.STOP && !awaitsWorkers(nowNs)) {
+            life.onSaveBegins();
+            machine.onStopRequested(nowNs);
+        } else if (life.request() == RunLife.Request.SUSPEND && !isInGracePeriod(SUSPEND_GRACE_NS, nowNs)) {
+            life.onSaveBegins();
+            machine.onSuspended(nowNs);
+        }
+    }
+
+    /** Repeats the request, because a rollback or a drain may come first. */
+    void pauseWhenDue(long nowNs) {
+        if (!machine.canSave()) {
+            life.onCannotSave();
+        } else if (life.is(RunLife.State.PAUSING) && !awaitsWorkers(nowNs)) {
+            machine.onPauseRequested(nowNs);
+        }
+    }
+
+    private boolean awaitsWorkers(long nowNs) {
+        return isInGracePeriod(STOP_GRACE_NS, nowNs)
+                || (isInGracePeriod(RETURN_GRACE_NS, nowNs)
+                        && !machine.possibleHolders().isEmpty());
+    }
+
+    private boolean isInGracePeriod(long graceNs, long nowNs) {
+        return machine.phase() == CoordinatorMachine.Phase.WAITING
+                && machine.plan() != null
+                && nowNs - startNs < graceNs;
+    }
+}

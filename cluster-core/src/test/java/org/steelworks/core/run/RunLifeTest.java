@@ -1,0 +1,72 @@
+package org.steelworks.core.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.RunUpdate;
+
+class RunLifeTest {
+    private final RunLife life = new RunLife(new RunId("run-1"));
+
+    @Test
+    void shouldLetAStopWinOverAPause() {
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onRequest(RunLife.Request.STOP);
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onCannotSave();
+
+        assertThat(life.is(RunLife.State.STOPPING)).isTrue();
+        assertThat(life.request()).isEqualTo(RunLife.Request.STOP);
+    }
+
+    @Test
+    void shouldTrainOnIfAPauseCannotSave() {
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onCannotSave();
+
+        assertThat(life.is(RunLife.State.TRAINING)).isTrue();
+        assertThat(life.accepts(RunLife.Request.PAUSE)).isTrue();
+    }
+
+    @Test
+    void shouldKeepARequestUntilTheRollbackIsComplete() {
+        life.onChapterRequested();
+        life.onRequest(RunLife.Request.SUSPEND);
+        assertThat(life.admitsWorkers()).isFalse();
+
+        life.onChapterBegun();
+        assertThat(life.is(RunLife.State.STOPPING)).isTrue();
+    }
+
+    @Test
+    void shouldRefuseIllegalTransitions() {
+        assertThatThrownBy(life::onSaveBegins).hasMessage("run run-1 cannot change from STARTING to SAVING");
+        assertThatThrownBy(life::onClosed).hasMessageContaining("STARTING to ENDED");
+
+        life.onResult(new RunUpdate.Stopped(3));
+        assertThat(life.accepts(RunLife.Request.STOP)).isFalse();
+        assertThatThrownBy(life::onChapterRequested).hasMessageContaining("MIRRORING to ROLLING_BACK");
+        assertThatThrownBy(() -> life.onResult(new RunUpdate.Finished(9))).hasMessageContaining("cannot end with");
+    }
+
+    @Test
+    void shouldHaveTheTransitionsThatTheManualShows() throws IOException {
+        List<String> rows = Files.readAllLines(Path.of("../docs/internals/protocol.md"));
+        for (RunLife.State state : RunLife.State.values()) {
+            String successors = state.successors().stream()
+                    .sorted()
+                    .map(next -> "`" + next + "`")
+                    .collect(Collectors.joining(", "));
+            assertThat(rows)
+                    .anyMatch(row -> row.startsWith("| `" + state + "` |")
+                            && row.endsWith("| " + (successors.isEmpty() ? "None" : successors) + " |"));
+        }
+    }
+}
