@@ -1,5 +1,6 @@
 package org.steelworks.core.aeron;
 
+import io.aeron.CncFileDescriptor;
 import io.aeron.driver.Configuration;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
@@ -11,12 +12,16 @@ import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
 
 /**
  * Runs the machine's Aeron media driver in the node's process, and owns the driver's folder. If the process exits
@@ -32,6 +37,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     private static final int MIN_SPARSE_TERM_BYTES = 64 << 20;
 
     private static final long MIB = 1L << 20;
+    private static final long FOLDER_CHECK_NS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * The number of concurrent senders whose windows must fit in one socket buffer. Overflow causes loss and
@@ -46,6 +52,8 @@ public final class MediaDriverOwner implements AutoCloseable {
 
     /** Null unless the machine has a router. */
     private AgentRunner router;
+
+    private volatile boolean closed;
 
     private MediaDriverOwner(AeronSettings settings, String node, Path folder, MediaDriver driver) {
         this.settings = settings;
@@ -123,6 +131,27 @@ public final class MediaDriverOwner implements AutoCloseable {
         return DriverFolders.driver(folder);
     }
 
+    /**
+     * Calls the listener once, on another thread, if something deletes the driver's files. No new client can connect after
+     * that, and a deleted file that clients have mapped cannot be put back.
+     *
+     * @param listener receives the reason, for the user
+     */
+    public void whenFolderIsLost(Consumer<String> listener) {
+        Path counters = driverFolder().resolve(CncFileDescriptor.CNC_FILE);
+        Daemons.start("steel-driver-folder", () -> {
+            while (!closed && !Files.notExists(counters)) {
+                LockSupport.parkNanos(FOLDER_CHECK_NS);
+            }
+            if (!closed) {
+                listener.accept(
+                        "its shared memory in " + folder + " was deleted, so no worker can start. Start the node"
+                                + " again. systemd deletes such files at their owner's last logout: set RemoveIPC=no in logind.conf,"
+                                + " or run the node as a system user");
+            }
+        });
+    }
+
     /** Returns the number of datagrams that were not Aeron frames. */
     public long invalidPackets() {
         return driver.context()
@@ -142,6 +171,7 @@ public final class MediaDriverOwner implements AutoCloseable {
     /** Stops the driver and removes its folder. Clients that are still connected get {@link DataPlaneLost}. */
     @Override
     public void close() {
+        closed = true;
         CloseHelper.close(router);
         driver.close();
         try {

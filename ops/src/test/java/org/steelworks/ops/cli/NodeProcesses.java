@@ -95,7 +95,11 @@ final class NodeProcesses implements AutoCloseable {
         return new S3Cache(folder.resolve(name + "-s3"));
     }
 
-    private Path log(String name) {
+    Process process(String name) {
+        return processes.get(name);
+    }
+
+    Path log(String name) {
         return folder.resolve(name + ".log");
     }
 

@@ -184,10 +184,7 @@ public final class NodeCommand implements Callable<Integer> {
                 RegistryService registry =
                         bundle == null ? null : registry(bundle, invitation.orElse(null), file, settings)) {
             if (registry != null) {
-                registry.revoked().thenAccept(reason -> {
-                    console.error("This node stops: " + reason);
-                    shutdown.complete(CommandFailure.FAILED);
-                });
+                registry.revoked().thenAccept(stopWithError(shutdown));
             }
             if (!settings.isControl()) {
                 return runWorkerNode(settings, shutdown);
@@ -199,6 +196,14 @@ public final class NodeCommand implements Callable<Integer> {
                 }
             });
         }
+    }
+
+    /** Returns an action that prints a reason and starts an orderly shutdown. */
+    private Consumer<String> stopWithError(CompletableFuture<Integer> shutdown) {
+        return reason -> {
+            console.error("This node stops: " + reason);
+            shutdown.complete(CommandFailure.FAILED);
+        };
     }
 
     private RegistryService registry(JoinBundle bundle, Invitation invitation, Path file, NodeFile settings) {
@@ -302,6 +307,7 @@ public final class NodeCommand implements Callable<Integer> {
                 HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             onStarted.accept(node);
+            node.whenBroken(stopWithError(shutdown));
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.description());
             out.println("Cluster " + node.url());
@@ -334,6 +340,7 @@ public final class NodeCommand implements Callable<Integer> {
             PrintWriter out = spec.commandLine().getOut();
             out.println("Node    " + settings.description());
             out.flush();
+            node.whenBroken(stopWithError(shutdown));
             StartupWait.untilJoined(node, settings, shutdown, console);
             int exitCode = awaitShutdown(shutdown);
             if (node.drain()) {

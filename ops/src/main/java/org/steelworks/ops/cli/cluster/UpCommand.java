@@ -76,6 +76,10 @@ public final class UpCommand implements Callable<Integer> {
         try (LocalNode node = LocalNode.start(
                 new LocalNode.Options(folder, workerCount, threads, port, Map.of("steel.node.port", joinPort)))) {
             PrintWriter err = spec.commandLine().getErr();
+            node.whenBroken(reason -> {
+                err.println("This node stops: " + reason);
+                shutdown.complete(CommandFailure.FAILED);
+            });
             String notice = noSave ? null : UserToken.save(node.tokenFile());
             if (notice != null) {
                 err.println(notice);

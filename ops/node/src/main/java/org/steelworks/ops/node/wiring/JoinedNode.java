@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -175,6 +176,11 @@ public final class JoinedNode implements AutoCloseable {
                         "pekko.actor.default-blocking-io-dispatcher.thread-pool-executor.fixed-pool-size",
                         OTHER_BLOCKING_THREADS + 2 * threads(config)))
                 .withFallback(config);
+    }
+
+    /** Calls the listener with the reason if the node can no longer start workers, and has to stop. */
+    public void whenBroken(Consumer<String> listener) {
+        feed.driver().whenFolderIsLost(listener);
     }
 
     /** The node's current actor system. */

@@ -220,6 +220,11 @@ public final class LocalNode implements AutoCloseable {
         return new LocalNode(feed, node, retainedWorkers, tokens, slots, started);
     }
 
+    /** Calls the listener with the reason if the node can no longer start workers, and has to stop. */
+    public void whenBroken(Consumer<String> listener) {
+        feed.driver().whenFolderIsLost(listener);
+    }
+
     private static NodeFailure closeAfterFailure(Deque<AutoCloseable> openResources, NodeFailure failure) {
         for (AutoCloseable resource : openResources) {
             try {

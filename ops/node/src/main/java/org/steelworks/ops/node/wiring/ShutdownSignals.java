@@ -7,8 +7,8 @@ import sun.misc.Signal;
 import sun.misc.SignalHandler;
 
 /**
- * Handles SIGINT and SIGTERM for a graceful shutdown. The first signal is recorded, and a second halts the process
- * immediately. {@link #close} restores the previous handlers.
+ * Handles SIGINT and SIGTERM for a graceful shutdown. The first signal is recorded, and a later SIGINT halts the
+ * process immediately. A later SIGTERM changes nothing, because Slurm and other managers repeat it. {@link #close} restores the previous handlers.
  */
 public final class ShutdownSignals implements AutoCloseable {
     private static final int SIGNAL_EXIT_BASE = 128;
@@ -19,11 +19,15 @@ public final class ShutdownSignals implements AutoCloseable {
     private final CompletableFuture<Signal> firstSignal = new CompletableFuture<>();
     private final List<PreviousHandler> previousHandlers = new ArrayList<>();
 
-    private ShutdownSignals() {}
+    private final Runnable halt;
+
+    ShutdownSignals(Runnable halt) {
+        this.halt = halt;
+    }
 
     /** Installs the signal handlers. */
     public static ShutdownSignals install() {
-        ShutdownSignals signals = new ShutdownSignals();
+        ShutdownSignals signals = new ShutdownSignals(() -> Runtime.getRuntime().halt(INTERRUPTED));
         for (String name : List.of("INT", "TERM")) {
             Signal signal = new Signal(name);
             signals.previousHandlers.add(new PreviousHandler(signal, Signal.handle(signal, signals::onSignal)));
@@ -31,9 +35,9 @@ public final class ShutdownSignals implements AutoCloseable {
         return signals;
     }
 
-    private void onSignal(Signal signal) {
-        if (!firstSignal.complete(signal)) {
-            Runtime.getRuntime().halt(INTERRUPTED);
+    void onSignal(Signal signal) {
+        if (!firstSignal.complete(signal) && signal.getName().equals("INT")) {
+            halt.run();
         }
     }
 

@@ -35,8 +35,8 @@ record Suspension(LocalNode node, Consumer<String> console) {
         }
         List<JobView> activeTrainingJobs = activeTrainingJobs();
         if (!activeTrainingJobs.isEmpty()) {
-            console.accept("Saving the last decided step of " + joinedIds(activeTrainingJobs)
-                    + "; a second signal exits immediately");
+            console.accept(
+                    "Saving the last decided step of " + joinedIds(activeTrainingJobs) + "; Ctrl-C exits immediately");
         }
         List<JobId> unfinished = suspend();
         long lastHealthyNs = System.nanoTime();

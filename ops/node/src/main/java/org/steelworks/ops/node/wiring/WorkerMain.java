@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
@@ -46,7 +45,6 @@ public final class WorkerMain {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerMain.class);
     private static final int FAILED = 70;
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
-    private static final int TERMINATED = 128 + 15;
 
     private WorkerMain() {}
 
@@ -76,19 +74,14 @@ public final class WorkerMain {
 
     /**
      * Ignores shutdown signals, because Ctrl-C and service managers signal all of a node's processes together. The node
-     * first makes this worker save its state, and then closes its standard input. A second SIGTERM, or SIGKILL, stops
-     * only this worker.
+     * first makes this worker save its state, and then closes its standard input. SIGKILL stops only this worker.
      */
     private static void ignoreShutdownSignals() {
         Signal.handle(new Signal("INT"), SignalHandler.SIG_IGN);
         Signal.handle(new Signal("HUP"), SignalHandler.SIG_IGN);
-        AtomicBoolean termReceived = new AtomicBoolean();
-        Signal.handle(new Signal("TERM"), signal -> {
-            if (termReceived.getAndSet(true)) {
-                Runtime.getRuntime().halt(TERMINATED);
-            }
-            LOG.info("this worker stops when its node stops; a second SIGTERM stops only this worker");
-        });
+        Signal.handle(
+                new Signal("TERM"),
+                signal -> LOG.info("this worker stops when its node stops; SIGKILL stops only this worker"));
     }
 
     private static org.apache.pekko.actor.typed.Behavior<WorkerProtocol.ToWorker> control(
