@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
@@ -21,20 +22,31 @@ final class FolderRequests {
     private static final int MAX_WALKS = 16;
 
     private final Path jobsDir;
+    private final FolderDeletion.AddedData addedData;
     private final ActorRef<JobScheduler.Command> scheduler;
     private final Semaphore walks = new Semaphore(MAX_WALKS);
     private final Set<String> deleting = ConcurrentHashMap.newKeySet();
 
-    FolderRequests(Path jobsDir, ActorRef<JobScheduler.Command> scheduler) {
+    FolderRequests(Path jobsDir, FolderDeletion.AddedData addedData, ActorRef<JobScheduler.Command> scheduler) {
         this.jobsDir = jobsDir;
+        this.addedData = addedData;
         this.scheduler = scheduler;
     }
 
     /** Refuses a change of a job that names a folder which is being deleted. */
     Optional<JobAnswer> conflict(Job job) {
+        return conflict(
+                dir -> Path.of(job.dir()).startsWith(dir) || job.recipe().contains(dir));
+    }
+
+    /** Refuses data from a folder which is being deleted. */
+    Optional<JobAnswer> conflict(JobScheduler.AddData add) {
+        return conflict(dir -> add.paths().stream().anyMatch(path -> (path + "/").startsWith(dir + "/")));
+    }
+
+    private Optional<JobAnswer> conflict(Predicate<String> needsFolder) {
         return deleting.stream()
-                .filter(dir ->
-                        Path.of(job.dir()).startsWith(dir) || job.recipe().contains(dir))
+                .filter(needsFolder)
                 .findAny()
                 .map(dir -> new JobAnswer.Refused(
                         JobAnswer.Cause.UNAVAILABLE, "the files in " + dir + " are being deleted", "Try again later"));
@@ -63,7 +75,7 @@ final class FolderRequests {
         Daemons.start("steel-delete", () -> {
             JobAnswer refusal = null;
             try {
-                new FolderDeletion(folder(job), others, jobsDir).run();
+                new FolderDeletion(folder(job), others, jobsDir, addedData).run();
             } catch (IOException | RuntimeException e) {
                 refusal = new JobAnswer.Refused(
                         JobAnswer.Cause.FOLDER_IN_USE,

@@ -55,7 +55,7 @@ final class JobRequests {
         this.journal = journal;
         this.runs = runs;
         this.watch = watch;
-        this.folders = new FolderRequests(changes.settings().dir(), self);
+        this.folders = new FolderRequests(changes.settings().dir(), changes.launcher()::addedData, self);
         this.clock = clock;
         this.queueChanged = queueChanged;
     }
@@ -141,7 +141,10 @@ final class JobRequests {
                 folders.answerUsage(table, usage, clock.millis());
             }
         } else if (command instanceof JobScheduler.AddData add) {
-            changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo()));
+            folders.conflict(add)
+                    .ifPresentOrElse(
+                            add.replyTo()::tell,
+                            () -> changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo())));
         } else if (command instanceof JobScheduler.MixData mix) {
             changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
         }

@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.id.JobId;
@@ -28,6 +29,11 @@ public interface RunLauncher {
     /** Reads a recipe, on a thread that may block. A node does this in a child process instead of with the scheduler's reader. */
     default Recipe read(RecipeSource source, RecipeReader recipes) throws IOException {
         return source.readWith(recipes);
+    }
+
+    /** Returns the local paths that were added to the data of the run in a folder. Blocks on disk I/O. */
+    default List<Path> addedData(Path dir) throws IOException {
+        return List.of();
     }
 
     /** Notes in the folder of a paused training run that it will not resume by itself. */

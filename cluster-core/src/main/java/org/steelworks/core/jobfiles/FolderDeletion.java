@@ -6,11 +6,21 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.RecipeResource;
 
 /** Deletes a job's folder unless another job needs it. It follows no link. Blocks on disk I/O. */
-public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir) {
+public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir, AddedData addedData) {
+    private static final Set<RecipeResource.Purpose> REPLAYS =
+            Set.of(RecipeResource.Purpose.FORKED_RUN, RecipeResource.Purpose.VERIFIED_RUN);
+
+    /** Lists the files and folders that were added to a run after its submission, including pending additions. */
+    @FunctionalInterface
+    public interface AddedData {
+        List<Path> of(Path run) throws IOException;
+    }
+
     /** @throws IOException if the deletion is refused, in which case nothing was deleted, or if it fails */
     public void run() throws IOException {
         if (Files.notExists(job.dir(), LinkOption.NOFOLLOW_LINKS)) {
@@ -23,8 +33,9 @@ public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir
         if (real(jobsDir).startsWith(dir)) {
             throw new IOException(job.dir() + " contains the cluster's own files");
         }
+        FolderReaders readers = new FolderReaders(dir);
         for (JobFolder other : others) {
-            if (needs(other, dir)) {
+            if (needs(other, dir, readers)) {
                 throw new IOException("job " + other.job() + " needs " + job.dir() + " until it is deleted too"
                         + (other.ended() ? "" : " or has succeeded"));
             }
@@ -36,25 +47,49 @@ public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir
                 inputs.add(real(file.path()));
             }
         }
+        for (Path added : added(job, job.dir())) {
+            inputs.add(real(added));
+        }
         deleteExcept(dir, inputs);
     }
 
-    private boolean needs(JobFolder other, Path dir) throws IOException {
+    private boolean needs(JobFolder other, Path dir, FolderReaders readers) throws IOException {
         if (other.isStageOf(job)) {
             return !other.ended();
         }
         if (real(other.dir()).startsWith(dir) || (job.isStageOf(other) && !other.succeeded())) {
             return true;
         }
+        List<Path> data = new ArrayList<>(other.succeeded() ? List.of() : added(other, other.dir()));
         for (RecipeResource.File file : other.files()) {
             // A finished run has copies of its inputs.
-            boolean inUse = !other.succeeded() || file.purpose() == RecipeResource.Purpose.OUTPUT;
+            if (other.succeeded() && file.purpose() != RecipeResource.Purpose.OUTPUT) {
+                continue;
+            }
             Path run = Path.of(file.path().toString().replaceFirst("@[^/@]*$", ""));
-            if (inUse && (real(file.path()).startsWith(dir) || real(run).startsWith(dir))) {
+            if (readers.passesThrough(file.path()) || readers.passesThrough(run)) {
                 return true;
             }
+            if (file.purpose() == RecipeResource.Purpose.DATA) {
+                data.add(file.path());
+            } else if (REPLAYS.contains(file.purpose()) || !run.equals(file.path())) {
+                // A replay reads the shards of the run that it repeats.
+                data.addAll(added(other, run));
+            }
         }
-        return false;
+        return readers.anyReadsData(data);
+    }
+
+    private List<Path> added(JobFolder user, Path run) throws IOException {
+        try {
+            return addedData.of(run);
+        } catch (IOException e) {
+            // The cause may quote a file that the caller may not read.
+            throw new IOException(
+                    "it is unknown which shards job " + user.job() + " needs, because the list of added data in " + run
+                            + " cannot be read",
+                    e);
+        }
     }
 
     private static Path real(Path path) throws IOException {

@@ -3,6 +3,7 @@ package org.steelworks.ops.node.wiring;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.JobId;
@@ -29,6 +30,7 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.StoppedRunData;
 import org.steelworks.ops.run.files.JobEventWriter;
+import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.inputs.ReadRecipe;
@@ -70,6 +72,11 @@ record RunDirector(TrainingLauncher.NodeServices services, AccessControl access,
     @Override
     public Behavior<Void> changeData(DataRequest request) {
         return StoppedRunData.changeBehavior(request);
+    }
+
+    @Override
+    public List<Path> addedData(Path dir) throws IOException {
+        return RunDataFile.addedPaths(dir);
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.generation.DataPlace;
@@ -46,6 +47,16 @@ public final class RunDataFile {
     public static DataRecord read(Path dir) throws IOException {
         Path file = dir.resolve(FILE);
         return Files.isRegularFile(file) ? DataRecordText.read(Files.readString(file), file) : null;
+    }
+
+    /** Returns the local files and folders of a run's additions, including the pending ones. */
+    public static List<Path> addedPaths(Path dir) throws IOException {
+        return Stream.ofNullable(read(dir))
+                .flatMap(record -> record.additions().stream())
+                .flatMap(addition -> addition.paths().stream())
+                .map(Path::of)
+                .filter(Path::isAbsolute)
+                .toList();
     }
 
     /**
