@@ -93,7 +93,7 @@ public final class CheckpointLocation {
     }
 
     /** Returns the run's chapters. Scans the whole ledger only if there is more than one. */
-    private static List<Chapter> chapters(Path run) throws IOException {
+    public static List<Chapter> chapters(Path run) throws IOException {
         Chapter currentChapter = StepLedgerReader.chapter(new DirectoryStore(run), "");
         if (currentChapter.number() == 1) {
             return List.of(currentChapter);

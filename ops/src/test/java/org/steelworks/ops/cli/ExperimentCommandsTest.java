@@ -285,6 +285,12 @@ class ExperimentCommandsTest {
         assertThat(Mappers.JSON.readTree(get(job + "/metrics?after=9900")).path("points"))
                 .hasSize(100);
         assertThat(get(job + "/scores")).contains(score);
+        Files.writeString(
+                dir.resolve("ledger.jsonl"),
+                "{\"chapter\":2,\"after_step\":4,\"supersedes\":{\"from\":5,\"to\":5},\"fingerprint\":null}\n");
+        String kept = score.replace(":5,", ":4,");
+        Files.writeString(dir.resolve("scores.jsonl"), kept + "\n" + score + "\n");
+        assertThat(get(job + "/scores")).contains(kept + "," + score.replace("}", ",\"superseded\":true}"));
     }
 
     @Test

@@ -27,6 +27,7 @@ import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ScoreText;
 import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.RunScores;
+import org.steelworks.ops.run.scores.ScoredChapters;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -259,6 +260,7 @@ public final class EvalCommand implements Callable<Integer> {
     }
     /** Evaluates with a progress line, prints the notes and records the scores in the model's run. */
     public static ScoreReport score(CommandSpec command, EvalSpec evalSpec) throws IOException {
+        ScoredChapters chapters = ScoredChapters.read(evalSpec.model());
         ScoreReport report;
         try (ProgressLine progress = Invocation.of(command).progress("evaluating")) {
             report = EvalRun.run(
@@ -266,7 +268,7 @@ public final class EvalCommand implements Callable<Integer> {
         }
         PrintWriter err = command.commandLine().getErr();
         report.notes().forEach(err::println);
-        RunScores.add(evalSpec, report, Clock.systemUTC()).ifPresent(err::println);
+        RunScores.add(evalSpec, report, chapters, Clock.systemUTC()).ifPresent(err::println);
         return report;
     }
 

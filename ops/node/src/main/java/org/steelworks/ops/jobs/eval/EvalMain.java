@@ -38,6 +38,7 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.EvalRewards;
 import org.steelworks.ops.run.scores.RunScores;
+import org.steelworks.ops.run.scores.ScoredChapters;
 
 /**
  * The main class of a child process that evaluates samples, writes the final results, verifies a run's steps, or scores
@@ -108,8 +109,9 @@ public final class EvalMain {
                         run.verification(), () -> JSON.readValue(lines.take(), SampleRequest.class), this::send);
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
+                ScoredChapters chapters = ScoredChapters.read(spec.model());
                 ScoreReport report = EvalRun.finish(spec, begin.publish());
-                RunScores.add(spec, report, Clock.systemUTC()).ifPresent(LOG::warn);
+                RunScores.add(spec, report, chapters, Clock.systemUTC()).ifPresent(LOG::warn);
                 send(RESULTS_PREFIX + report.results());
             } else {
                 EvalRun.open(spec(run, Path.of(begin.out())), this::serveRequests);

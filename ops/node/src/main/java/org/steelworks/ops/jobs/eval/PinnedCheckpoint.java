@@ -11,6 +11,7 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.scores.ScoredChapters;
 
 /**
  * Keeps a run's checkpoint available while a job scores it or replays from it. The run may delete the checkpoint, but
@@ -50,6 +51,7 @@ final class PinnedCheckpoint {
         try {
             Disk.delete(tempDir);
             Files.createDirectories(tempDir);
+            ScoredChapters.noteForCopy(model, linkedCopy());
             for (Path file : Disk.list(model)) {
                 Files.createLink(tempDir.resolve(file.getFileName()), file);
             }

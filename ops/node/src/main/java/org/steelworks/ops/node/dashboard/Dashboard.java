@@ -319,7 +319,7 @@ public final class Dashboard {
     }
 
     private static List<ScoreCurve> scoreCurves(JobView job) {
-        return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.read(dir))) : List.of();
+        return job.trains() ? read(job, List.of(), dir -> ScoreCurve.of(ScoresFile.inForce(dir))) : List.of();
     }
 
     private static Completions completions(JobView job, CompletionsSection.Options options) {

@@ -1,11 +1,13 @@
 package org.steelworks.ops.node.http;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -88,7 +90,12 @@ record ResultRoutes(JobClient jobs, RunCurves curves, Executor blocking) {
         ObjectNode body = body(job);
         Path dir = Path.of(job.dir());
         List<Score> scores = Files.isSymbolicLink(dir.resolve(ScoresFile.FILE)) ? List.of() : ScoresFile.read(dir);
-        scores.stream().map(ScoresFile::line).forEach(body.putArray("scores")::add);
+        Set<Score> inForce = Set.copyOf(ScoresFile.inForce(dir, scores));
+        ArrayNode rows = body.putArray("scores");
+        for (Score score : scores) {
+            ObjectNode row = ScoresFile.line(score);
+            rows.add(inForce.contains(score) ? row : row.put("superseded", true));
+        }
         return Responses.json(200, body);
     }
 

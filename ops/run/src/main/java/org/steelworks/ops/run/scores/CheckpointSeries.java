@@ -28,6 +28,9 @@ public final class CheckpointSeries {
     private final Clock clock;
     private final Set<CompleteCheckpoint> done = new HashSet<>();
 
+    /** The checkpoints that {@link #next} saw last. A rollback may have replaced one since. */
+    private List<CompleteCheckpoint> complete = List.of();
+
     private CheckpointSeries(Path runDir, EvalSpec spec, Clock clock) {
         this.runDir = runDir;
         this.spec = spec;
@@ -54,7 +57,7 @@ public final class CheckpointSeries {
     /** Returns the next action: score a checkpoint, wait or end. */
     public NextCheckpoint next() throws IOException {
         Optional<String> endReason = RunEnd.reason(runDir, clock.instant());
-        List<CompleteCheckpoint> complete = CheckpointLocation.completeCheckpoints(runDir);
+        complete = CheckpointLocation.completeCheckpoints(runDir);
         if (!done.containsAll(complete)) {
             List<Score> scores = ScoreCurve.withoutSuperseded(ScoresFile.read(runDir));
             complete.stream().filter(checkpoint -> isScored(checkpoint, scores)).forEach(done::add);
@@ -81,10 +84,8 @@ public final class CheckpointSeries {
     }
 
     /** Marks a checkpoint as scored or skipped. It is not returned again, even if no score was stored. */
-    public void done(long step) throws IOException {
-        CheckpointLocation.completeCheckpoints(runDir).stream()
-                .filter(checkpoint -> checkpoint.step() == step)
-                .forEach(done::add);
+    public void done(long step) {
+        complete.stream().filter(checkpoint -> checkpoint.step() == step).forEach(done::add);
     }
 
     /** Returns the reason to skip a checkpoint whose evaluation failed, or empty if it exists and is intact. */

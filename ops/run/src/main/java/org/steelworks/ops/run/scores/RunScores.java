@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.eval.run.EvalSpec;
 import org.steelworks.eval.score.ScoreReport;
 import org.steelworks.eval.task.EvalTask;
@@ -33,34 +33,36 @@ public final class RunScores {
     /**
      * Adds an evaluation's scores if its model is a run's checkpoint.
      *
+     * @param chapters read before the evaluation loaded its model
      * @return a warning for the user if the scores could not be added
      */
-    public static Optional<String> add(EvalSpec spec, ScoreReport report, Clock clock) {
+    public static Optional<String> add(EvalSpec spec, ScoreReport report, ScoredChapters chapters, Clock clock) {
         Path model = Path.of(report.model()).toAbsolutePath().normalize();
         Path run = RunFolder.of(model);
-        Matcher name = CHECKPOINT.matcher(model.getFileName().toString());
-        if (!name.matches() || !Files.isRegularFile(run.resolve(RunFolder.RECIPE))) {
+        OptionalLong step = step(model);
+        if (step.isEmpty() || !Files.isRegularFile(run.resolve(RunFolder.RECIPE))) {
             return Optional.empty();
         }
         try {
-            List<Score> added = ScoresFile.add(run, scores(run, Long.parseLong(name.group(1)), spec, report, clock));
+            long chapter = chapters.chapter(model, step.getAsLong());
+            List<Score> added = ScoresFile.add(run, scores(step.getAsLong(), chapter, spec, report, clock));
             if (!added.isEmpty()) {
                 exportCurves(run, added, clock);
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of(
-                    "the run " + run + " does not show these scores, because its files cannot be written: " + e);
+            return Optional.of("the run " + run
+                    + " does not show these scores, because its files cannot be read or written:  " + e);
         }
     }
 
-    private static List<Score> scores(Path run, long step, EvalSpec spec, ScoreReport report, Clock clock)
-            throws IOException {
-        long chapter = CheckpointLocation.completeCheckpoints(run).stream()
-                .filter(checkpoint -> checkpoint.step() == step)
-                .mapToLong(CheckpointLocation.CompleteCheckpoint::chapter)
-                .findFirst()
-                .orElse(1);
+    /** Returns the step in the name of a checkpoint's folder, or empty for another name. */
+    static OptionalLong step(Path checkpoint) {
+        Matcher name = CHECKPOINT.matcher(checkpoint.getFileName().toString());
+        return name.matches() ? OptionalLong.of(Long.parseLong(name.group(1))) : OptionalLong.empty();
+    }
+
+    private static List<Score> scores(long step, long chapter, EvalSpec spec, ScoreReport report, Clock clock) {
         List<Score> scores = new ArrayList<>();
         for (ScoreReport.PrimaryScore headline : report.primaryScores()) {
             for (EvalTask task : spec.tasks()) {
@@ -86,7 +88,7 @@ public final class RunScores {
                 events.writeScalars(score.step(), Map.of("eval/" + score.task(), score.value()));
             }
         }
-        for (ScoreCurve curve : ScoreCurve.of(ScoresFile.read(run))) {
+        for (ScoreCurve curve : ScoreCurve.of(ScoresFile.inForce(run))) {
             RunPlots.write(
                     run.resolve("plots"), "eval_" + curve.task(), curve.toChartCurve(curve.task() + " over steps"));
         }

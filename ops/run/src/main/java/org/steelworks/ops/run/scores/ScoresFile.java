@@ -17,6 +17,11 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.checkpoint.catalog.CheckpointLocation;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.ledger.StepLedgerReader;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.io.Disk;
 import org.steelworks.ops.run.files.FileTail;
 
@@ -37,6 +42,33 @@ public final class ScoresFile {
         return FileTail.lines(run.resolve(FILE), MAX_READ_BYTES).stream()
                 .flatMap(line -> parse(line).stream())
                 .toList();
+    }
+
+    /** Like {@link #read}, without the scores of checkpoints that a later chapter superseded. */
+    public static List<Score> inForce(Path run) throws IOException {
+        return inForce(run, read(run));
+    }
+
+    /** Returns those of a run's scores whose checkpoints no later chapter superseded. */
+    public static List<Score> inForce(Path run, List<Score> scores) throws IOException {
+        List<Chapter> chapters = scores.isEmpty() ? List.of() : laterChapters(run, scores);
+        return ScoreCurve.withoutSuperseded(scores).stream()
+                .filter(score -> chapters.stream()
+                        .noneMatch(chapter -> chapter.number() > score.chapter() && chapter.step() < score.step()))
+                .toList();
+    }
+
+    private static List<Chapter> laterChapters(Path run, List<Score> scores) throws IOException {
+        try {
+            Chapter current = StepLedgerReader.chapter(new DirectoryStore(run), "");
+            // Earlier chapters take a scan of the ledger.
+            return scores.stream().allMatch(score -> score.chapter() + 1 >= current.number())
+                    ? List.of(current)
+                    : CheckpointLocation.chapters(run);
+        } catch (FormatException damagedLedger) {
+            // The run reports that when it resumes. The scores still show the chapters that have a score.
+            return List.of();
+        }
     }
 
     private static Optional<Score> parse(String line) {
