@@ -66,7 +66,8 @@ class MirrorSystemTest {
         }
 
         try (FaultyProxy proxy = S3Server.shared().proxy()) {
-            proxy.unreachable(true);
+            // The storage fails after the probe, which precedes the fork's folder.
+            proxy.runBefore(request -> Files.exists(fork.resolve(RunFolder.RECIPE)), () -> proxy.unreachable(true));
             assertThat(new S3Commands(proxy.environment(), dir)
                             .runExpectingSuccess(
                                     "fork",

@@ -81,7 +81,7 @@ record ConsoleMirror(CommandSpec command) {
                         .map(Reason::english)
                         .orElse("warning: " + mirror.url()
                                 + " holds no complete checkpoint, so the run starts from its beginning"));
-            } else if (restore.isReachable()) {
+            } else {
                 restore.requireUnused();
             }
         }

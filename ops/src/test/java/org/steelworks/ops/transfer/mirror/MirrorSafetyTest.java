@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -21,6 +23,9 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.remote.s3.FaultyProxy;
 import org.steelworks.ops.remote.s3.MemoryS3;
 
@@ -213,5 +218,63 @@ class MirrorSafetyTest {
         assertThatThrownBy(() -> probe.run(server.settings()))
                 .hasMessageContainingAll("s3://" + bucket + "/run", "cannot " + verb + " objects");
         assertThat(server.objects()).hasSize(bucket.equals("no-delete") ? 1 : 0);
+    }
+
+    @Test
+    void unreachableStorageRefusesANewRun() throws IOException {
+        Mirror mirror = folder("new", "local").mirror();
+        MirrorProbe probe = new MirrorProbe(mirror, 0);
+        try (FaultyProxy proxy = server.proxy()) {
+            proxy.unreachable(true);
+
+            assertThatThrownBy(() -> probe.run(proxy.settings()))
+                    .hasMessageContainingAll(URL.toString(), "AWS_ENDPOINT_URL");
+            assertThatThrownBy(() -> new RestoreRun(mirror, "", null, probe).run(proxy.settings(), null))
+                    .hasMessageContaining("AWS_ENDPOINT_URL");
+        }
+    }
+
+    @Test
+    void aRollbackToTheStartAsksTheMirrorOnlyBriefly() throws IOException {
+        MirroredFolder run = mirroredRun(2);
+        run.catalog().quarantineAfter(1);
+        try (FaultyProxy proxy = server.proxy()) {
+            proxy.injectFault(request -> true, 100, FaultyProxy.Fault.SLOW_DOWN);
+            MirrorResume resume =
+                    new MirrorResume(run.mirror(), () -> proxy.settings().withAttempts(5));
+
+            assertThat(resume.fetchNewer(0, 1, false, event -> {})).isFalse();
+            assertThat(proxy.requests()).hasSize(2);
+            assertThat(resume.fetchNewer(0, Long.MAX_VALUE, false, event -> {})).isFalse();
+            assertThat(proxy.requests())
+                    .as("a resume without any checkpoint uses all attempts")
+                    .hasSize(2 + 5);
+        }
+    }
+
+    @Test
+    void aChildProcessDownloadsALostCheckpoint() throws IOException {
+        MirroredFolder run = mirroredRun(1, 2);
+        server.objects()
+                .replaceAll((key, bytes) -> key.contains("step-00000002/buckets") ? new byte[bytes.length] : bytes);
+        Disk.delete(run.mirror().checkpoints());
+        List<RunNotice> events = new ArrayList<>();
+        Set<ProcessHandle> before = ProcessHandle.current().children().collect(Collectors.toSet());
+        MirrorResume resume = run.resume()
+                .downloadingIn(ChildTasks.of(Map.of(ChildTask.Kind.JOB, new TaskSettings("mirror", 512, 1))));
+
+        assertThat(resume.fetchNewer(0, Long.MAX_VALUE, false, events::add)).isTrue();
+
+        assertThat(ProcessHandle.current().children()).anyMatch(child -> !before.contains(child));
+        assertThat(events)
+                .filteredOn(event -> event.type() == RunNotice.Type.RESTORED)
+                .map(RunNotice::reason)
+                .satisfiesExactly(first -> assertThat(first).contains("skipped step 2"), second -> assertThat(second)
+                        .contains("step 1 was restored"));
+        run.save("a", 2);
+        try (MirrorWriter writer = run.writer(1, 0).informedBy(resume)) {
+            writer.sync(step -> {});
+        }
+        assertThat(folder("copy", "local").restore(false).newestValidStep()).isEqualTo(2);
     }
 }

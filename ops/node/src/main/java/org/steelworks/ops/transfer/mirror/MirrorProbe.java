@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.s3.S3Url;
@@ -23,7 +22,7 @@ import org.steelworks.ops.remote.s3.S3Storage;
  * @param maxFileBytes an upper estimate of the run's largest file, which decides whether it needs multipart uploads
  */
 public record MirrorProbe(Mirror mirror, long maxFileBytes) {
-    private static final int ATTEMPTS = 3;
+
     /** A checkpoint has a weight and up to two moments for each parameter. */
     private static final int CHECKPOINT_BYTES_PER_PARAMETER = 3 * Float.BYTES;
 
@@ -42,12 +41,10 @@ public record MirrorProbe(Mirror mirror, long maxFileBytes) {
                                 ParameterTable.of(model.base()).elements() * Float.BYTES));
     }
 
-    /**
-     * Throws if the storage refuses an operation. Unreachable storage passes, because it may recover during the run.
-     */
+    /** Throws if the storage refuses an operation, or cannot be reached. */
     public void run(S3Settings settings) throws IOException {
         Path scratch = Files.createTempDirectory("steel-probe-");
-        try (S3Storage storage = S3Storage.open(settings.withAttempts(Math.min(ATTEMPTS, settings.maxAttempts())))) {
+        try (S3Storage storage = S3Storage.open(settings)) {
             Optional<MirrorIndex> index = attempt("read", new MirrorStore(storage, mirror.url())::read)
                     .map(MirrorStore.Version::index);
             if (index.isPresent()
@@ -55,8 +52,6 @@ public record MirrorProbe(Mirror mirror, long maxFileBytes) {
                 throw new MirrorConflict(mirror.url(), OwnerRule.foreignMessage(index.get()));
             }
             probe(storage, scratch.resolve("probe"), maxFileBytes > settings.partBytes());
-        } catch (S3Failure unreachable) {
-            LoggerFactory.getLogger(MirrorProbe.class).debug("{} cannot be probed", mirror.url(), unreachable);
         } finally {
             Disk.delete(scratch);
         }

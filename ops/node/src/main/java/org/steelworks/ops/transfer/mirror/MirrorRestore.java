@@ -22,7 +22,6 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.RunInputCopies;
-import org.steelworks.ops.remote.s3.S3Failure;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.AuditFile;
@@ -39,8 +38,6 @@ import org.steelworks.ops.transfer.mirror.MirrorIndex.StoredFile;
  */
 public final class MirrorRestore implements AutoCloseable {
     private static final String STAGING = "restore.tmp";
-    /** The number of connection attempts after which a mirror counts as unreachable and the run starts without it. */
-    private static final int PROBE_ATTEMPTS = 3;
 
     /** Observes a restore, and may abort it by throwing. */
     public interface Listener {
@@ -54,37 +51,18 @@ public final class MirrorRestore implements AutoCloseable {
     }
 
     private final Mirror mirror;
-    private final S3Settings settings;
     private final MirrorStore store;
     private final Path staged;
     private final Path stagedCheckpoints;
 
     public MirrorRestore(Mirror mirror, S3Settings settings) {
         this.mirror = mirror;
-        this.settings = settings;
         this.store = new MirrorStore(S3Storage.open(settings), mirror.url());
         this.staged = mirror.dir().resolve(STAGING);
         // a checkpoint.dir elsewhere may be on another file system
         this.stagedCheckpoints = mirror.checkpoints().startsWith(mirror.dir())
                 ? staged.resolve(CheckpointLocation.FOLDER)
                 : mirror.checkpoints().resolve(STAGING);
-    }
-
-    /**
-     * Whether the storage is reachable. Throws for wrong credentials, a missing bucket, or unreachable storage during
-     * an unfinished restore.
-     */
-    public boolean isReachable() throws IOException {
-        try (S3Storage probe =
-                S3Storage.open(settings.withAttempts(Math.min(PROBE_ATTEMPTS, settings.maxAttempts())))) {
-            new MirrorStore(probe, mirror.url()).read();
-            return true;
-        } catch (S3Failure e) {
-            if (e.kind() != S3Failure.Kind.UNREACHABLE || Files.exists(staged)) {
-                throw e;
-            }
-            return false;
-        }
     }
 
     /** Throws if the mirror already holds a run's checkpoint. */

@@ -10,10 +10,8 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
@@ -32,6 +30,9 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.data.growth.DataRecord;
+import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.platform.child.TaskListener;
+import org.steelworks.ops.platform.child.TaskProgress;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.remote.s3.S3Storage;
 import org.steelworks.ops.run.files.CheckpointBackup;
@@ -57,10 +58,17 @@ public final class MirrorResume implements CheckpointBackup {
     private final Supplier<S3Settings> settings;
     private final Set<String> damagedKeys = ConcurrentHashMap.newKeySet();
     private volatile boolean cancelled;
+    private volatile ChildTasks tasks = ChildTasks.IN_PROCESS;
 
     public MirrorResume(Mirror mirror, Supplier<S3Settings> settings) {
         this.mirror = mirror;
         this.settings = settings;
+    }
+
+    /** Leaves the downloads of {@link #fetchNewer} to these processes. */
+    public MirrorResume downloadingIn(ChildTasks children) {
+        tasks = children;
+        return this;
     }
 
     /** Ends a download of {@link #fetchNewer}. Thread-safe. */
@@ -124,22 +132,24 @@ public final class MirrorResume implements CheckpointBackup {
     @Override
     public boolean fetchNewer(long validStep, long maxStep, boolean required, Consumer<RunNotice> events)
             throws IOException {
-        boolean hasLost = validStep == 0 || catalog().publishedSteps().higher(validStep) != null;
+        boolean hasDamaged = catalog().publishedSteps().higher(validStep) != null;
+        boolean hasLost = validStep == 0 || hasDamaged;
+        // A rollback gives up its later checkpoints, so an empty disk shows no loss.
+        boolean patient = hasDamaged || (hasLost && (required || maxStep == Long.MAX_VALUE));
         try {
             MirrorIndex index =
-                    index(hasLost ? settings.get() : quickSettings()).orElse(null);
+                    index(patient ? settings.get() : quickSettings()).orElse(null);
             if (index == null || index.newestStep() <= validStep) {
                 return false;
             }
             hasLost = true;
-            try (S3Storage storage = S3Storage.open(settings.get())) {
-                return fetch(
-                        new MirrorStore(storage, mirror.url()),
-                        index,
-                        step -> validStep < step && step <= maxStep,
-                        progressEvents(events),
-                        note -> events.accept(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, note)));
+            FetchCheckpoint task = new FetchCheckpoint(mirror, settings.get(), validStep, maxStep);
+            if (index.checkpoints().stream().mapToLong(StoredCheckpoint::step).noneMatch(task::wants)) {
+                return false;
             }
+            FetchCheckpoint.Result result = tasks.run(task, new DownloadEvents(events));
+            damagedKeys.addAll(result.damagedKeys());
+            return result.restored();
         } catch (IOException | IllegalArgumentException e) {
             if (required && hasLost) {
                 throw new IOException(
@@ -158,18 +168,52 @@ public final class MirrorResume implements CheckpointBackup {
         }
     }
 
-    /** Reports a long download now and then, so that the run is not considered stuck. */
-    private Consumer<Reason> progressEvents(Consumer<RunNotice> events) {
-        AtomicLong dueNs = new AtomicLong(System.nanoTime());
-        return progress -> {
-            if (cancelled) {
-                throw new CancellationException("the restore from " + mirror.url() + " was stopped");
-            }
-            if (System.nanoTime() - dueNs.get() >= 0) {
-                dueNs.set(System.nanoTime() + EVENT_INTERVAL_NS);
+    /** The part of {@link #fetchNewer} that runs in a child. It reads the index again, because it may have been queued. */
+    FetchCheckpoint.Result download(LongPredicate wanted, TaskProgress progress) throws IOException {
+        MirrorIndex index = index(settings.get()).orElse(null);
+        try (S3Storage storage = S3Storage.open(settings.get())) {
+            boolean restored = index != null
+                    && fetch(
+                            new MirrorStore(storage, mirror.url()),
+                            index,
+                            wanted,
+                            progress::report,
+                            progress::sendPartialResult);
+            return new FetchCheckpoint.Result(restored, Set.copyOf(damagedKeys));
+        }
+    }
+
+    /** Reports a download's notes, and its progress now and then, so that the run is not considered stuck. */
+    private final class DownloadEvents implements TaskListener {
+        private final Consumer<RunNotice> events;
+        private long dueNs = System.nanoTime();
+
+        DownloadEvents(Consumer<RunNotice> events) {
+            this.events = events;
+        }
+
+        @Override
+        public void queued(int running) {
+            progress(ReasonCode.PREPARATION_QUEUED.of(running));
+        }
+
+        @Override
+        public void progress(Reason progress) {
+            if (System.nanoTime() - dueNs >= 0) {
+                dueNs = System.nanoTime() + EVENT_INTERVAL_NS;
                 events.accept(RunNotice.of(RunNotice.Type.WORKING, 0, "", -1, progress));
             }
-        };
+        }
+
+        @Override
+        public void onPartialResult(Object note) {
+            events.accept(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, (Reason) note));
+        }
+
+        @Override
+        public boolean cancelled() {
+            return cancelled;
+        }
     }
 
     /** Replaces the run's records if the mirror's ledger continues the local one. The ledger is replaced last. */

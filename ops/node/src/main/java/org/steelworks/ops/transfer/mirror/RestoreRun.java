@@ -17,9 +17,8 @@ import org.steelworks.ops.run.files.UploadId;
 import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
- * Restores a new job's folder from its mirror. The result describes what was restored, and is empty for a new run. If
- * the storage is unreachable, the job starts as a new run, and is stopped later if the mirror turns out to hold another
- * run.
+ * Restores a new job's folder from its mirror. The result describes what was restored, and is empty for a new run. It
+ * fails if the storage is unreachable, because the mirror may hold the run.
  *
  * @param recipe the job's resolved recipe
  * @param access authorizes the paths that the restored files refer to; null if the job may use any file
@@ -59,9 +58,7 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access, Mirror
             }
         };
         try (MirrorRestore restore = new MirrorRestore(mirror, settings)) {
-            if (!restore.isReachable()) {
-                return Reason.NONE;
-            }
+
             restore.requireIdle(listener);
             Optional<Reason> restored = restore.restore(false, listener);
             if (restored.isEmpty()) {
