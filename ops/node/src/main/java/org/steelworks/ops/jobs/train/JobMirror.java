@@ -17,6 +17,7 @@ import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.spec.CheckpointSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.platform.child.ChildTask;
+import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.JobTasks;
 import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.run.files.RunFiles;
@@ -91,7 +92,7 @@ final class JobMirror implements Consumer<RunObservation> {
         if (!restoreNotice.isEmpty()) {
             files.event(RunNotice.of(RunNotice.Type.RESTORED, 0, "", -1, restoreNotice));
         }
-        files.restoreFrom(resume.orElseThrow());
+        files.restoreFrom(resume.orElseThrow().downloadingIn(ChildTasks.of(context.getSystem())));
         files.whileOpen(() -> runMirror.start(files::event, stopRun), () -> {
             resume.orElseThrow().cancel();
             return runMirror.finish();
