@@ -51,6 +51,8 @@ class DevicePlanTest {
         assertThat(cuda.gradients()).isEqualTo(table.elements() * 4);
         assertThat(cuda.moments()).isEqualTo(cpu.moments());
         assertThat(cuda.masterWeights()).isEqualTo(cpu.masterWeights());
-        assertThat(cuda.computeWeights()).isEqualTo(cpu.computeWeights());
+        assertThat(cuda.computeWeights())
+                .as("with half of the copy that two GPU workers share")
+                .isEqualTo(cpu.computeWeights() + PassShape.computeWeightBytes(table, precision) / 2);
     }
 }
