@@ -60,7 +60,8 @@ public record TestedKernels(KernelLibrary library, Digest128 digest, Reason fall
             stock.library.close();
             throw new DeviceMissingException("the run needs the fused kernels, which failed here: " + failure
                     + ". Run steel doctor --gpu on that machine for a full report. A run with train.kernels: auto"
-                    + " changes to the stock kernels if you resume it with --new-chapter");
+                    + " changes to the stock kernels if you resume it with --new-chapter. A run with"
+                    + " train.kernels: fused cannot change: start one with auto in another folder");
         }
         return stock;
     }

@@ -91,9 +91,11 @@ class CudaFallbackSystemTest {
 
         Output demanding = train(folder, environment, "--set=train.kernels=fused");
         assertThat(demanding.exitCode).as(demanding.text).isEqualTo(1);
-        assertThat(demanding.text).contains("the run needs the fused kernels", "NVRTC cannot be loaded");
+        assertThat(demanding.text)
+                .contains("the run needs the fused kernels", "NVRTC cannot be loaded", "another folder");
+        Disk.delete(run());
 
-        assertThat(succeeds(train(folder, environment, "--resume")))
+        assertThat(succeeds(train(folder, environment)))
                 .contains(WARNING, "NVRTC cannot be loaded", "steel gpu install");
         assertThat(Steel.hash(run())).isEqualTo(stockHash);
     }
