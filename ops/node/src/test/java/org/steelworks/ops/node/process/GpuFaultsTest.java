@@ -3,7 +3,6 @@ package org.steelworks.ops.node.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.protocol.RunSetup;
@@ -75,23 +74,6 @@ class GpuFaultsTest {
     }
 
     private static RunSetup setup(String run, TrainSpec.Device device) {
-        TrainSpec train = new TrainSpec(
-                1,
-                1,
-                1,
-                1,
-                new TrainSpec.Optimizer(1e-3, 0.9, 0.95, 1e-8, 0, List.of(), 1),
-                new TrainSpec.Schedule(TrainSpec.Schedule.Shape.CONSTANT, 0, 0, 1),
-                TrainSpec.Precision.FP32,
-                1,
-                -100,
-                new TrainSpec.Loss(TrainSpec.Loss.Normalize.MICRO_BATCH, 0, 0, 1),
-                TrainSpec.NonFinite.STOP,
-                0,
-                0,
-                0,
-                device,
-                List.of());
-        return new RunSetup(new RunId(run), null, train, 8, "", "", 1, 0);
+        return new RunSetup(new RunId(run), null, TestSettings.on(device), 8, "", "", 1, 0);
     }
 }

@@ -44,6 +44,7 @@ import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.platform.health.Exclusion;
@@ -160,7 +161,7 @@ class WorkerActorTest {
     }
 
     private static RunSetup setup(String run) {
-        return new RunSetup(new RunId(run), null, null, 64, "", "/checkpoints", 10, 0);
+        return new RunSetup(new RunId(run), null, TestSettings.on(TrainSpec.Device.CPU), 64, "", "/checkpoints", 10, 0);
     }
 
     private SlotStatus simulateWorkerUp() {

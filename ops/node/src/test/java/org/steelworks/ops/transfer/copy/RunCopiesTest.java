@@ -46,7 +46,9 @@ import org.steelworks.core.io.Disk;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.spec.ModelSpec;
+import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.ops.node.process.TestSettings;
 import org.steelworks.ops.testkit.TinyModel;
 
 class RunCopiesTest {
@@ -68,7 +70,14 @@ class RunCopiesTest {
         Path init = TinyModel.write(dir.resolve("model"));
         ModelSpec model = ModelImport.readSpec(init);
         setup = new RunSetup(
-                RUN, model, null, 8, init.toString(), dir.resolve("checkpoints").toString(), 1, 0);
+                RUN,
+                model,
+                TestSettings.on(TrainSpec.Device.CPU),
+                8,
+                init.toString(),
+                dir.resolve("checkpoints").toString(),
+                1,
+                0);
         buckets = BucketPlan.of(ParameterTable.of(model)).buckets();
         stateBytes = 12L * buckets.stream().mapToInt(Bucket::length).sum();
         publish(1);
