@@ -13,6 +13,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
 import org.steelworks.ops.platform.health.Exclusion;

@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.Collections;
 import java.util.List;
@@ -9,6 +9,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.AuditSettings;
+import org.steelworks.core.step.AuditTask;
 
 /** The devices of a schedule that compute wrong finite results, and what the audits must achieve. */
 final class SimDeviceFaults {

@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -11,6 +11,10 @@ import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.step.LeafSums;
+import org.steelworks.core.step.OutcomeRule;
+import org.steelworks.core.step.Prepared;
+import org.steelworks.core.step.StepSpec;
 import org.steelworks.core.tensor.Bfloat16;
 
 /**

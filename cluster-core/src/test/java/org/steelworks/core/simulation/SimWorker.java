@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,7 +30,14 @@ import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.core.step.SimDurations.Operation;
+import org.steelworks.core.simulation.SimDurations.Operation;
+import org.steelworks.core.step.AuditTask;
+import org.steelworks.core.step.Item;
+import org.steelworks.core.step.ItemKind;
+import org.steelworks.core.step.LeafSums;
+import org.steelworks.core.step.Prepared;
+import org.steelworks.core.step.StepMachine;
+import org.steelworks.core.step.StepPort;
 
 /**
  * A simulated worker slot, with a new {@link StepMachine} for each incarnation. Its memory is overwritten in place as

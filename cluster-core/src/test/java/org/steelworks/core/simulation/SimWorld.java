@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +17,7 @@ import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.step.StepMachine;
 
 /**
  * A deterministic simulation of the step protocol. Runs one seeded schedule in virtual time, with workers, a

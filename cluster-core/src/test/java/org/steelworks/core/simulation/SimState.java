@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import org.steelworks.core.generation.Decision;
 

@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,7 +25,8 @@ import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
-import org.steelworks.core.step.SimDurations.Operation;
+import org.steelworks.core.simulation.SimDurations.Operation;
+import org.steelworks.core.step.StepMachine;
 
 /**
  * A simulated coordinator process. Each incarnation has a new {@link CoordinatorMachine}. The journal, ledger and

@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import java.util.EnumMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.core.step.StepProtocolSimulationTest.assertCoverage;
-import static org.steelworks.core.step.StepProtocolSimulationTest.seeds;
+import static org.steelworks.core.simulation.StepProtocolSimulationTest.assertCoverage;
+import static org.steelworks.core.simulation.StepProtocolSimulationTest.seeds;
 
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -10,8 +10,8 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.simulation.SimDeviceFaults.Fault;
 import org.steelworks.core.spec.ClusterSpec;
-import org.steelworks.core.step.SimDeviceFaults.Fault;
 
 /**
  * Simulates devices that compute wrong finite results. In every schedule, {@link SimWorld} also checks that no healthy

@@ -1,7 +1,7 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.core.step.StepProtocolSimulationTest.seeds;
+import static org.steelworks.core.simulation.StepProtocolSimulationTest.seeds;
 
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package org.steelworks.ops.node.process;
+package org.steelworks.core.run;
 
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.generation.Member;
@@ -10,12 +10,12 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
 /** Tracks the run that has claimed a slot, and that run's coordinator. Confined to the slot's thread. */
-final class SlotClaim {
+public final class SlotClaim {
     /** If a run's coordinator has been gone this long, another run may take over the slot. */
-    static final long ORPHAN_TIMEOUT_NS = 30_000_000_000L;
+    public static final long ORPHAN_TIMEOUT_NS = 30_000_000_000L;
 
     /** What to do with a claim. */
-    enum Decision {
+    public enum Decision {
         TAKE,
         TAKE_OVER,
         BUSY
@@ -31,13 +31,13 @@ final class SlotClaim {
     private long orphanedAtNs;
 
     /** @param runsMayMove whether a run may move from this node to one that does not share its folders */
-    SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
+    public SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
         this.worker = worker;
         this.slot = slot;
         this.runsMayMove = runsMayMove;
     }
 
-    Decision decide(SlotProtocol.Claim requested, long nowNs) {
+    public Decision decide(SlotProtocol.Claim requested, long nowNs) {
         if (setup == null || serves(requested.setup().run())) {
             return Decision.TAKE;
         }
@@ -50,7 +50,7 @@ final class SlotClaim {
         return orphaned && nowNs - orphanedAtNs >= ORPHAN_TIMEOUT_NS ? Decision.TAKE_OVER : Decision.BUSY;
     }
 
-    void take(SlotProtocol.Claim requested) {
+    public void take(SlotProtocol.Claim requested) {
         if (!serves(requested.setup().run())) {
             usesCopies = runsMayMove || requested.coordinator().path().address().hasGlobalScope();
         }
@@ -61,7 +61,7 @@ final class SlotClaim {
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */
-    void resume(RunSetup retainedSetup, boolean keptUsesCopies) {
+    public void resume(RunSetup retainedSetup, boolean keptUsesCopies) {
         setup = retainedSetup;
         usesCopies = keptUsesCopies;
     }
@@ -70,7 +70,7 @@ final class SlotClaim {
      * Returns whether the slot holds a stale setup for the requested run, so that its process must leave the run and
      * reopen it.
      */
-    boolean isOutdatedBy(RunSetup requested) {
+    public boolean isOutdatedBy(RunSetup requested) {
         // Each stage of a fork's replay has a different step count, and the Release message between two stages may be
         // lost.
         return serves(requested.run())
@@ -79,37 +79,37 @@ final class SlotClaim {
                         || setup.train().steps() != requested.train().steps());
     }
 
-    void refuse(SlotProtocol.Claim requested) {
+    public void refuse(SlotProtocol.Claim requested) {
         requested.coordinator().tell(new SlotProtocol.Busy(worker, slot, setup.run()));
     }
 
-    void clear() {
+    public void clear() {
         setup = null;
         coordinator = null;
         orphaned = false;
     }
 
-    void coordinatorGone(ActorRef<SlotProtocol.FromSlot> gone, long nowNs) {
+    public void coordinatorGone(ActorRef<SlotProtocol.FromSlot> gone, long nowNs) {
         if (gone.equals(coordinator)) {
             orphaned = true;
             orphanedAtNs = nowNs;
         }
     }
 
-    void forwardToCoordinator(WorkerProtocol.FromWorker message) {
+    public void forwardToCoordinator(WorkerProtocol.FromWorker message) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Heard(slot, message));
         }
     }
 
-    void acknowledgePlan(Member member, long generation) {
+    public void acknowledgePlan(Member member, long generation) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.PlanReceived(member, generation));
         }
     }
 
     /** Asks the run to release the slot. Returns false if no coordinator can answer. */
-    boolean askToLeave() {
+    public boolean askToLeave() {
         if (coordinator == null || orphaned) {
             return false;
         }
@@ -117,22 +117,22 @@ final class SlotClaim {
         return true;
     }
 
-    void reportExit(long incarnation, Reason reason, boolean crashed) {
+    public void reportExit(long incarnation, Reason reason, boolean crashed) {
         if (coordinator != null) {
             coordinator.tell(new SlotProtocol.Exited(new Member(worker, incarnation), reason, crashed));
         }
     }
 
-    boolean serves(RunId run) {
+    public boolean serves(RunId run) {
         return setup != null && setup.run().equals(run);
     }
 
     /** Returns the run that has claimed this slot, or null. */
-    RunId run() {
+    public RunId run() {
         return setup == null ? null : setup.run();
     }
 
-    RunSetup setup() {
+    public RunSetup setup() {
         return setup;
     }
 
@@ -140,12 +140,12 @@ final class SlotClaim {
      * Whether the process uses local copies of the run's files, because the run's folders are on another machine or may
      * move there. This is decided when the slot is claimed, and does not change if the coordinator moves.
      */
-    boolean usesCopies() {
+    public boolean usesCopies() {
         return setup != null && usesCopies;
     }
 
     /** The run's coordinator, or null if there is no run or the run has not renewed its claim. */
-    ActorRef<SlotProtocol.FromSlot> coordinator() {
+    public ActorRef<SlotProtocol.FromSlot> coordinator() {
         return coordinator;
     }
 }

@@ -1,4 +1,4 @@
-package org.steelworks.core.step;
+package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
