@@ -76,6 +76,7 @@ final class ActiveRuns {
         }));
         boolean confined = JobOwner.isConfined(job.owner());
         Behavior<RunCommand> run = RecipeReadResult.readThen(
+                launcher.recipeThreads(),
                 () -> recipe(job),
                 reading -> reading.errorMessage() != null
                         ? failed(job, reading.errorMessage(), updates)
@@ -160,13 +161,15 @@ final class ActiveRuns {
             slot.actor().tell(request);
             return;
         }
-        context.spawnAnonymous(RecipeReadResult.<Void>readThen(() -> storedRecipe(job), reading -> {
-            if (reading.errorMessage() != null) {
-                refuse(request, reading.errorMessage());
-                return Behaviors.stopped();
-            }
-            return launcher.changeData(new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, request));
-        }));
+        context.spawnAnonymous(
+                RecipeReadResult.<Void>readThen(launcher.recipeThreads(), () -> storedRecipe(job), reading -> {
+                    if (reading.errorMessage() != null) {
+                        refuse(request, reading.errorMessage());
+                        return Behaviors.stopped();
+                    }
+                    return launcher.changeData(
+                            new DataRequest(job.id(), reading.recipe(), Path.of(job.dir()), fence, request));
+                }));
     }
 
     /** The run of a job, or null. */

@@ -170,10 +170,11 @@ final class JobRequests {
                     "Try again later");
         } else {
             recipeReadsInFlight.incrementAndGet();
-            RecipeReadResult.start(source.name(), () -> changes.read(source), result -> {
-                recipeReadsInFlight.decrementAndGet();
-                self.tell(new JobScheduler.WithRecipe(change, source, result));
-            });
+            RecipeReadResult.start(
+                    changes.launcher().recipeThreads(), source.name(), () -> changes.read(source), result -> {
+                        recipeReadsInFlight.decrementAndGet();
+                        self.tell(new JobScheduler.WithRecipe(change, source, result));
+                    });
         }
     }
 

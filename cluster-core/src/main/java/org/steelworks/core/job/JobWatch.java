@@ -135,7 +135,8 @@ final class JobWatch {
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
         } else if (slot != null && slot.isPausing() && job.state() != JobState.STOPPING) {
-            reason = slot.pauseReason().withDetail(released ? waitReason : ReasonCode.STOP_SAVES.of());
+            reason = slot.pauseReason()
+                    .withDetail(released && !waitReason.isEmpty() ? waitReason : ReasonCode.STOP_SAVES.of());
         } else if (job.state().active() && !waitReason.isEmpty()) {
             reason = waitReason;
         } else if (job.state() == JobState.RUNNING && unitProgress != null) {

@@ -13,6 +13,7 @@ import org.h2.store.fs.FilePathWrapper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.Disk;
+import org.steelworks.core.io.Futures;
 
 /**
  * The H2 file system of the journal. It flushes every write to the disk, because H2 does not flush a commit. H2 writes
@@ -20,7 +21,7 @@ import org.steelworks.core.io.Disk;
  *
  * <p>It also sets disk space aside, so that a run can replace a lost worker on a full disk.
  * The space is held by an unlinked file, which no backup sees and no crash leaves behind. It is released in small
- * pieces, because other writers take whatever becomes free. The class is public only because H2 instantiates it.
+ * pieces, because other writers take whatever becomes free.
  */
 public final class JournalReserve extends FilePathWrapper {
     static final String SCHEME = "reserve";
@@ -34,6 +35,13 @@ public final class JournalReserve extends FilePathWrapper {
     static String protect(String databaseName) {
         FilePath.register(new JournalReserve());
         return SCHEME + ":" + databaseName;
+    }
+
+    /** Performs a write to the journal's file, and returns its result once it is on the disk. */
+    public static int writeDurably(FileChannel file, Futures.IoSupplier<Integer> write) throws IOException {
+        int written = write.get();
+        file.force(false);
+        return written;
     }
 
     @Override
@@ -75,9 +83,7 @@ public final class JournalReserve extends FilePathWrapper {
 
         @Override
         public synchronized int write(ByteBuffer source, long position) throws IOException {
-            int written = writeWithReserve(source, position);
-            file.force(false);
-            return written;
+            return writeDurably(file, () -> writeWithReserve(source, position));
         }
 
         private int writeWithReserve(ByteBuffer source, long position) throws IOException {

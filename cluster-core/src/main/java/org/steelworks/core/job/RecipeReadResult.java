@@ -25,7 +25,7 @@ import org.steelworks.core.recipe.RecipeException;
 record RecipeReadResult(Recipe recipe, String errorMessage) {
     private static final int MAX_THREADS = 64;
     private static final int STASH_CAPACITY = 4096;
-    private static final Executor EXECUTOR = createExecutor();
+    static final Executor EXECUTOR = createExecutor();
 
     private static Executor createExecutor() {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
@@ -44,8 +44,9 @@ record RecipeReadResult(Recipe recipe, String errorMessage) {
      *
      * @param name the recipe's name in error messages
      */
-    static void start(String name, Futures.IoSupplier<Recipe> read, Consumer<RecipeReadResult> onResult) {
-        var unused = Futures.supply(EXECUTOR, read)
+    static void start(
+            Executor threads, String name, Futures.IoSupplier<Recipe> read, Consumer<RecipeReadResult> onResult) {
+        var unused = Futures.supply(threads, read)
                 .handle((recipe, failure) -> new RecipeReadResult(
                         recipe, failure == null ? null : errorMessage(name, Futures.cause(failure))))
                 .thenAccept(onResult);
@@ -63,9 +64,10 @@ record RecipeReadResult(Recipe recipe, String errorMessage) {
      * Creates a behaviour that reads a job's recipe and then switches to {@code next}. Messages that arrive during the
      * read are stashed and replayed.
      */
-    static <T> Behavior<T> readThen(Futures.IoSupplier<Recipe> read, Function<RecipeReadResult, Behavior<T>> next) {
+    static <T> Behavior<T> readThen(
+            Executor threads, Futures.IoSupplier<Recipe> read, Function<RecipeReadResult, Behavior<T>> next) {
         return Behaviors.<Object>setup(context -> Behaviors.withStash(STASH_CAPACITY, stash -> {
-                    start(ActiveRuns.RECIPE_FILE, read, context.getSelf()::tell);
+                    start(threads, ActiveRuns.RECIPE_FILE, read, context.getSelf()::tell);
                     return Behaviors.receiveMessage(message -> {
                         if (message instanceof RecipeReadResult reading) {
                             // all other messages were sent to an actor of type T

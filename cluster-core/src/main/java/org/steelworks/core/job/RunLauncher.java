@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.id.JobId;
@@ -29,6 +30,11 @@ public interface RunLauncher {
     /** Reads a recipe, on a thread that may block. A node does this in a child process instead of with the scheduler's reader. */
     default Recipe read(RecipeSource source, RecipeReader recipes) throws IOException {
         return source.readWith(recipes);
+    }
+
+    /** The threads on which recipes are read. */
+    default Executor recipeThreads() {
+        return RecipeReadResult.EXECUTOR;
     }
 
     /** Returns the local paths that were added to the data of the run in a folder. Blocks on disk I/O. */

@@ -98,9 +98,8 @@ final class RunSlot {
         } else if (update instanceof RunUpdate.Limits next) {
             limits = next;
             pausing &= next.canSave();
-        } else if (update instanceof RunUpdate.Released next) {
+        } else if (update instanceof RunUpdate.Released) {
             released = true;
-            waitReason = next.cause();
         } else if (update instanceof RunUpdate.Measured next) {
             results = next.results();
         } else {

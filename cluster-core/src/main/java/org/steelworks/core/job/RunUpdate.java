@@ -52,8 +52,8 @@ public sealed interface RunUpdate {
         public static final Limits NONE = new Limits(Integer.MAX_VALUE, true);
     }
 
-    /** The run has released its workers for good, but its result has to wait for {@code cause}. */
-    record Released(Reason cause) implements RunUpdate {}
+    /** The run has released its workers for good, but its result has to wait for its files or their mirror. */
+    record Released() implements RunUpdate {}
 
     /** The run's latest figures. */
     record Measured(JobView.Results results) implements RunUpdate {}

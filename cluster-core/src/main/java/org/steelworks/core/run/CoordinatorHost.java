@@ -2,6 +2,7 @@ package org.steelworks.core.run;
 
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -15,10 +16,12 @@ final class CoordinatorHost implements RunEnvironment, RunStorage.Host {
     private final ActorContext<RunCoordinator.Command> context;
     private final ActorRef<RunCoordinator.Command> self;
     private final ActorRef<RunUpdate> parent;
+    private final LongSupplier nanoTime;
     private final ActorRef<SlotProtocol.FromSlot> inbox;
 
-    CoordinatorHost(ActorContext<RunCoordinator.Command> context, ActorRef<RunUpdate> parent) {
+    CoordinatorHost(ActorContext<RunCoordinator.Command> context, ActorRef<RunUpdate> parent, LongSupplier nanoTime) {
         this.context = context;
+        this.nanoTime = nanoTime;
         this.self = context.getSelf();
         this.parent = parent;
         this.inbox = context.messageAdapter(SlotProtocol.FromSlot.class, RunCoordinator.SlotMessage::new);
@@ -26,7 +29,7 @@ final class CoordinatorHost implements RunEnvironment, RunStorage.Host {
 
     @Override
     public long nowNs() {
-        return System.nanoTime();
+        return nanoTime.getAsLong();
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -41,6 +42,9 @@ import org.steelworks.core.run.machine.RunCaveat;
  */
 public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Command, RunEvent, RunState> {
     private static final Duration TICK = Duration.ofMillis(20);
+    /** Closing the files may include a long upload. After this time, the scheduler may give the workers to other jobs. */
+    private static final Duration SLOW_CLOSE = Duration.ofSeconds(5);
+
     private static final String NAME_PREFIX = "run-";
 
     /**
@@ -75,6 +79,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     record StorageFailed(String operation, Throwable failure) implements Command {}
 
+    private record ClosingSlowly() implements Command {}
+
     private record Closed(Throwable failure) implements Command {}
 
     private final ActorContext<Command> context;
@@ -84,6 +90,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     private final RunFeed feed;
     private final ActorRef<RunUpdate> parent;
     private final Clock clock;
+    private final LongSupplier nanoTime;
     private final RunLife life;
     private RunDriver driver;
 
@@ -94,7 +101,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
             RunStorage ports,
             RunFeed feed,
             ActorRef<RunUpdate> parent,
-            Clock clock) {
+            Clock clock,
+            LongSupplier nanoTime) {
         super(PersistenceId.ofUniqueId(NAME_PREFIX + assignment.setup().run()));
         this.context = context;
         this.timers = timers;
@@ -103,14 +111,26 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         this.feed = feed;
         this.parent = parent;
         this.clock = clock;
+        this.nanoTime = nanoTime;
         this.life = new RunLife(assignment.setup().run());
     }
 
     /** Creates the coordinator's behaviour. The actor system must have a persistence journal. */
     public static Behavior<Command> create(
             RunAssignment assignment, RunStorage ports, RunFeed feed, ActorRef<RunUpdate> parent, Clock clock) {
+        return create(assignment, ports, feed, parent, clock, System::nanoTime);
+    }
+
+    /** @param nanoTime a monotonic clock */
+    public static Behavior<Command> create(
+            RunAssignment assignment,
+            RunStorage ports,
+            RunFeed feed,
+            ActorRef<RunUpdate> parent,
+            Clock clock,
+            LongSupplier nanoTime) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new RunCoordinator(context, timers, assignment, ports, feed, parent, clock)));
+                timers -> new RunCoordinator(context, timers, assignment, ports, feed, parent, clock, nanoTime)));
     }
 
     /** Like {@link #create}, but accepts the job scheduler's commands directly. */
@@ -158,6 +178,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                 .forAnyState()
                 .onCommand(Begin.class, this::onBegin)
                 .onCommand(Opened.class, this::onOpened)
+                .onCommand(ClosingSlowly.class, slow -> Effect().reply(parent, new RunUpdate.Released()))
                 .onCommand(Closed.class, this::onClosed)
                 .onAnyCommand(this::onCommand);
     }
@@ -224,7 +245,7 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
                     RunCaveat.of(state.plan(), opened.history().audits(), lastStep)));
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
-        CoordinatorHost host = new CoordinatorHost(context, parent);
+        CoordinatorHost host = new CoordinatorHost(context, parent, nanoTime);
         ports.start(host);
         RunStorage.History history = state.complete(opened.history());
         if (!history.equals(opened.history())) {
@@ -286,10 +307,12 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
 
     private void close() {
         timers.cancelAll();
+        timers.startSingleTimer(new ClosingSlowly(), SLOW_CLOSE);
         context.pipeToSelf(ports.close(), (done, failure) -> new Closed(failure));
     }
 
     private Effect<RunEvent, RunState> onClosed(RunState state, Closed closed) {
+        timers.cancelAll();
         if (closed.failure() != null && !(life.result() instanceof RunUpdate.Failed)) {
             throw new IllegalStateException(
                     "run " + run() + ": closing its files failed: " + message(closed.failure()), closed.failure());

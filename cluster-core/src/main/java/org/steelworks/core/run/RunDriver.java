@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -302,7 +304,7 @@ final class RunDriver implements CoordinatorPort {
     private void rollBack(PendingRollback rollback) {
         switchChapter(
                 "rolling back to a trusted checkpoint",
-                ports.rollBack(
+                () -> ports.rollBack(
                         chapters.current(),
                         rollback.lastGoodStep(),
                         rollback.reason().english()),
@@ -314,14 +316,23 @@ final class RunDriver implements CoordinatorPort {
         if (chapters.mismatchedWorkers().decide(slots.memberCount(), nowNs()) instanceof ChapterRule.Begin begin) {
             switchChapter(
                     "beginning a new chapter",
-                    ports.beginChapter(chapters.current(), begin.fingerprint()),
+                    () -> ports.beginChapter(chapters.current(), begin.fingerprint()),
                     begin.reason());
         }
     }
 
-    private void switchChapter(String operation, CompletionStage<Chapter> begun, Reason reason) {
+    private void switchChapter(String operation, Supplier<CompletionStage<Chapter>> begin, Reason reason) {
         life.onChapterRequested();
-        environment.await(operation, begun, next -> onChapter(next, reason));
+        writeWhenPossible(operation, begin, next -> onChapter(next, reason));
+    }
+
+    /** A write that fails restarts the coordinator, and too many restarts fail the job. */
+    private <T> void writeWhenPossible(String operation, Supplier<CompletionStage<T>> write, Consumer<T> input) {
+        environment.await("waiting for disk space", ports.awaitSpace(), space -> {
+            if (!life.hasResult()) {
+                environment.await(operation, write.get(), input);
+            }
+        });
     }
 
     /** Continues the run after storage has switched to a new chapter. Previously refused slots are claimed again. */
@@ -577,9 +588,9 @@ final class RunDriver implements CoordinatorPort {
     @Override
     public void persistDataChangePoint(DataPlace changePoint) {
         pendingDataChanges++;
-        environment.await(
+        writeWhenPossible(
                 "applying the data change",
-                ports.scheduleDataChanges(changePoint),
+                () -> ports.scheduleDataChanges(changePoint),
                 effect -> onDataChangeScheduled(changePoint, effect));
     }
 

@@ -117,6 +117,12 @@ public interface RunStorage {
     void flush();
 
     /**
+     * Completes once the folder accepts writes. The coordinator waits for it before a data change or a chapter, because
+     * either would fail on a full disk.
+     */
+    CompletionStage<Done> awaitSpace();
+
+    /**
      * Schedules the pending data changes after {@code changePoint.step()}, or after the ledger's last step if that is later.
      * The feed serves the changed data from the next generation on.
      *

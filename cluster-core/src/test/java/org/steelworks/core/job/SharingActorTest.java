@@ -197,7 +197,8 @@ class SharingActorTest {
         run.trainsWith(4);
         JobId next = submit(4, 4, 0);
 
-        run.report(new RunUpdate.Released(ReasonCode.MIRROR_FINISHING.of("s3://runs/one")));
+        run.report(new RunUpdate.Released());
+        run.report(new RunUpdate.Waiting(ReasonCode.MIRROR_FINISHING.of("s3://runs/one")));
 
         assertThat(launched(next).request().workers()).isEqualTo(4);
         await(uploading, JobState.RUNNING, "s3://runs/one");

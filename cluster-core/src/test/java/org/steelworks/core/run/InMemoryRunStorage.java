@@ -159,6 +159,17 @@ final class InMemoryRunStorage implements RunStorage {
     }
 
     @Override
+    public CompletionStage<Done> awaitSpace() {
+        synchronized (disk) {
+            if (disk.full) {
+                disk.blockedRollbacks++;
+                return new CompletableFuture<>();
+            }
+            return CompletableFuture.completedFuture(Done.getInstance());
+        }
+    }
+
+    @Override
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         synchronized (disk) {
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
@@ -180,10 +191,6 @@ final class InMemoryRunStorage implements RunStorage {
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long lastTrustedStep, String reason) {
         synchronized (disk) {
-            if (disk.full) {
-                disk.blockedRollbacks++;
-                return new CompletableFuture<>();
-            }
             disk.checkpoints.removeIf(step -> step > lastTrustedStep);
             long newest = disk.checkpoints.stream().mapToLong(s -> s).max().orElse(0);
             disk.ledger.tailMap(newest, false).clear();

@@ -1,7 +1,7 @@
 package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.steelworks.core.simulation.StepProtocolSimulationTest.seeds;
+import static org.steelworks.core.simulation.SimCoverage.seeds;
 
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,7 @@ class FleetSimulationTest {
             assertThat(fleet.pending)
                     .as("faults left with -Dsteel.seed=%s", seed)
                     .isEmpty();
-            assertThat(fleet.world.expelledSlots).as("-Dsteel.seed=%s", seed).isSubsetOf(fleet.harmedSlots);
+            assertThat(fleet.world.job().checks.expelledSlots).as("-Dsteel.seed=%s", seed).isSubsetOf(fleet.harmedSlots);
         }
     }
 
@@ -40,7 +40,7 @@ class FleetSimulationTest {
             world.run();
 
             // All buckets have the same size.
-            double copies = world.catchUpWeightsByHost.get(JOINING_HOST) / (double) world.reference.buckets;
+            double copies = world.catchUpWeightsByHost.get(JOINING_HOST) / (double) world.job().reference.buckets;
             assertThat(copies).as("-Dsteel.seed=%s", seed).isBetween(1.0, 1.1);
         }
     }
@@ -50,22 +50,22 @@ class FleetSimulationTest {
     void shouldExpelOnlyAJoiningRelayThatIsCutOffFromOtherMachines() {
         for (long seed : seeds(2)) {
             SimWorld world = withJoiningMachine(seed);
-            int relay = world.minWorkers + world.random.nextInt(THREE_MACHINES.workersPerMachine());
-            List<Integer> remote = IntStream.range(0, world.minWorkers).boxed().toList();
-            world.separate(List.of(relay), remote, Duration.ofSeconds(40).toNanos());
+            int relay = world.job().minWorkers + world.random.nextInt(THREE_MACHINES.workersPerMachine());
+            List<Integer> remote = IntStream.range(0, world.job().minWorkers).boxed().toList();
+            world.network.separate(List.of(relay), remote, Duration.ofSeconds(40).toNanos());
 
             world.run();
 
-            assertThat(world.expelledSlots).as("-Dsteel.seed=%s", seed).containsExactly(relay);
+            assertThat(world.job().checks.expelledSlots).as("-Dsteel.seed=%s", seed).containsExactly(relay);
         }
     }
 
     /** The coordinator pauses while the last machine starts, so that its workers join in one generation. */
     private static SimWorld withJoiningMachine(long seed) {
-        SimWorld world = new SimWorld(seed, THREE_MACHINES, 1, 12, false);
-        world.when(() -> !world.ledger.isEmpty(), () -> {
-            world.coordinator.pause(Duration.ofMillis(600).toNanos());
-            world.workers.subList(world.minWorkers, world.slots).forEach(SimWorker::start);
+        SimWorld world = SimSchedules.fleet(seed, THREE_MACHINES, 12, false);
+        world.when(() -> !world.job().ledger.isEmpty(), () -> {
+            world.control.pause(Duration.ofMillis(600).toNanos());
+            world.slots.subList(world.job().minWorkers, world.slots.size()).forEach(SimSlot::boot);
         });
         return world;
     }

@@ -16,15 +16,13 @@ final class ReplicationChecker {
     /** A member's in-memory copy of a bucket's state after a step. */
     private record Copy(Member member, int bucket, long step) {}
 
-    private final SimWorld world;
+    private final SimWorld world; private final SimJob job;
     /** For each copy, the generation in which it was freed. */
     private final Map<Copy, Long> freedInGeneration = new HashMap<>();
 
-    /** The number of up-to-date copies that were freed because their bucket moved to another worker. */
-    int migratedCopyCount;
+    
 
-    ReplicationChecker(SimWorld world) {
-        this.world = world;
+    ReplicationChecker(SimWorld world, SimJob job) { this.world = world; this.job = job;
     }
 
     void recordWrite(Member member, int bucket, long step) {
@@ -49,10 +47,10 @@ final class ReplicationChecker {
                 .map(other -> other.worker().node())
                 .toList();
         boolean enoughMachines = hosts.contains(member.worker().node())
-                || hosts.stream().distinct().count() >= world.replicas;
+                || hosts.stream().distinct().count() >= job.replicas;
         world.check(
-                hosts.size() >= world.replicas && enoughMachines,
+                hosts.size() >= job.replicas && enoughMachines,
                 member + " frees bucket " + bucket + " of step " + base + ", which leaves copies on " + hosts);
-        migratedCopyCount++;
+        world.count(Situation.COPY_FREED_AFTER_A_MOVE);
     }
 }

@@ -80,4 +80,6 @@ final class SimDevice {
         long calls = progressCount + (untilNs - startNs) / KERNEL_NS;
         return new Progress(running.activity, calls, spins ? world.now() : untilNs, received);
     }
+
+boolean isHung() { return hungAtNs >= 0; }
 }

@@ -34,26 +34,36 @@ final class SimDeviceFaults {
     /** Whether the run failed, because a replay differed and there had never been three workers. */
     boolean replayFailed;
 
-    private final SimWorld world;
+    /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
+int nanSlot = -1;
 
-    SimDeviceFaults(SimWorld world, long seed) {
-        this.world = world;
+private final SimWorld world; private final SimJob job; private boolean repaired; private boolean verdictJournalled;
+
+SimDeviceFaults(SimWorld world, SimJob job, long seed) { this.world = world; this.job = job;
         this.settings = new AuditSettings(Math.floorMod(SimValues.mix(seed), 6) - 1, seed % 3 != 0, true);
     }
 
     void inject(Fault kind) {
         fault = kind;
-        slot = kind == Fault.NOT_REPEATABLE ? -1 : world.random.nextInt(world.slots);
-        fromStep = 1 + world.random.nextLong(world.reference.steps);
-        world.corrupted = true;
+        slot = kind == Fault.NOT_REPEATABLE ? -1 : world.random.nextInt(world.slots.size());
+        fromStep = 1 + world.random.nextLong(job.reference.steps);
+        job.corrupted = true;
     }
 
-    /** Returns the bits that a device changes in a result of this kind. */
+    boolean isFaulty(int device) { return device == slot || device == nanSlot; }
+
+void repair(int device) { repaired |= isFaulty(device); }
+
+boolean computesNan(int device) { return device == nanSlot && !repaired; }
+
+void onVerdictJournalled() { verdictJournalled = true; }
+
+/** Returns the bits that a device changes in a result of this kind. */
     long error(Fault kind, int device, long step) {
         if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
             return world.random.nextLong() & 0x007f_007f_007f_007fL;
         }
-        return fault == kind && device == slot && step >= fromStep ? 0x40 : 0;
+        return fault == kind && !repaired && device == slot && step >= fromStep ? 0x40 : 0;
     }
 
     AuditDigests audit(SimValues values, int device, AuditTask task, LeafRange own, long[] weights) {
@@ -69,9 +79,9 @@ final class SimDeviceFaults {
                         SimValues.digest(error(Fault.UPDATES, device, task.step()))));
     }
 
-    void store(AuditRecord next) {
+    void onRecord(AuditRecord next) {
         if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
-            blamedAtStep = world.journal.base().step() + 1;
+            blamedAtStep = job.plan.base().step() + 1;
         }
         record = next;
     }

@@ -1,5 +1,6 @@
 package org.steelworks.core.simulation;
 
+import static org.steelworks.core.simulation.SimWorld.MS;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,7 +13,6 @@ import java.util.stream.IntStream;
 
 /** A simulated run on many machines. It suffers each kind of fault once, in an order that the seed chooses. */
 final class SimFleet {
-    private static final long MS = 1_000_000L;
     private static final int MIN_PARTITIONED_MACHINES = 11;
     /** Leaves enough steps for the last fault, although several steps may be recorded at once. */
     private static final int STEPS = 2 * Fault.values().length + 2;
@@ -39,7 +39,7 @@ final class SimFleet {
 
     SimFleet(long seed, Size size) {
         this.size = size;
-        this.world = new SimWorld(seed, size, 1, STEPS, true);
+        this.world = SimSchedules.fleet(seed, size, STEPS, true);
         List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
         Collections.shuffle(faults, new Random(seed));
         this.pending = new ArrayDeque<>(faults);
@@ -47,9 +47,9 @@ final class SimFleet {
     }
 
     private void injectAfterNextStep() {
-        int recorded = world.ledger.size();
+        int recorded = world.job().ledger.size();
         world.when(
-                () -> world.ledger.size() > recorded,
+                () -> world.job().ledger.size() > recorded,
                 () -> world.schedule(world.random.nextInt(200) * MS, () -> {
                     inject(pending.remove());
                     if (!pending.isEmpty()) {
@@ -60,18 +60,18 @@ final class SimFleet {
 
     private void inject(Fault fault) {
         world.trace(fault::toString);
-        int slot = world.random.nextInt(world.minWorkers);
-        SimWorker worker = world.workers.get(slot);
+        int slot = world.random.nextInt(world.job().minWorkers);
+        SimSlot worker = world.slots.get(slot);
         switch (fault) {
-            case WORKER_KILLED -> harm(List.of(slot)).forEach(SimWorker::kill);
+            case WORKER_KILLED -> harm(List.of(slot)).forEach(SimSlot::kill);
             case WORKER_FROZEN -> harm(List.of(slot)).get(0).pause(world.random.nextInt(12_000) * MS);
             case MACHINES_KILLED ->
-                harm(slotsOfMachines(1 + world.random.nextInt(4))).forEach(SimWorker::kill);
+                harm(slotsOfMachines(1 + world.random.nextInt(4))).forEach(SimSlot::kill);
             case PARTITION ->
                 partition(slotsOfMachines(MIN_PARTITIONED_MACHINES + world.random.nextInt(size.machines() / 4)));
-            case ROUTER_INTERRUPTED -> world.interruptRouter(worker.host(), world.random.nextInt(2000) * MS);
+            case ROUTER_INTERRUPTED -> world.network.interruptRouter(worker.id.node(), world.random.nextInt(2000) * MS);
             case MACHINE_JOINS ->
-                world.workers.subList(world.minWorkers, world.slots).forEach(SimWorker::start);
+                world.slots.subList(world.job().minWorkers, world.slots.size()).forEach(SimSlot::boot);
         }
     }
 
@@ -79,14 +79,14 @@ final class SimFleet {
     private void partition(List<Integer> minority) {
         harm(minority);
         List<Integer> others =
-                new ArrayList<>(IntStream.range(-1, world.slots).boxed().toList());
+                new ArrayList<>(IntStream.range(-1, world.slots.size()).boxed().toList());
         others.removeAll(minority);
-        world.separate(minority, others, world.random.nextInt(8000) * MS);
+        world.network.separate(minority, others, world.random.nextInt(8000) * MS);
     }
 
-    private List<SimWorker> harm(List<Integer> slots) {
+    private List<SimSlot> harm(List<Integer> slots) {
         harmedSlots.addAll(slots);
-        return slots.stream().map(world.workers::get).toList();
+        return slots.stream().map(world.slots::get).toList();
     }
 
     /** Returns the slots of random machines, other than the joining one. */

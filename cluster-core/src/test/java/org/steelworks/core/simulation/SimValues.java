@@ -89,7 +89,10 @@ final class SimValues {
         return new SimValues(spec, steps, nonFiniteStep, bf16, updatedSteps, chapterStartSteps);
     }
 
-    /** Returns a copy that moves to machines with different numerics after {@code step}. */
+    /** Returns a copy without the changes that take effect after {@code step}. */
+SimValues forkAfter(long step) { return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps.stream().filter(after -> after < step).toList(), chapterStartSteps.stream().filter(after -> after < step).toList()); }
+
+/** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
         List<Long> updatedSteps = new ArrayList<>(chapterStartSteps);
         updatedSteps.add(step);

@@ -1,5 +1,11 @@
 package org.steelworks.core.simulation;
 
+import org.steelworks.core.generation.WorkerMemory;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.generation.Fingerprint;
+import static org.steelworks.core.simulation.SimWorld.MS;
+import org.steelworks.core.aeron.Endpoint;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,12 +46,10 @@ import org.steelworks.core.step.StepMachine;
 import org.steelworks.core.step.StepPort;
 
 /**
- * A simulated worker slot, with a new {@link StepMachine} for each incarnation. Its memory is overwritten in place as
- * in a real worker, so reusing a buffer too early produces a wrong value.
+ * A worker process's part in one run, with the production {@link StepMachine}. Its memory is overwritten in place as in a
+ * real worker, so reusing a buffer too early produces a wrong value.
  */
 final class SimWorker implements StepPort {
-    private static final long MS = 1_000_000L;
-
     /** A node of one bucket's gradient reduction tree. */
     private record BucketNode(int bucket, LeafTree.Node node) {}
 
@@ -71,52 +75,50 @@ final class SimWorker implements StepPort {
 
     private boolean inBackwardPass;
     /** The weights of each bucket that are shared with workers on the same machine. */
-    private long[] sharedWeights;
+    private final long[] sharedWeights;
 
-    private long[] weightVersions;
+    private final long[] weightVersions;
     /** The host's copy of the weights in this generation, or null if this worker has not mapped it. */
     private SimMachineWeights machineWeights;
 
-    private final SimWorld world;
+    final SimJob job;
+    final SimSlot slot;
     final WorkerId id;
-    private final int slot;
-    private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
-    private long incarnation;
-    /** The hardware version that this incarnation runs on. It changes when all machines are replaced. */
-    private int hardwareVersion;
-
-    private Member member;
-    private StepMachine machine;
-    private boolean alive;
-    private long pausedUntilNs;
-    private long responsiveSinceNs;
+    final Member member;
+    private final SimWorld world;
+    private final RunId run;
+    private final Fingerprint fingerprint;
+    private final StepMachine machine;
+    private boolean alive = true;
+    private long closedNs;
+    private long nextOfferNs;
     private boolean injectNan;
 
-    private SimState state;
+    private final SimState state;
     /** The buckets held when the generation began. Empty unless the generation resumes from in-memory state. */
     private BitSet heldAtBase;
 
-    private Map<BucketNode, Long> localPartialSums;
+    private final Map<BucketNode, Long> localPartialSums = new HashMap<>();
     /** The sums that this worker computed as its machine's relay. */
-    private Map<BucketNode, Long> relaySums;
+    private final Map<BucketNode, Long> relaySums = new HashMap<>();
 
-    private Map<BucketNode, Long> receivedPartialSums;
+    private final Map<BucketNode, Long> receivedPartialSums = new HashMap<>();
     /** Partial gradient sums that are read from another worker's memory at summation time. */
-    private Map<BucketNode, RemotePartialSum> remote;
+    private final Map<BucketNode, RemotePartialSum> remote = new HashMap<>();
 
-    private long[] reduced;
+    private final long[] reduced;
     /** The version of the gradient memory. Incrementing it invalidates references sent earlier. */
-    private long[] version;
+    private final long[] version = new long[1];
     /** Reduced buckets in shared memory, which other workers read during their update. */
-    private long[] shared;
+    private final long[] shared;
     /** The version of each shared reduced bucket. */
-    private long[] sharedVersions;
+    private final long[] sharedVersions;
     /** The buckets whose reduced gradient is in shared memory. */
-    private BitSet bucketsInSharedMemory;
+    private final BitSet bucketsInSharedMemory = new BitSet();
     /** Reduced buckets that are read from another worker's memory. */
-    private Map<Integer, RemoteBucket> remoteReduced;
+    private final Map<Integer, RemoteBucket> remoteReduced = new HashMap<>();
 
-    private SimDevice device;
+    private final SimDevice device;
     /** The end time of the incoming state transfers. */
     private long receivingUntilNs;
 
@@ -130,14 +132,26 @@ final class SimWorker implements StepPort {
 
     private BitSet awaitedBuckets = new BitSet();
 
-    SimWorker(SimWorld world, WorkerId id, int slot) {
+    /** @param hardwareVersion see {@link SimWorld#hardwareVersion} */
+    SimWorker(SimWorld world, SimJob job, SimSlot slot, Member member, RunSetup setup, int hardwareVersion) {
         this.world = world;
-        this.id = id;
+        this.job = job;
         this.slot = slot;
-    }
-
-    Member member() {
-        return member;
+        this.id = slot.id;
+        this.member = member;
+        this.run = setup.run();
+        fingerprint = new Fingerprint(Map.of("cpu", "model " + hardwareVersion)).with(setup.arithmetic());
+        int buckets = job.reference.buckets;
+        state = new SimState(buckets);
+        reduced = new long[buckets];
+        shared = new long[buckets];
+        sharedVersions = new long[buckets];
+        sharedWeights = new long[buckets];
+        weightVersions = new long[buckets];
+        device = new SimDevice(world);
+        machine = new StepMachine(member, job.reference.spec, this);
+        job.workers.put(id, this);
+        world.schedule(world.random.nextInt(50) * MS, this::tick);
     }
 
     /** Returns the host name. Workers on one host can share memory. */
@@ -145,125 +159,55 @@ final class SimWorker implements StepPort {
         return id.node();
     }
 
-    boolean alive() {
+    boolean isAlive() {
         return alive;
     }
 
-    boolean isPaused() {
-        return world.now() < pausedUntilNs;
-    }
-
-    /** Returns the time since which the process has been neither dead nor paused. */
-    long responsiveSinceNs() {
-        return responsiveSinceNs;
+    long closedNs() {
+        return closedNs;
     }
 
     StepMachine machine() {
         return machine;
     }
 
-    void start() {
-        if (alive || world.ended) {
+    private void tick() {
+        if (!alive) {
             return;
         }
-        alive = true;
-        injectNan = false;
-        pausedUntilNs = 0;
-        responsiveSinceNs = world.now();
-        queuedInputs.clear();
-        member = new Member(id, ++incarnation);
-        hardwareVersion = world.hardwareVersion;
-        state = new SimState(world.reference.buckets);
-        reduced = new long[world.reference.buckets];
-        localPartialSums = new HashMap<>();
-        relaySums = new HashMap<>();
-        receivedPartialSums = new HashMap<>();
-        remote = new HashMap<>();
-        version = new long[1];
-        shared = new long[world.reference.buckets];
-        sharedVersions = new long[world.reference.buckets];
-        bucketsInSharedMemory = new BitSet();
-        remoteReduced = new HashMap<>();
-        device = new SimDevice(world);
-        snapshotCanceller = null;
-        workDone.clear();
-        activeStateTransfers.clear();
-        partialTransfers.clear();
-        overlappedSums.clear();
-        inBackwardPass = false;
-        sharedWeights = new long[world.reference.buckets];
-        weightVersions = new long[world.reference.buckets];
-        blockedCompute = null;
-        machineWeights = null;
-        machine = new StepMachine(member, world.reference.spec, this);
-        tick(member);
-        register(member);
-    }
-
-    private void tick(Member expectedMember) {
-        world.schedule(world.tickNs(5 * MS), () -> {
-            if (alive && expectedMember.equals(member)) {
-                if (!isPaused()) {
-                    machine.onTick(world.now());
-                }
-                tick(expectedMember);
+        if (!slot.isPaused()) {
+            machine.onTick(world.now());
+            if (world.now() >= nextOfferNs) {
+                offer();
             }
-        });
+        }
+        world.schedule(world.tickNs(5 * MS), this::tick);
     }
 
-    private void register(Member expectedMember) {
-        world.schedule(20 * MS + world.random.nextInt(500) * MS, () -> {
-            if (alive && expectedMember.equals(member)) {
-                runWhenUnpaused(() -> {
-                    long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
-                    world.message(
-                            slot,
-                            -1,
-                            () -> world.coordinator.onRegistered(expectedMember, inGeneration, hardwareVersion));
-                });
-                register(expectedMember);
-            }
-        });
+    void offer() {
+        nextOfferNs = world.now() + (machine.generation() == 0 ? 300 : 2000) * MS;
+        long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
+        slot.onFromProcess(new WorkerProtocol.Offered(run, member, fingerprint, new Endpoint(host(), 1, ""), inGeneration, 1, WorkerMemory.UNKNOWN, Reason.NONE));
     }
 
-    /** Runs the action now, or when the paused process resumes. A restart drops it. */
+    /** Runs the action now, or when the paused process resumes. It is dropped if the process has left the run. */
     void runWhenUnpaused(Runnable action) {
-        if (!alive) {
-            return;
-        }
-        if (world.now() < pausedUntilNs) {
-            queuedInputs.add(action);
-        } else {
-            action.run();
-        }
-    }
-
-    void kill() {
-        if (!alive) {
-            return;
-        }
-        alive = false;
-        Member dead = member;
-        machine = null;
-        queuedInputs.clear();
-        world.schedule(5 * MS + world.random.nextInt(50) * MS, () -> world.coordinator.onExited(dead));
-        world.schedule(300 * MS + world.random.nextInt(3000) * MS, this::start);
-    }
-
-    void pause(long durationNs) {
-        if (!alive) {
-            return;
-        }
-        pausedUntilNs = world.now() + durationNs;
-        responsiveSinceNs = pausedUntilNs;
-        Member expectedMember = member;
-        world.schedule(durationNs + 1, () -> {
-            if (alive && expectedMember.equals(member) && world.now() >= pausedUntilNs) {
-                while (!queuedInputs.isEmpty() && alive && expectedMember.equals(member)) {
-                    queuedInputs.poll().run();
+        if (alive) {
+            slot.runWhenUnpaused(() -> {
+                if (alive) {
+                    action.run();
                 }
-            }
-        });
+            });
+        }
+    }
+
+    void close() {
+        alive = false;
+        closedNs = world.now();
+    }
+
+    boolean hasHungDevice() {
+        return device.isHung();
     }
 
     /**
@@ -272,9 +216,8 @@ final class SimWorker implements StepPort {
      * @param spins whether the device thread keeps using the CPU
      */
     void hangDevice(boolean spins) {
-        if (alive) {
-            device.hang(spins);
-        }
+        device.hang(spins);
+world.disturbFor(600_000 * MS);
     }
 
     /**
@@ -288,14 +231,14 @@ final class SimWorker implements StepPort {
             return false;
         }
         int[] replicatedBuckets = comparableBuckets().stream()
-                .filter(b -> world.workers.stream()
+                .filter(b -> job.workers.values().stream()
                         .anyMatch(other -> other != this
                                 && other.alive
                                 && other.machine.decided() == machine.decided()
                                 && other.comparableBuckets().get(b)))
                 .toArray();
-        int detectionSteps = 2 * world.reference.spec.weightsDigestEvery() + 2;
-        if (replicatedBuckets.length == 0 || machine.decided() + detectionSteps > world.reference.steps) {
+        int detectionSteps = 2 * job.reference.spec.weightsDigestEvery() + 2;
+        if (replicatedBuckets.length == 0 || machine.decided() + detectionSteps > job.reference.steps) {
             return false;
         }
         int bucket = replicatedBuckets[world.random.nextInt(replicatedBuckets.length)];
@@ -320,38 +263,41 @@ final class SimWorker implements StepPort {
     }
 
     String describe() {
-        return id
-                + (alive
-                        ? " alive " + machine.phase() + " gen " + machine.generation() + " decided " + machine.decided()
-                        : " dead")
-                + (world.now() < pausedUntilNs ? " hanging" : "");
+        return machine.phase() + " in generation " + machine.generation() + " of " + run + ", decided " + machine.decided();
     }
 
     // ---- from the coordinator
 
-    void stop(Member to, long number) {
-        if (to.equals(member)) {
-            StopReport report = machine.onStop(number);
-            if (report.prepared() > report.decided()) {
-                // A prepared member has the reduced gradients and needs only the decision, so its copies count.
-                report.held().stream().forEach(b -> world.copies.recordWrite(member, b, report.prepared()));
-            }
-            Member expectedMember = member;
-            world.message(slot, -1, () -> world.coordinator.onStopReport(expectedMember, number, report));
+    void onMessage(WorkerProtocol.ToWorker message) {
+        if (message instanceof WorkerProtocol.Stop stop && stop.run().equals(run)) {
+            stop(stop.number());
+        } else if (message instanceof WorkerProtocol.Enter enter && enter.run().equals(run)) {
+            enter(enter.plan());
+        } else if (message instanceof WorkerProtocol.Recorded recorded && recorded.run().equals(run)) {
+            machine.onRecorded(recorded.step());
+        } else if (message instanceof WorkerProtocol.Save save && save.run().equals(run)) {
+            machine.onSave(save.generation(), save.step());
         }
     }
 
-    void plan(Member to, GenerationPlan plan) {
-        if (to.equals(member)) {
-            boolean newer = machine.wouldEnter(plan.generation().number());
-            if (newer) {
-                version[0]++;
-                joinMachineWeights(plan.generation());
-            }
-            machine.onPlan(plan, world.now());
-            if (newer) {
-                heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.heldBuckets() : new BitSet();
-            }
+    private void stop(long number) {
+        StopReport report = machine.onStop(number);
+        if (report.prepared() > report.decided()) {
+            // A prepared member has the reduced gradients and needs only the decision, so its copies count.
+            report.held().stream().forEach(b -> job.copies.recordWrite(member, b, report.prepared()));
+        }
+        slot.onFromProcess(new WorkerProtocol.Stopped(run, member, number, report));
+    }
+
+    private void enter(GenerationPlan plan) {
+        boolean newer = machine.wouldEnter(plan.generation().number());
+        if (newer) {
+            version[0]++;
+            joinMachineWeights(plan.generation());
+        }
+        machine.onPlan(plan, world.now());
+        if (newer) {
+            heldAtBase = plan.base().source() == Base.Source.MEMBERS ? machine.heldBuckets() : new BitSet();
         }
     }
 
@@ -364,8 +310,8 @@ final class SimWorker implements StepPort {
         if (world.sharesWeights() && localMembers > 1 && generation.indexOf(member) >= 0 && !world.chance(0.1)) {
             submitToDevice(Activity.LOADING, MS, () -> {
                 SimMachineWeights joined = world.machineWeights.computeIfAbsent(
-                        host() + " " + generation.number(),
-                        name -> new SimMachineWeights(new long[world.reference.buckets], new HashSet<>()));
+                        host() + " " + run + " " + generation.number(),
+                        name -> new SimMachineWeights(new long[job.reference.buckets], new HashSet<>()));
                 joined.members().add(member);
                 machineWeights = generation.number() == machine.generation() ? joined : null;
             });
@@ -378,7 +324,7 @@ final class SimWorker implements StepPort {
                 && machine.plan().generation().members().stream()
                         .filter(other -> other.worker().node().equals(host()))
                         .allMatch(machineWeights.members()::contains);
-        world.sharingRefusals += machineWeights != null && !agreed ? 1 : 0;
+        world.countIf(machineWeights != null && !agreed, Situation.SHARING_REFUSED);
         return agreed;
     }
 
@@ -389,20 +335,8 @@ final class SimWorker implements StepPort {
 
     /** Returns the memory from which a computation that is requested now reads its weights. */
     private long[] weightsInUse() {
-        world.sharedWeightReads += machine.usesSharedWeights() ? 1 : 0;
+        world.countIf(machine.usesSharedWeights(), Situation.READ_OF_SHARED_WEIGHTS);
         return machine.usesSharedWeights() ? machineWeights.weights() : state.weights();
-    }
-
-    void onRecorded(Member to, long step) {
-        if (to.equals(member)) {
-            machine.onRecorded(step);
-        }
-    }
-
-    void save(Member to, long generation, long step) {
-        if (to.equals(member)) {
-            machine.onSave(generation, step);
-        }
     }
 
     // ---- device
@@ -420,22 +354,17 @@ final class SimWorker implements StepPort {
     }
 
     private void submitToDevice(Activity activity, long durationNs, Runnable work) {
-        Member expectedMember = member;
         // Occasionally an operation is so slow that it outlives its generation.
         long extraDelayNs = world.chance(0.03) ? world.random.nextInt(1500) * MS : 0;
 
-        device.submit(activity, durationNs + extraDelayNs, () -> {
-            if (alive && expectedMember.equals(member)) {
-                runWhenUnpaused(work);
-            }
-        });
+        device.submit(activity, durationNs + extraDelayNs, () -> runWhenUnpaused(work));
     }
 
     @Override
     public void compute(long generation, long step, LeafRange leaves, BitSet awaiting, AuditTask audit) {
         long computeId = ++currentComputeId;
         awaitedBuckets = (BitSet) awaiting.clone();
-        world.overlappedUpdates += awaiting.intersects(machine.heldBuckets()) ? 1 : 0;
+        world.countIf(awaiting.intersects(machine.heldBuckets()), Situation.STEP_DURING_AN_UPDATE);
         long[] weights = weightsInUse();
         blockedCompute = () -> computeNow(generation, step, leaves, audit, computeId, weights);
         startComputeIfReady();
@@ -459,16 +388,20 @@ final class SimWorker implements StepPort {
         startComputeIfReady();
     }
 
-    private void computeNow(
+    private boolean containsLongLeaf(long step, LeafRange leaves) {
+return world.leafNs == 0 && world.longLeaves && step % SimWorld.LONG_LEAF_INTERVAL == 0 && leaves.contains((int) (step * 31 % job.reference.leaves));
+}
+
+private void computeNow(
             long generation, long step, LeafRange leaves, AuditTask audit, long computeId, long[] weights) {
-        SimValues values = world.referenceFor(generation);
+        SimValues values = job.referenceFor(generation);
         checkWeights(values, step - 1, weights);
         BitSet held = machine.heldBuckets();
-        world.deferredReplicaUpdates += held.stream().anyMatch(b -> state.weight(b) != weights[b]) ? 1 : 0;
+        world.countIf(held.stream().anyMatch(b -> state.weight(b) != weights[b]), Situation.STEP_BEFORE_A_REPLICA_UPDATE);
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
-        long[] corruptionMask = {world.devices.error(SimDeviceFaults.Fault.GRADIENTS, slot, step)};
-        if (world.containsLongLeaf(step, leaves)) {
+        long[] corruptionMask = {job.devices.error(SimDeviceFaults.Fault.GRADIENTS, id.slot(), step)};
+        if (containsLongLeaf(step, leaves)) {
             submitCancellable(Activity.COMPUTING, computeId, SimWorld.LONG_LEAF_FACTOR * 110 * MS, () -> {});
         }
         long startNs = world.now();
@@ -478,7 +411,7 @@ final class SimWorker implements StepPort {
                         : 0);
         long leavesNs = world.durations.of(Operation.COMPUTE)
                 + world.random.nextInt(50) * MS
-                + Math.round(timedLeaves * world.leafNs * (slot == 0 ? world.slowdown : 1));
+                + Math.round(timedLeaves * world.leafNs * (id.slot() == 0 ? world.slowdown : 1));
         submitCancellable(Activity.COMPUTING, computeId, leavesNs, () -> {
             // This step's gradients overwrite those of the previous step.
             version[0]++;
@@ -489,10 +422,10 @@ final class SimWorker implements StepPort {
             for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                 losses[leaf - leaves.from()] = values.loss(step, leaf, weights);
             }
-            if (slot == world.nanSlot && step > 1 && leaves.size() < values.leaves) {
+            if (job.devices.computesNan(id.slot()) && step > 1 && leaves.size() < values.leaves) {
                 losses[0] = Double.NaN;
                 // Real NaN fills the whole sum, so that all attempts may have the same digest.
-                corruptionMask[0] = world.sharedMemory ? 0 : world.random.nextLong();
+                corruptionMask[0] = world.sharesMemory() ? 0 : world.random.nextLong();
             }
             if (injectNan) {
                 injectNan = false;
@@ -501,18 +434,18 @@ final class SimWorker implements StepPort {
             }
         });
         // Partial gradient sums become ready and are sent bucket by bucket, before the backward pass ends.
-        for (int b = world.reference.buckets - 1; b >= 0; b--) {
+        for (int b = job.reference.buckets - 1; b >= 0; b--) {
             int bucket = b;
-            submitCancellable(Activity.COMPUTING, computeId, 50 * MS / world.reference.buckets, () -> {
-                world.checkUnlessCorrupted(
-                        Arrays.equals(initialWeights, weights), "weights changed under a computation of " + id);
+            submitCancellable(Activity.COMPUTING, computeId, 50 * MS / job.reference.buckets, () -> {
+                job.checks.unlessCorrupted(
+                        Arrays.equals(initialWeights, weights), () -> "weights changed under a computation of " + id);
                 inBackwardPass = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
                     long value = values.gradient(step, bucket, leaf, weights) ^ corruptionMask[0];
                     leafValues.put(new LeafTree.Node(0, leaf), value);
                 }
-                for (LeafTree.Node root : world.reference.tree.roots(leaves)) {
+                for (LeafTree.Node root : job.reference.tree.roots(leaves)) {
                     localPartialSums.put(new BucketNode(bucket, root), sumSubtree(root, leafValues));
                     relaySums.remove(new BucketNode(bucket, root));
                     machine.onRootReady(generation, step, bucket, root);
@@ -537,7 +470,7 @@ final class SimWorker implements StepPort {
 
     /** A holder whose own weights differ from those that it used gives a digest that no other member has. */
     private AuditDigests audited(SimValues values, AuditTask audit, LeafRange leaves, long[] weights, BitSet held) {
-        AuditDigests digests = world.devices.audit(values, slot, audit, leaves, weights);
+        AuditDigests digests = job.devices.audit(values, id.slot(), audit, leaves, weights);
         return held.stream().allMatch(b -> state.weight(b) == weights[b])
                 ? digests
                 : new AuditDigests(SimValues.digest(leaves.from()), digests.ranges(), digests.probes());
@@ -559,7 +492,7 @@ final class SimWorker implements StepPort {
                 durationNs,
                 () -> runWhenUnpaused(() -> {
                     if (overlappedSums.remove(sum)) {
-                        world.overlappedReductions++;
+                        world.count(Situation.SUM_DURING_THE_BACKWARD_PASS);
                         sum.run();
                     }
                 }));
@@ -586,16 +519,15 @@ final class SimWorker implements StepPort {
         LeafTree.Node left = new LeafTree.Node(node.level() - 1, node.index() * 2);
         LeafTree.Node right = new LeafTree.Node(node.level() - 1, node.index() * 2 + 1);
         long leftValue = sumSubtree(left, leafValues);
-        return right.first() >= world.reference.leaves
+        return right.first() >= job.reference.leaves
                 ? leftValue
-                : world.reference.add(leftValue, sumSubtree(right, leafValues));
+                : job.reference.add(leftValue, sumSubtree(right, leafValues));
     }
 
     private void checkWeights(SimValues values, long version, long[] weights) {
-        for (int b = 0; b < world.reference.buckets; b++) {
-            world.checkUnlessCorrupted(
-                    weights[b] == values.weight(version, b),
-                    id + " starts step " + (version + 1) + " with other weights than those of step " + version);
+        for (int b = 0; b < job.reference.buckets; b++) {
+            job.checks.unlessCorrupted(
+                    weights[b] == values.weight(version, b), () -> id + " starts step " + (version + 1) + " with other weights than those of step " + version);
         }
     }
 
@@ -620,7 +552,7 @@ final class SimWorker implements StepPort {
                 machine.onReductionLost();
                 return;
             }
-            long result = world.reference.reduceMean(roots);
+            long result = job.reference.reduceMean(roots);
             storeReduced(bucket, result);
             // Summing in place overwrites the roots.
             for (ExchangePlan.Root root : gathered) {
@@ -635,7 +567,7 @@ final class SimWorker implements StepPort {
     @Override
     public void sum(long generation, long step, int bucket, ExchangePlan.Sum sum) {
         int selfIndex = machine.index();
-        world.intraMachineReductions++;
+        world.count(Situation.SUM_WITHIN_A_MACHINE);
         scheduleSum(() -> {
             Map<LeafTree.Node, Long> roots = readPartialSums(bucket, sum.parts(), selfIndex);
             if (roots == null) {
@@ -644,7 +576,7 @@ final class SimWorker implements StepPort {
             }
             relaySums.put(
                     new BucketNode(bucket, sum.node()),
-                    world.reference.tree.sum(sum.node(), roots, world.reference::add));
+                    job.reference.tree.sum(sum.node(), roots, job.reference::add));
             machine.onSummed(generation, step, bucket, sum.node());
         });
     }
@@ -663,7 +595,7 @@ final class SimWorker implements StepPort {
             } else if (remoteRoot.version[0] == remoteRoot.sentVersion) {
                 roots.put(root.node(), remoteRoot.memory.get(key));
             } else {
-                world.staleReads++;
+                world.count(Situation.STALE_READ);
                 lost = true;
             }
         }
@@ -675,7 +607,7 @@ final class SimWorker implements StepPort {
      * partial sums.
      */
     private void storeReduced(int bucket, long result) {
-        boolean isShared = world.sharedMemory && isReadByLocalPeers(bucket);
+        boolean isShared = world.sharesMemory() && isReadByLocalPeers(bucket);
         bucketsInSharedMemory.set(bucket, isShared);
         if (isShared) {
             sharedVersions[bucket]++;
@@ -694,7 +626,7 @@ final class SimWorker implements StepPort {
         Generation generation = machine.plan().generation();
         int selfIndex = machine.index();
         return selfIndex >= 0
-                && new ExchangePlan(generation, world.reference.tree)
+                && new ExchangePlan(generation, job.reference.tree)
                         .reducedGradientReceivers(selfIndex, bucket).stream().anyMatch(other -> generation
                                 .members()
                                 .get(other)
@@ -712,7 +644,7 @@ final class SimWorker implements StepPort {
     public void apply(Decision decision, int[] buckets) {
         world.trace(() -> member + " gen " + machine.generation() + " apply " + decision.step() + " to "
                 + java.util.Arrays.toString(buckets));
-        SimValues values = world.referenceFor(machine.generation());
+        SimValues values = job.referenceFor(machine.generation());
         long perBucketNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
         int[] awaitedFirst = IntStream.concat(
@@ -720,7 +652,7 @@ final class SimWorker implements StepPort {
                         IntStream.of(buckets).filter(b -> !machine.isUpdateAwaited(b)))
                 .toArray();
         for (int[] unit : values.spec.units().split(awaitedFirst)) {
-            IntStream.of(unit).forEach(b -> world.copies.recordWrite(member, b, decision.step()));
+            IntStream.of(unit).forEach(b -> job.copies.recordWrite(member, b, decision.step()));
             submitToDevice(Activity.UPDATING, perBucketNs * unit.length, () -> {
                 boolean intact = true;
                 for (int b : unit) {
@@ -729,13 +661,13 @@ final class SimWorker implements StepPort {
                     state.setWeight(
                             b,
                             state.weight(b)
-                                    ^ world.devices.error(SimDeviceFaults.Fault.UPDATES, slot, decision.step()));
+                                    ^ job.devices.error(SimDeviceFaults.Fault.UPDATES, id.slot(), decision.step()));
                     intact &= remote == null || remote.intact(b);
                 }
                 if (intact) {
                     IntStream.of(unit).forEach(b -> machine.onUpdated(decision.step(), b));
                 } else {
-                    world.staleReads++;
+                    world.count(Situation.STALE_READ);
                     IntStream.of(unit).forEach(lost::set);
                 }
             });
@@ -743,9 +675,8 @@ final class SimWorker implements StepPort {
         submitToDevice(Activity.UPDATING, perBucketNs, () -> {
             machine.onApplied(decision.step(), buckets, lost, world.now());
             for (int b : buckets) {
-                world.checkUnlessCorrupted(
-                        machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b),
-                        id + " applied step " + decision.step() + " to bucket " + b + " with another result");
+                job.checks.unlessCorrupted(
+                        machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b), () -> id + " applied step " + decision.step() + " to bucket " + b + " with another result");
             }
         });
     }
@@ -773,7 +704,7 @@ final class SimWorker implements StepPort {
         for (int batch = batches.from(); batch < batches.to(); batch++) {
             int number = batch;
             submitCancellable(Activity.VALIDATING, computeId, world.durations.of(Operation.VALIDATE), () -> {
-                checkWeights(world.referenceFor(generation), step, weights);
+                checkWeights(job.referenceFor(generation), step, weights);
                 checkNotRepeated("validation batch " + number + " after step " + step);
                 machine.onValidated(generation, step, number, SimValues.validationLoss(number, weights), world.now());
             });
@@ -783,17 +714,16 @@ final class SimWorker implements StepPort {
     @Override
     public void load(long generation, Base base, List<Integer> fullStateBuckets, List<Integer> weightOnlyBuckets) {
         SimState source = base.source() == Base.Source.CHECKPOINT
-                ? world.checkpoints.get(Long.parseLong(base.checkpoint()))
-                : world.reference.state(0);
+                ? job.checkpoints.get(Long.parseLong(base.checkpoint()))
+                : job.reference.state(0);
         world.trace(() ->
                 member + " gen " + generation + " load " + base + " " + fullStateBuckets + " " + weightOnlyBuckets);
-        fullStateBuckets.forEach(b -> world.copies.recordWrite(member, b, base.step()));
+        fullStateBuckets.forEach(b -> job.copies.recordWrite(member, b, base.step()));
         if (source == null) {
             // The checkpoint was lost with the coordinator's disk before the plan arrived.
-            Member expectedMember = member;
             world.schedule(world.random.nextInt(5) * MS, () -> {
-                if (alive && expectedMember.equals(member)) {
-                    kill();
+                if (alive) {
+                    slot.kill();
                 }
             });
             return;
@@ -803,7 +733,7 @@ final class SimWorker implements StepPort {
         if (base.source() == Base.Source.CHECKPOINT) {
             BitSet fetched = machine.plan().generation().heldOn(host());
             world.check(all.stream().allMatch(fetched::get), id + " loads a bucket that its machine did not fetch");
-            world.partialLoads += fetched.cardinality() < world.reference.buckets ? 1 : 0;
+            world.countIf(fetched.cardinality() < job.reference.buckets, Situation.PARTIAL_LOAD);
         }
         for (int b : all) {
             checkNotRepeated(
@@ -821,8 +751,8 @@ final class SimWorker implements StepPort {
 
     @Override
     public void retainState(BitSet kept) {
-        world.copies.recordRetained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
-        for (int b = kept.nextClearBit(0); b < world.reference.buckets; b = kept.nextClearBit(b + 1)) {
+        job.copies.recordRetained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
+        for (int b = kept.nextClearBit(0); b < job.reference.buckets; b = kept.nextClearBit(b + 1)) {
             state.set(b, state.weight(b), SimValues.mix(state.moment(b) + 1));
         }
     }
@@ -835,13 +765,13 @@ final class SimWorker implements StepPort {
         long generation = machine.generation();
         int from = machine.index();
         SimWorker to = peerOf(peer);
-        if (world.sharedMemory
+        if (world.sharesMemory()
                 && id.node().equals(to.id.node())
                 && (item.kind() == ItemKind.GRADIENT || item.kind() == ItemKind.REDUCED)) {
             sendReference(to, generation, from, item);
             return;
         }
-        if (world.sharedMemory && id.node().equals(to.id.node()) && item.kind() == ItemKind.WEIGHTS) {
+        if (world.sharesMemory() && id.node().equals(to.id.node()) && item.kind() == ItemKind.WEIGHTS) {
             sendSharedWeights(to, generation, from, item);
             return;
         }
@@ -850,16 +780,15 @@ final class SimWorker implements StepPort {
                 && item.step() == machine.plan().base().step()) {
             world.catchUpWeightsByHost.merge(to.host(), 1, Integer::sum);
         }
-        Member expectedMember = member;
         // State is copied immediately, because training does not wait for its receiver.
         long[] copy = item.kind() == ItemKind.STATE ? payload(item) : null;
         world.schedule(world.random.nextInt(2_000_000), () -> {
-            if (alive && expectedMember.equals(member) && machine.generation() == generation) {
+            if (alive && machine.generation() == generation) {
                 long[] payload = copy == null ? payload(item) : copy;
                 // In some schedules a state transfer takes longer than a step.
                 long extraDelayNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
                 Runnable arrive =
-                        () -> world.sendFrame(slot, to.slot, () -> to.arrive(generation, from, item, payload));
+                        () -> world.network.sendFrame(this, to, () -> to.arrive(generation, from, item, payload));
                 if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
                     copy(to, generation + " " + peer + " " + item, extraDelayNs, arrive);
                 } else {
@@ -891,10 +820,10 @@ final class SimWorker implements StepPort {
     private void sendReference(SimWorker to, long generation, int from, Item item) {
         if (item.kind() == ItemKind.GRADIENT) {
             RemotePartialSum root = new RemotePartialSum(localPartialSums, version, version[0]);
-            world.sendFrame(slot, to.slot, () -> to.arriveRemote(generation, from, item, root));
+            world.network.sendFrame(this, to, () -> to.arriveRemote(generation, from, item, root));
         } else {
             RemoteBucket bucket = new RemoteBucket(shared, sharedVersions, sharedVersions[item.bucket()]);
-            world.sendFrame(slot, to.slot, () -> to.arriveRemote(generation, from, item, bucket));
+            world.network.sendFrame(this, to, () -> to.arriveRemote(generation, from, item, bucket));
         }
     }
 
@@ -909,11 +838,11 @@ final class SimWorker implements StepPort {
             sharedWeights[b] = state.weight(b);
         }
         RemoteBucket reference = new RemoteBucket(sharedWeights, weightVersions, weightVersions[b]);
-        world.sendFrame(slot, to.slot, () -> {
+        world.network.sendFrame(this, to, () -> {
             if (reference.intact(b)) {
                 to.arrive(generation, from, item, new long[] {reference.memory[b]});
             } else if (to.machine.generation() == generation && to.machine.claim(from, item)) {
-                world.staleReads++;
+                world.count(Situation.STALE_READ);
                 to.state.setWeight(b, reference.memory[b]);
             }
         });
@@ -936,7 +865,7 @@ final class SimWorker implements StepPort {
 
     private void arriveRemote(long generation, int from, Item item, RemotePartialSum root) {
         if (machine.generation() != generation) {
-            world.staleFramesDropped++;
+            world.count(Situation.FRAME_OF_ANOTHER_GENERATION);
         } else if (machine.claim(from, item)) {
             remote.put(new BucketNode(item.bucket(), item.node()), root);
             machine.onItem(from, item, world.now());
@@ -945,10 +874,10 @@ final class SimWorker implements StepPort {
 
     private void arriveRemote(long generation, int from, Item item, RemoteBucket bucket) {
         if (machine.generation() != generation) {
-            world.staleFramesDropped++;
+            world.count(Situation.FRAME_OF_ANOTHER_GENERATION);
         } else if (machine.claim(from, item)) {
             if (!bucket.intact(item.bucket())) {
-                world.staleReads++;
+                world.count(Situation.STALE_READ);
                 return;
             }
             bucketsInSharedMemory.clear(item.bucket());
@@ -959,7 +888,7 @@ final class SimWorker implements StepPort {
 
     private void arrive(long generation, int from, Item item, long[] payload) {
         if (machine.generation() != generation) {
-            world.staleFramesDropped++;
+            world.count(Situation.FRAME_OF_ANOTHER_GENERATION);
             return;
         }
         if (!machine.claim(from, item)) {
@@ -977,19 +906,18 @@ final class SimWorker implements StepPort {
      * its other transfers.
      */
     private void arriveInParts(long generation, int from, Item item, long[] payload) {
-        Member expectedMember = member;
         Object transfer = new Object();
         partialTransfers.put(transfer, new PartialTransfer(generation, item));
         state.setWeight(item.bucket(), SimValues.mix(payload[0]));
         if (item.step() > machine.plan().base().step()) {
             // Deliver a duplicate from the previous step, as if a stalled connection had delayed it.
-            long[] older = {world.referenceFor(generation).weight(item.step() - 1, item.bucket())};
+            long[] older = {job.referenceFor(generation).weight(item.step() - 1, item.bucket())};
             arrive(generation, from, Item.weights(item.step() - 1, item.bucket()), older);
         }
         world.schedule(
                 world.random.nextInt(200) * MS,
                 () -> runWhenUnpaused(() -> {
-                    if (expectedMember.equals(member)
+                    if (alive
                             && partialTransfers.remove(transfer) != null
                             && machine.generation() == generation) {
                         store(generation, from, item, payload);
@@ -1001,9 +929,8 @@ final class SimWorker implements StepPort {
         int b = item.bucket();
         if (item.kind() == ItemKind.WEIGHTS) {
             partialTransfers.values().removeIf(other -> other.generation != generation || other.item.equals(item));
-            world.checkUnlessCorrupted(
-                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b),
-                    id + " receives weights of two steps into bucket " + b);
+            job.checks.unlessCorrupted(
+                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b), () -> id + " receives weights of two steps into bucket " + b);
         }
         switch (item.kind()) {
             case GRADIENT -> {
@@ -1016,18 +943,16 @@ final class SimWorker implements StepPort {
             }
             case WEIGHTS -> {
                 state.setWeight(b, payload[0]);
-                world.checkUnlessCorrupted(
-                        payload[0] == world.referenceFor(generation).weight(item.step(), b),
-                        id + " received other weights than those of step " + item.step());
+                job.checks.unlessCorrupted(
+                        payload[0] == job.referenceFor(generation).weight(item.step(), b), () -> id + " received other weights than those of step " + item.step());
             }
             case SHARED -> {}
             case STATE -> {
-                world.backgroundCopies += machine.phase() == StepMachine.Phase.STEPPING ? 1 : 0;
+                world.countIf(machine.phase() == StepMachine.Phase.STEPPING, Situation.STATE_COPIED_DURING_TRAINING);
                 state.set(b, payload[0], payload[1]);
-                world.copies.recordWrite(member, b, item.step());
-                world.checkUnlessCorrupted(
-                        state.equals(world.referenceFor(generation).state(item.step()), b),
-                        id + " received other state than that of step " + item.step());
+                job.copies.recordWrite(member, b, item.step());
+                job.checks.unlessCorrupted(
+                        state.equals(job.referenceFor(generation).state(item.step()), b), () -> id + " received other state than that of step " + item.step());
             }
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
         }
@@ -1038,7 +963,7 @@ final class SimWorker implements StepPort {
     public void sendPrepared(List<Integer> peers, Prepared prepared) {
         long generation = machine.generation();
         int from = machine.index();
-        world.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
+        world.network.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
             if (to.machine.generation() == generation) {
                 to.machine.onPrepared(from, prepared, world.now());
             }
@@ -1049,7 +974,7 @@ final class SimWorker implements StepPort {
     public void requestItems(List<Integer> peers, List<Item> missing) {
         long generation = machine.generation();
         int from = machine.index();
-        world.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
+        world.network.sendRouted(this, peers.stream().map(this::peerOf).toList(), to -> {
             if (to.machine.generation() == generation) {
                 to.machine.onResendRequest(from, missing);
             }
@@ -1057,20 +982,18 @@ final class SimWorker implements StepPort {
     }
 
     private SimWorker peerOf(int peer) {
-        return world.workers.get(
-                machine.plan().generation().members().get(peer).worker().slot());
+        return job.workers.get(machine.plan().generation().members().get(peer).worker());
     }
 
     @Override
     public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
         for (long step = first; step <= last; step++) {
-            for (int leaf = 0; leaf < world.reference.leaves; leaf++) {
+            for (int leaf = 0; leaf < job.reference.leaves; leaf++) {
                 if ((leaves.contains(leaf) || audit.needs(step, leaf)) && !world.chance(0.02)) {
                     long wantedStep = step;
                     int wantedLeaf = leaf;
-                    Member expectedMember = member;
                     world.schedule(MS + world.random.nextInt(10) * MS, () -> {
-                        if (alive && expectedMember.equals(member)) {
+                        if (alive) {
                             runWhenUnpaused(() -> {
                                 if (machine.generation() == generation) {
                                     machine.onBlock(wantedStep, wantedLeaf, world.now());
@@ -1087,32 +1010,29 @@ final class SimWorker implements StepPort {
     public void snapshot(long generation, long step, long appliedSteps, int[] buckets) {
         Map<Integer, long[]> saved = new HashMap<>();
         for (int b : buckets) {
-            world.checkUnlessCorrupted(
-                    state.equals(world.referenceFor(generation).state(step), b),
-                    id + " saves other state than that of " + step);
+            job.checks.unlessCorrupted(
+                    state.equals(job.referenceFor(generation).state(step), b), () -> id + " saves other state than that of " + step);
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
         world.check(snapshotCanceller == null, id + " starts a snapshot while it writes another");
         checkNotRepeated("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
-        Member expectedMember = member;
         boolean[] ended = {false};
         Consumer<WorkerProtocol.PartReport> end = part -> {
-            if (alive && expectedMember.equals(member) && !ended[0]) {
+            if (alive && !ended[0]) {
                 ended[0] = true;
                 runWhenUnpaused(() -> {
                     snapshotCanceller = null;
-                    world.message(slot, -1, () -> world.coordinator.part(part, saved));
+                    job.partContents.put(part, saved); slot.onFromProcess(part);
                     machine.onSnapshotEnded(world.now());
                 });
             }
         };
-        RunId run = new RunId("sim");
         snapshotCanceller =
-                () -> end.accept(new WorkerProtocol.SaveFailed(run, expectedMember, generation, step, "cancelled"));
+                () -> end.accept(new WorkerProtocol.SaveFailed(run, member, generation, step, "cancelled"));
         world.schedule(
                 world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
                 () -> end.accept(new WorkerProtocol.Saved(
-                        run, expectedMember, generation, step, appliedSteps, "", 0, List.of())));
+                        run, member, generation, step, appliedSteps, "", 0, List.of())));
     }
 
     @Override
@@ -1124,12 +1044,9 @@ final class SimWorker implements StepPort {
 
     @Override
     public void report(StepNotice notice) {
-        Member expectedMember = member;
-        if (notice instanceof StepNotice.Computed || notice instanceof StepNotice.Waited) {
-            // These notices are informational. They bypass the lossy link so that they consume no random numbers.
-            world.schedule(MS, () -> world.coordinator.notice(expectedMember, notice));
-            return;
+        if (!(notice instanceof StepNotice.Heartbeat)) {
+            world.trace(() -> member + " " + notice);
         }
-        world.message(slot, -1, () -> world.coordinator.notice(expectedMember, notice));
+        slot.onFromProcess(new WorkerProtocol.Notified(run, member, notice));
     }
 }

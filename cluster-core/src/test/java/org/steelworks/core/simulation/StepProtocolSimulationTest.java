@@ -1,5 +1,9 @@
 package org.steelworks.core.simulation;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import static org.steelworks.core.simulation.SimWorld.MS;
+import static org.steelworks.core.simulation.SimCoverage.assertCoverage;
+import static org.steelworks.core.simulation.SimCoverage.seeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -23,20 +27,19 @@ class StepProtocolSimulationTest {
     /** The number of schedules whose operations take up to 30 minutes of virtual time. */
     private static final int SLOW_SCHEDULES = Math.max(10, SCHEDULES / 400);
 
-    private static final long FIRST_SEED = Long.getLong("steel.seed", 0);
 
     /** Models a prompt whose completions are very long. */
     @Test
     void shouldNotReportAWorkerAsSlowForOccasionalLongLeaves() {
         int multiWorkerSchedules = 0;
         for (long seed : seeds(200)) {
-            SimWorld world = SimWorld.faultFree(seed);
+            SimWorld world = SimSchedules.faultFree(seed);
             world.run();
-            multiWorkerSchedules += world.slots > 1 ? 1 : 0;
-            assertThat(world.overdueReports)
+            multiWorkerSchedules += world.slots.size() > 1 ? 1 : 0;
+            assertThat(world.times(Situation.OVERDUE_STEP))
                     .as("overdue reports with -Dsteel.seed=%s", seed)
                     .isZero();
-            assertThat(world.reportedSlow)
+            assertThat(world.job().checks.reportedSlow)
                     .as("workers reported as slow with -Dsteel.seed=%s", seed)
                     .isEmpty();
         }
@@ -48,12 +51,12 @@ class StepProtocolSimulationTest {
         int timedCheckpoints = 0;
         long longestNs = 0;
         for (long seed : seeds(33 * SLOW_SCHEDULES)) {
-            SimWorld world = SimWorld.withFixedWorkers(seed, seed % 33 == 0);
+            SimWorld world = SimSchedules.withFixedWorkers(seed, seed % 33 == 0);
             world.run();
-            assertThat(world.generations)
+            assertThat(world.job().generations)
                     .as("generations with -Dsteel.seed=%s", seed)
                     .isOne();
-            timedCheckpoints += world.timedCheckpoints.size();
+            timedCheckpoints += world.job().timedCheckpoints.size();
             longestNs = Math.max(longestNs, world.now());
         }
         assertCoverage("timed checkpoints", timedCheckpoints, 100);
@@ -64,9 +67,9 @@ class StepProtocolSimulationTest {
     void shouldNotLoadValidateOrSaveAgainInANewGeneration() {
         int generations = 0;
         for (long seed : seeds(SLOW_SCHEDULES)) {
-            SimWorld world = SimWorld.withNewGenerations(seed);
+            SimWorld world = SimSchedules.withNewGenerations(seed);
             world.run();
-            generations += world.generations;
+            generations += world.job().generations;
         }
         assertCoverage("generations", generations, 2L * SLOW_SCHEDULES);
     }
@@ -76,12 +79,12 @@ class StepProtocolSimulationTest {
     void shouldDetectAHungWorkerWithinSixSecondsWhenStepsAreShort() {
         int detectedHangs = 0;
         for (long seed : seeds(200)) {
-            SimWorld world = SimWorld.withFixedWorkers(seed, false);
+            SimWorld world = SimSchedules.withFixedWorkers(seed, false);
             long[] hangStartNs = {-1};
-            hangAfterSecondStep(world, seed % 2 == 0 && world.slots > 1, hangStartNs);
+            hangAfterSecondStep(world, seed % 2 == 0 && world.slots.size() > 1, hangStartNs);
             world.run();
             if (hangStartNs[0] >= 0) {
-                assertThat(Duration.ofNanos(world.coordinator.firstExpelledNs - hangStartNs[0]))
+                assertThat(Duration.ofNanos(world.job().checks.firstExpelledNs - hangStartNs[0]))
                         .as("-Dsteel.seed=%s", seed)
                         .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(6));
                 detectedHangs++;
@@ -92,15 +95,15 @@ class StepProtocolSimulationTest {
 
     private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hangStartNs) {
         world.schedule(10_000_000, () -> {
-            if (world.ledger.size() < 2) {
+            if (world.job().ledger.size() < 2) {
                 hangAfterSecondStep(world, wholeProcess, hangStartNs);
                 return;
             }
             hangStartNs[0] = world.now();
             if (wholeProcess) {
-                world.workers.get(0).pause(Duration.ofHours(1).toNanos());
+                world.slots.get(0).pause(Duration.ofHours(1).toNanos());
             } else {
-                world.workers.get(0).hangDevice(false);
+                world.slots.get(0).worker().hangDevice(false);
             }
         });
     }
@@ -111,22 +114,22 @@ class StepProtocolSimulationTest {
     void shouldTrainToTheLastStepOnAFullDisk(String lost) {
         int schedules = 0;
         for (long seed : seeds(60)) {
-            SimWorld world = SimWorld.withFixedWorkers(seed, false);
-            if (lost.equals("worker") && world.replicas < 2) {
+            SimWorld world = SimSchedules.withFixedWorkers(seed, false);
+            if (lost.equals("worker") && world.job().replicas < 2) {
                 continue;
             }
-            SimCoordinator coordinator = world.coordinator;
-            world.anyWorkerHasAllDecisions = true;
-            world.when(() -> !world.ledger.isEmpty(), () -> world.diskFull = true);
+            SimJob job = world.job();
+            world.job().anyWorkerHasAllDecisions = true;
+            world.when(() -> !world.job().ledger.isEmpty(), () -> world.diskFull = true);
             if (lost.equals("worker")) {
-                world.when(() -> coordinator.lastAcceptedStep() >= 4, world.workers.get(0)::kill);
+                world.when(() -> job.lastAcceptedStep >= 4, world.slots.get(0)::kill);
             } else if (lost.equals("coordinator")) {
-                world.when(() -> coordinator.lastAcceptedStep() >= 4, coordinator::feedMoved);
-                world.when(() -> coordinator.lastAcceptedStep() >= 7, coordinator::kill);
+                world.when(() -> job.lastAcceptedStep >= 4, () -> job.launch.moveFeed());
+                world.when(() -> job.lastAcceptedStep >= 7, world.control::kill);
             }
-            world.when(() -> coordinator.lastAcceptedStep() == world.reference.steps, () -> {
-                world.check(!lost.equals("nothing") || world.generations == 1, "a retry interrupted training");
-                world.freeSpace();
+            world.when(() -> job.lastAcceptedStep == world.job().reference.steps, () -> {
+                world.check(!lost.equals("nothing") || world.job().generations == 1, "a retry interrupted training");
+                world.diskFull = false;
             });
             world.run();
             schedules++;
@@ -134,31 +137,17 @@ class StepProtocolSimulationTest {
         assertCoverage("schedules with a full disk", schedules, 15);
     }
 
-    static long[] seeds(int count) {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count))
-                .toArray();
-    }
-
-    /** Checks that a series reached a situation often enough. A single replayed schedule need not reach it. */
-    static void assertCoverage(String situation, long count, long moreThan) {
-        if (!SimWorld.REPLAY) {
-            assertThat(count)
-                    .as("%s with -Dsteel.seed=%s -Dsteel.schedules=%s", situation, FIRST_SEED, SCHEDULES)
-                    .isGreaterThan(moreThan);
-        }
-    }
-
     @Test
     @Faults(57)
     void shouldExcludeOnlyTheWorkerThatComputesNanAmidAllOtherFaults() {
         int exclusions = 0;
         for (long seed : seeds(SCHEDULES / 5)) {
-            SimWorld world = new SimWorld(seed);
+            SimWorld world = SimSchedules.withFaults(seed);
             // A wrong gradient would go unnoticed in a step that is skipped anyway.
-            if (world.slots > 1 && world.reference.nonFiniteStep == 0) {
-                world.nanSlot = (int) (seed % world.slots);
+            if (world.slots.size() > 1 && world.job().reference.nonFiniteStep == 0) {
+                world.job().devices.nanSlot = (int) (seed % world.slots.size());
                 world.run();
-                exclusions += world.nanSlotExcluded ? 1 : 0;
+                exclusions += world.times(Situation.EXCLUSION) > 0 ? 1 : 0;
             }
         }
         assertCoverage("excluded workers", exclusions, SCHEDULES / 20);
@@ -167,138 +156,45 @@ class StepProtocolSimulationTest {
     @Test
     @Faults(58)
     void shouldDetectABitFlipAndRollBack() {
-        int flips = 0;
+        AtomicInteger flips = new AtomicInteger();
         for (long seed : seeds(400)) {
-            SimWorld world = SimWorld.withBitFlip(seed);
-            if (world.reference.nonFiniteStep > 0) {
+            SimWorld world = SimSchedules.faultFree(seed);
+            if (world.job().reference.nonFiniteStep > 0) {
                 // A step that is always non-finite is retried on each worker, and a bit flip would make their results
                 // disagree.
                 continue;
             }
-            world.run();
-            assertThat(world.rollbacks).as("-Dsteel.seed=%s", seed).isEqualTo(world.bitFlips);
-            flips += world.bitFlips;
+            int before = flips.get();
+world.schedule(world.random.nextInt(5000) * MS, () -> world.when(() -> flipBit(world), flips::incrementAndGet));
+world.run(); assertThat(world.job().rollbacks).as("-Dsteel.seed=%s", seed).isEqualTo(flips.get() - before);
         }
-        assertCoverage("bit flips", flips, 100);
-    }
+        assertCoverage("bit flips", flips.get(), 100); }
+
+private static boolean flipBit(SimWorld world) {
+SimWorker worker = world.slots.get(world.random.nextInt(world.slots.size())).worker();
+world.job().corrupted = worker != null && worker.flipWeightBit();
+return world.job().corrupted;
+}
 
     @Test
     @Faults({1, 2, 3, 4, 5, 6, 7, 10, 11, 12, 13, 18, 19, 20, 25, 26, 28, 35, 37, 38, 39, 56, 57, 68, 70, 71})
     void shouldMatchAnUninterruptedRunBitForBitInEverySchedule() {
-        long events = 0;
-        long checkpointFallbacks = 0;
-        long staleFramesDropped = 0;
-        long staleReads = 0;
-        long intraMachineReductions = 0;
-        long bf16Reductions = 0;
-        long overlappedReductions = 0;
-        long overlappedUpdates = 0;
-        long sharedWeightReads = 0;
-        long sharingRefusals = 0;
-        long deferredReplicaUpdates = 0;
-        long backgroundCopies = 0;
-        long movedBuckets = 0;
-        long partialLoads = 0;
-        long stops = 0;
-        long resumedValidations = 0;
-        long suspends = 0;
-        long nonFiniteRuns = 0;
-        int faultFreeSchedules = 0;
-        Map<String, Integer> faults = new TreeMap<>();
+        SimCoverage coverage = new SimCoverage();
+        long bf16Sums = 0;
         for (long seed : seeds(SCHEDULES)) {
-            SimWorld world = new SimWorld(seed);
+            SimWorld world = SimSchedules.withFaults(seed);
             world.run();
-            resumedValidations += world.resumedValidations;
-            events += world.events;
-            checkpointFallbacks += world.checkpointFallbacks;
-            staleFramesDropped += world.staleFramesDropped;
-            staleReads += world.staleReads;
-            intraMachineReductions += world.intraMachineReductions;
-            bf16Reductions += world.reference.bf16 && !world.faultCounts.isEmpty() ? world.intraMachineReductions : 0;
-            overlappedReductions += world.overlappedReductions;
-            overlappedUpdates += world.faultCounts.isEmpty() ? 0 : world.overlappedUpdates;
-            sharedWeightReads += world.faultCounts.isEmpty() ? 0 : world.sharedWeightReads;
-            sharingRefusals += world.sharingRefusals;
-            deferredReplicaUpdates += world.deferredReplicaUpdates;
-            backgroundCopies += world.backgroundCopies;
-            movedBuckets += world.copies.migratedCopyCount;
-            partialLoads += world.partialLoads;
-            stops += world.stops;
-            suspends += world.suspends;
-            nonFiniteRuns += world.endedOnNonFiniteStep ? 1 : 0;
-            faultFreeSchedules += world.faultCounts.isEmpty() ? 1 : 0;
-            world.faultCounts.forEach((fault, count) -> faults.merge(fault, count, Integer::sum));
+            coverage.add(world);
+            bf16Sums += world.job().reference.bf16 ? world.times(Situation.SUM_WITHIN_A_MACHINE) : 0;
         }
-        if (!SimWorld.REPLAY) {
-            assertThat(events).as("events simulated").isGreaterThan(SCHEDULES * 100L);
-            assertThat(checkpointFallbacks)
-                    .as("schedules that lost every holder of a bucket")
-                    .isPositive();
-            assertThat(staleFramesDropped).as("frames of other generations").isPositive();
-            assertThat(staleReads).as("stale shared-memory reads").isPositive();
-            assertThat(bf16Reductions)
-                    .as("intra-machine bf16 reductions under faults")
-                    .isPositive();
-            assertThat(overlappedReductions)
-                    .as("reductions overlapped with the backward pass")
-                    .isPositive();
-            assertThat(overlappedUpdates)
-                    .as("steps begun during an update, under faults")
-                    .isGreaterThan(SCHEDULES);
-            assertThat(sharedWeightReads)
-                    .as("reads of shared weights, under faults")
-                    .isGreaterThan(SCHEDULES);
-            assertThat(sharingRefusals)
-                    .as("shared weights that a peer could not map")
-                    .isGreaterThan(SCHEDULES / 100);
-            assertThat(deferredReplicaUpdates)
-                    .as("steps begun before a replica's update")
-                    .isGreaterThan(SCHEDULES / 50);
-            assertThat(intraMachineReductions).as("intra-machine reductions").isPositive();
-            assertThat(backgroundCopies)
-                    .as("bucket states copied during training")
-                    .isGreaterThan(SCHEDULES / 2);
-            assertThat(movedBuckets)
-                    .as("copies freed after their bucket had moved")
-                    .isGreaterThan(SCHEDULES / 2);
-            assertThat(partialLoads).as("partial checkpoint loads").isGreaterThan(SCHEDULES / 500);
-            assertThat(resumedValidations)
-                    .as("interrupted validations completed later")
-                    .isPositive();
-            assertThat(stops).as("resumes after a stop with a checkpoint").isPositive();
-            assertThat(suspends)
-                    .as("resumes after a shutdown of the coordinator's node")
-                    .isPositive();
-            assertThat(nonFiniteRuns)
-                    .as("runs ended by a step that is never finite")
-                    .isPositive();
-            assertThat(faultFreeSchedules).as("schedules without a fault").isLessThan(SCHEDULES / 10);
-            assertThat(faults)
-                    .containsOnlyKeys(
-                            "kill",
-                            "two killed",
-                            "all killed",
-                            "hang",
-                            "device hangs",
-                            "host killed",
-                            "host cut off",
-                            "host cut off one way",
-                            "partition",
-                            "one-way cut",
-                            "every host alone",
-                            "link on and off",
-                            "coordinator killed",
-                            "coordinator held up",
-                            "coordinator lost with its disk",
-                            "not finite once",
-                            "stop",
-                            "suspend",
-                            "data changed",
-                            "database away",
-                            "disk full",
-                            "machines replaced",
-                            "feed moved");
-            assertThat(faults.values()).allMatch(count -> count > SCHEDULES / 20);
-        }
+        assertCoverage("bf16 sums within a machine", bf16Sums, 0);
+        coverage.assertMoreThan(SCHEDULES / 20, SimFaults.Fault.values());
+        coverage.assertMoreThan(SCHEDULES, Situation.STEP_DURING_AN_UPDATE, Situation.READ_OF_SHARED_WEIGHTS);
+        coverage.assertMoreThan(SCHEDULES / 2, Situation.STATE_COPIED_DURING_TRAINING, Situation.COPY_FREED_AFTER_A_MOVE);
+        coverage.assertMoreThan(SCHEDULES / 50, Situation.STEP_BEFORE_A_REPLICA_UPDATE);
+        coverage.assertMoreThan(SCHEDULES / 100, Situation.SHARING_REFUSED);
+        coverage.assertMoreThan(SCHEDULES / 500, Situation.PARTIAL_LOAD);
+        coverage.assertMoreThan(0, Situation.CHECKPOINT_FALLBACK, Situation.FRAME_OF_ANOTHER_GENERATION, Situation.STALE_READ, Situation.SUM_DURING_THE_BACKWARD_PASS,
+                Situation.LATE_VALIDATION, Situation.STOP, Situation.SHUTDOWN, Situation.NEW_HARDWARE, Situation.FAILURE_AT_A_NON_FINITE_STEP);
     }
 }

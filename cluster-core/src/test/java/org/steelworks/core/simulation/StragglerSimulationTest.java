@@ -1,5 +1,6 @@
 package org.steelworks.core.simulation;
 
+import static org.steelworks.core.simulation.SimWorld.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;
@@ -18,20 +19,20 @@ import org.steelworks.core.testkit.Faults;
 class StragglerSimulationTest {
     static Stream<SimWorld> worlds() {
         return LongStream.range(0, 1000)
-                .mapToObj(seed -> SimWorld.withFixedWorkers(seed, false))
-                .filter(world -> world.slots == 4 && world.devices.settings.every() <= ClusterSpec.AUDIT_AUTO)
+                .mapToObj(seed -> SimSchedules.withFixedWorkers(seed, false))
+                .filter(world -> world.slots.size() == 4 && world.job().devices.settings.every() <= ClusterSpec.AUDIT_AUTO)
                 .limit(4);
     }
 
     @ParameterizedTest
     @MethodSource("worlds")
     void shouldNameAWorkerThatTakesHalfAsLongAgainWithinTwentySteps(SimWorld world) {
-        world.useTimedLeaves(4, 40);
+        useTimedLeaves(world, 4, 40);
         atStep(world, 9, () -> world.slowdown = 1.5);
         world.run();
-        assertThat(world.reportedSlow).containsOnlyKeys(world.workers.get(0).id.toString());
-        assertThat(world.reportedSlow.values()).allMatch(step -> step <= 9 + 20);
-        assertThat(world.generations)
+        assertThat(world.job().checks.reportedSlow).containsOnlyKeys(world.slots.get(0).id.toString());
+        assertThat(world.job().checks.reportedSlow.values()).allMatch(step -> step <= 9 + 20);
+        assertThat(world.job().generations)
                 .as("with one leaf each, no other plan is faster")
                 .isOne();
     }
@@ -39,7 +40,7 @@ class StragglerSimulationTest {
     @ParameterizedTest
     @MethodSource("worlds")
     void shouldMoveWorkFromASlowWorkerAndGiveItBack(SimWorld world) {
-        world.useTimedLeaves(32, 70);
+        useTimedLeaves(world, 32, 70);
         Map<Integer, Long> reachedNs = new HashMap<>();
         List.of(2, 10, 32, 40).forEach(step -> atStep(world, step, () -> reachedNs.put(step, world.now())));
         atStep(world, 10, () -> world.slowdown = 3);
@@ -47,27 +48,29 @@ class StragglerSimulationTest {
         world.run();
         assertThat((double) (reachedNs.get(40) - reachedNs.get(32)) / (reachedNs.get(10) - reachedNs.get(2)))
                 .isBetween(1.0, 1.35);
-        assertThat(world.journal.generation().ranges()).map(LeafRange::size).containsExactly(8, 8, 8, 8);
-        assertThat(world.generations).as("the work may return in two parts").isBetween(3, 4);
+        assertThat(world.job().plan.generation().ranges()).map(LeafRange::size).containsExactly(8, 8, 8, 8);
+        assertThat(world.job().generations).as("the work may return in two parts").isBetween(3, 4);
     }
 
     @ParameterizedTest
     @MethodSource("worlds")
     void shouldRemoveAWorkerForWhichOneLeafIsTooMuchWithoutExcludingIt(SimWorld world) {
-        world.useTimedLeaves(4, 50);
+        useTimedLeaves(world, 4, 50);
         world.slowdown = 5;
         world.when(
-                () -> world.journal != null
-                        && world.journal.generation().members().size() == 3,
+                () -> world.job().plan != null
+                        && world.job().plan.generation().members().size() == 3,
                 () -> world.slowdown = 1);
         world.run();
         assertThat(world.slowdown).as("the worker was removed").isOne();
-        assertThat(world.journal.generation().members()).hasSize(4);
-        assertThat(world.devices.record.faulty()).isEmpty();
-        assertThat(world.devices.record.unverified()).isEmpty();
+        assertThat(world.job().plan.generation().members()).hasSize(4);
+        assertThat(world.job().devices.record.faulty()).isEmpty();
+        assertThat(world.job().devices.record.unverified()).isEmpty();
     }
 
     private static void atStep(SimWorld world, int step, Runnable action) {
-        world.when(() -> world.ledger.size() >= step, action);
+        world.when(() -> world.job().ledger.size() >= step, action);
     }
+
+private static void useTimedLeaves(SimWorld world, int leaves, int steps) { world.leafNs = 1000 * MS; world.job().reference = new SimValues(leaves, 4, steps, 10, steps, 0, false); }
 }

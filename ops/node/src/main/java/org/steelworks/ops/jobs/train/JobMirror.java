@@ -97,7 +97,7 @@ final class JobMirror implements Consumer<RunObservation> {
         Consumer<RunNotice> events = notice -> {
             files.event(notice);
             if (notice.cause().is(ReasonCode.MIRROR_FINISHING)) {
-                request.replyTo().tell(new RunUpdate.Released(notice.cause()));
+                request.replyTo().tell(new RunUpdate.Waiting(notice.cause()));
             }
         };
         files.whileOpen(() -> runMirror.start(events, stopRun), () -> {

@@ -36,6 +36,7 @@ import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.run.RunAssignment;
 import org.steelworks.core.run.RunCoordinator;
+import org.steelworks.core.run.RunStart;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.RunPlanSettings;
 import org.steelworks.core.spec.RunSpec;
@@ -75,17 +76,17 @@ import org.steelworks.ops.transfer.copy.RunFilesHost;
  * Starts a training run and owns its coordinator. It asks a node to open the run's data, starts the coordinator, and
  * notifies it when the feed moves to another node.
  *
- * <p>States: preparing the folder → opening the shards → building the data state → running. {@link EarlyStop} holds
+ * <p>States: preparing the folder → opening the shards → building the data state → running. {@link RunStart} holds
  * stop requests until the coordinator exists. Data changes are stashed until then, and while another is in progress.
  */
-public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> {
+public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Message> implements RunStart.Port {
     private static final int STASH_CAPACITY = 64;
 
     sealed interface Message {}
 
     private record Request(RunCommand command) implements Message {}
 
-    private record StepsRead(EarlyStop.Steps steps) implements Message {}
+    private record StepsRead(boolean unsaved) implements Message {}
 
     private record FeedGraceOver() implements Message {}
 
@@ -128,7 +129,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private final Executor blockingExecutor;
     private final JobTasks tasks;
     private final JobMirror mirror;
-    private final EarlyStop earlyStop = new EarlyStop();
+    private final RunStart start = new RunStart(this);
     private final boolean newChapter;
     private final boolean excludesFaulty;
     private ActorRef<RunCoordinator.Command> coordinator;
@@ -151,11 +152,6 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private String examplesSummary = "";
     /** Why the run cannot begin, or null. */
     private Throwable failure;
-
-    /** The latest grant that arrived before the coordinator started, or null. */
-    private RunCommand.Scale pendingScale;
-
-    private boolean ended;
 
     /**
      * @param restoreCheck supplies the access check for a run restored from the job's mirror, or null if the job may use
@@ -191,25 +187,23 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         this.mirror = new JobMirror(request, node.localFeedNode().name());
         this.blockingExecutor = context.getSystem().dispatchers().lookup(DispatcherSelector.blocking());
         ActorRef<Message> self = context.getSelf();
-        context.scheduleOnce(EarlyStop.FEED_GRACE, self, new FeedGraceOver());
+        context.scheduleOnce(RunStart.FEED_GRACE, self, new FeedGraceOver());
         context.pipeToSelf(
                 CompletableFuture.runAsync(() -> node.catchUp().accept(request.dir()), blockingExecutor)
-                        .thenRun(() -> self.tell(new StepsRead(readSteps())))
+                        .thenRun(() -> self.tell(new StepsRead(hasUnsavedSteps())))
                         .thenComposeAsync(caughtUp -> mirror.restore(tasks, restoreCheck), blockingExecutor)
                         .thenCompose(restored -> prepare(null)),
                 TrainingLauncher::preparedOrFailed);
     }
 
     /** Blocks on disk I/O. */
-    private EarlyStop.Steps readSteps() {
+    private boolean hasUnsavedSteps() {
         try {
             long recorded = FolderRecipe.steps(request.dir());
-            return recorded > 0 && recorded > checkpoints().newestStep()
-                    ? EarlyStop.Steps.UNSAVED
-                    : EarlyStop.Steps.SAVED;
+            return recorded > 0 && recorded > checkpoints().newestStep();
         } catch (IOException e) {
             // No coordinator could save into this folder. Preparing it reports the error.
-            return EarlyStop.Steps.SAVED;
+            return false;
         }
     }
 
@@ -226,9 +220,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> startReferencePass(ReferencePass.Pairs pairs) {
         // The reference pass needs the workers, so their state is lost in any case.
-        earlyStop.onSteps(EarlyStop.Steps.SAVED);
-        if (earlyStop.cancelsTasks()) {
-            stopBeforeStart();
+        start.onSteps(false);
+        if (start.isCancelled()) {
+            start.onCancelled();
             return this;
         }
         CompletableFuture<ReferencePass.Scored> referenceScores = new CompletableFuture<>();
@@ -271,63 +265,33 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private Behavior<Message> onRequest(Request received) {
         if (received.command() instanceof RunCommand.ChangeData change) {
             onChangeData(received, change);
-        } else if (coordinator != null) {
-            coordinator.tell(new RunCoordinator.SchedulerCommand(received.command()));
-        } else if (received.command() instanceof RunCommand.Scale scale) {
-            pendingScale = scale;
-        } else if (failure == null && !ended) {
-            earlyStop.onRequest(received.command());
-            applyEarlyStop();
-            if (received.command() instanceof RunCommand.Suspend && spec == null) {
-                // encoding and the reference pass can take hours, and there is no state to save before the node shuts
-                // down
-                stopBeforeStart();
-            }
+        } else {
+            start.onCommand(received.command());
         }
         return this;
     }
 
     private Behavior<Message> onStepsRead(StepsRead read) {
-        earlyStop.onSteps(read.steps());
-        applyEarlyStop();
+        start.onSteps(read.unsaved());
         return this;
     }
 
     private Behavior<Message> onFeedGraceOver() {
-        earlyStop.onFeedGraceOver();
-        applyEarlyStop();
+        start.onFeedGraceOver();
         return this;
     }
 
-    private void applyEarlyStop() {
-        if (coordinator != null) {
-            return;
-        }
-        if (earlyStop.cancelsTasks()) {
-            tasks.cancel();
-            if (referenceJob != null) {
-                getContext().stop(referenceJob);
-            }
-        }
-        if (earlyStop.endsWaitForData()) {
-            stopBeforeStart();
+    @Override
+    public void cancelTasks() {
+        tasks.cancel();
+        if (referenceJob != null) {
+            getContext().stop(referenceJob);
         }
     }
 
-    private void onFeedMissing(boolean missing) {
-        boolean couldSave = earlyStop.canSave();
-        earlyStop.onFeedMissing(missing);
-        if (earlyStop.canSave() != couldSave) {
-            request.replyTo().tell(new RunUpdate.Limits(Integer.MAX_VALUE, earlyStop.canSave()));
-        }
-        applyEarlyStop();
-    }
-
-    private void stopBeforeStart() {
-        if (!ended) {
-            ended = true;
-            request.replyTo().tell(new RunUpdate.Stopped(newestCheckpoint()));
-        }
+    @Override
+    public void report(RunUpdate update) {
+        request.replyTo().tell(update);
     }
 
     private CheckpointCatalog checkpoints() {
@@ -335,7 +299,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 RunFolder.checkpoints(request.dir(), request.recipe().training().checkpoint())));
     }
 
-    private long newestCheckpoint() {
+    @Override
+    public long newestCheckpoint() {
         try {
             return checkpoints().newestStep();
         } catch (IOException e) {
@@ -458,9 +423,9 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onFolderPrepared(FolderPrepared prepared) {
         if (tasks.isCancellation(prepared.failure())) {
-            stopBeforeStart();
+            start.onCancelled();
         }
-        if (ended) {
+        if (start.hasEnded()) {
             return this;
         }
         if (prepared.failure() != null) {
@@ -468,6 +433,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                     ? startReferencePass(missing.pairs())
                     : fail(prepared.failure());
         }
+        start.onPrepared();
         spec = prepared.run().spec();
         firstArithmetic = prepared.run().arithmetic();
         storedRecord = prepared.storedRecord();
@@ -481,11 +447,11 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
 
     private Behavior<Message> onFeederReport(FeederReport message) {
         RunFeeder.Report report = message.report();
-        if (ended) {
+        if (start.hasEnded()) {
             return this;
         }
         if (report instanceof RunFeeder.Ready ready) {
-            onFeedMissing(false);
+            start.onFeedMissing(false);
             buildDataState(ready);
         } else if (report instanceof RunFeeder.FailedOver moved) {
             feed.switchSource(moved.source());
@@ -504,9 +470,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
             stopIfDamaged(damaged.damage().message(), shards -> shards.recordDamage(damaged.node(), damaged.damage()));
         } else if (report instanceof RunFeeder.Waiting waits) {
             request.replyTo().tell(new RunUpdate.Waiting(waits.reason()));
-            if (coordinator == null) {
-                onFeedMissing(!waits.reason().isEmpty());
-            }
+            start.onFeedMissing(!waits.reason().isEmpty());
         } else if (report instanceof RunFeeder.Failed feedFailure) {
             return onFeedFailed(feedFailure.reason());
         } else if (pendingAddition != null && report instanceof RunFeeder.OfferAccepted offered) {
@@ -583,19 +547,19 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                     .accept(new RunObservation.JobNotice(
                             run(), node.clock().instant(), "failed", "", Reason.plain(failure.getMessage())));
         }
-        request.replyTo().tell(new RunUpdate.Failed(0, String.valueOf(failure.getMessage())));
+        start.onFailed(String.valueOf(failure.getMessage()));
         return stash.unstashAll(this);
     }
 
     private Behavior<Message> onOpened(Opened opened) {
-        if (failure == null && tasks.isCancellation(opened.failure())) {
-            stopBeforeStart();
+        if (tasks.isCancellation(opened.failure())) {
+            start.onCancelled();
         }
-        if (ended) {
+        if (start.hasEnded()) {
             return this;
         }
-        if (opened.failure() != null || failure != null) {
-            return opened.failure() == null ? this : fail(opened.failure());
+        if (opened.failure() != null) {
+            return fail(opened.failure());
         }
         spec = opened.identity().spec();
         dataState = opened.dataState();
@@ -645,10 +609,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                         "sinks",
                         DispatcherSelector.blocking());
         getContext().watch(coordinator);
-        if (pendingScale != null) {
-            coordinator.tell(new RunCoordinator.SchedulerCommand(pendingScale));
-        }
-        earlyStop.requests().forEach(stop -> coordinator.tell(new RunCoordinator.SchedulerCommand(stop)));
+        start.onCoordinator(command -> coordinator.tell(new RunCoordinator.SchedulerCommand(command)));
         RunFiles runFiles = files;
         getContext()
                 .spawn(

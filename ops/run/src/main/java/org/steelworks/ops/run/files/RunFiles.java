@@ -115,7 +115,7 @@ public final class RunFiles implements RunStorage {
 
     private Throwable fatalError;
     private Reason reportedWriteError = Reason.NONE;
-    /** Why a rollback cannot begin, or an empty reason. */
+    /** Why a chapter or a data change cannot be written, or an empty reason. */
     private Reason spaceError = Reason.NONE;
 
     private int workers = 1;
@@ -550,12 +550,11 @@ public final class RunFiles implements RunStorage {
     @Override
     public CompletionStage<Chapter> rollBack(Chapter current, long trustedStep, String reason) {
         CompletionStage<Void> settled = saves == null ? CompletableFuture.completedFuture(null) : saves.settle();
-        return settled.thenCompose(done -> awaitSpace())
-                .thenCompose(done -> supersedeAfter(current, trustedStep, reason));
+        return settled.thenCompose(done -> supersedeAfter(current, trustedStep, reason));
     }
 
-    /** Completes once the folder accepts writes. A chapter that fails halfway would restart the coordinator. */
-    private CompletionStage<Done> awaitSpace() {
+    @Override
+    public CompletionStage<Done> awaitSpace() {
         CompletableFuture<Done> writable = new CompletableFuture<>();
         checkSpace(writable);
         return writable;

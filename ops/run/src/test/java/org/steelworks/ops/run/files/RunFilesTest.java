@@ -712,7 +712,7 @@ class RunFilesTest {
                     0,
                     true);
             files.storeAudits(verdict);
-            CompletionStage<Chapter> chapter = files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong");
+            CompletionStage<Chapter> chapter = files.awaitSpace().thenCompose(space -> files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong"));
             Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> checkpointEvents.stream()
                     .anyMatch(event -> event.contains("No space left")));
             assertThat(chapter.toCompletableFuture()).isNotDone();

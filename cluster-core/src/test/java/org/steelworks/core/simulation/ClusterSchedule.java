@@ -1,0 +1,118 @@
+package org.steelworks.core.simulation;
+
+import static org.steelworks.core.simulation.SimWorld.MS;
+import java.util.SplittableRandom;
+import java.util.Map;
+import java.util.EnumMap;
+import org.steelworks.core.schedule.Policy;
+
+/** A schedule in which several jobs share a cluster, and users make requests amid the faults. */
+final class ClusterSchedule {
+    static final int MIN_JOBS = 3;
+    static final int MIN_FAULTS = 5;
+
+    private static final int MAX_JOBS = 6;
+
+    enum Request { SUBMIT, STOP, SCALE, PRIORITY, DRAIN, FORK, ADD_DATA, DELETE }
+
+    final SimWorld world;
+    final Map<Request, Integer> requests = new EnumMap<>(Request.class);
+    private final SplittableRandom random;
+
+    ClusterSchedule(long seed) {
+        world = new SimWorld(seed, false);
+        random = world.random;
+        world.minTickNs = 100 * MS;
+        world.leafNs = (50 + random.nextInt(400)) * MS;
+        world.childTaskMs = 1 + random.nextInt(2000);
+        world.slowCopies = random.nextInt(4) == 0;
+        world.network.lossRate = random.nextInt(2) * 0.02;
+        world.network.duplicateRate = random.nextInt(2) * 0.02;
+        world.control.policy = random.nextInt(8) == 0 ? Policy.QUEUE : Policy.SHARE;
+        world.control.rejoinMs = 1 + random.nextInt(8000);
+        int hosts = 1 + random.nextInt(3);
+        for (int slots = 2 + random.nextInt(4); slots > 0; slots--) {
+            world.schedule(random.nextInt(1000) * MS, world.addSlot(random.nextInt(hosts))::boot);
+        }
+        int spanMs = 20_000 + random.nextInt(40_000);
+        world.faultsEndNs = spanMs * MS;
+        for (int i = 0; i < MIN_JOBS; i++) {
+            SimJob job = newJob(i);
+            // The last job arrives after the last fault, so that no schedule ends before that.
+            world.schedule(i == MIN_JOBS - 1 ? world.faultsEndNs : i * random.nextInt(spanMs / 2) * MS, () -> world.user.submit(job));
+        }
+        for (int i = MIN_FAULTS + random.nextInt(8); i > 0; i--) {
+            world.schedule(random.nextInt(spanMs) * MS, this::injectFault);
+        }
+        for (int i = 4 + random.nextInt(10); i > 0; i--) {
+            world.schedule(random.nextInt(spanMs) * MS, this::request);
+        }
+        if (world.slots.size() >= 3 && random.nextInt(4) == 0) {
+            addWrongDevice();
+        }
+        if (world.control.policy == Policy.SHARE) {
+            new SimIdleCheck(world).run();
+        }
+    }
+
+    /** Later jobs tend to have a higher priority, so that they pause earlier ones. */
+    private SimJob newJob(int number) {
+        int slots = world.slots.size();
+        SimJob job = new SimJob(world, new SimValues(slots + random.nextInt(3), 1 + random.nextInt(3), 4 + random.nextInt(20), 1 + random.nextInt(4), 2 + random.nextInt(20), 0, false));
+        job.maxWorkers = random.nextBoolean() ? slots : 1 + random.nextInt(slots);
+        job.minWorkers = 1 + random.nextInt(job.maxWorkers);
+        job.replicas = 1 + random.nextInt(2);
+        job.priority = random.nextInt(1 + number);
+        job.mirrored = random.nextBoolean();
+        return job;
+    }
+
+    /** The device miscalculates only for the first job. The disk may fill before the audit that finds it. */
+    private void addWrongDevice() {
+        SimJob job = world.job();
+        job.maxWorkers = world.slots.size();
+        job.devices.inject(SimDeviceFaults.Fault.GRADIENTS);
+        if (random.nextBoolean()) {
+            world.when(() -> !job.devices.record.disputed().isEmpty(), () -> world.faults.inject(SimFaults.Fault.DISK_FULL));
+        }
+    }
+
+    private void injectFault() {
+        int before = world.faults.total();
+        while (world.faults.total() == before) {
+            world.faults.injectAny();
+        }
+    }
+
+    private void request() {
+        Request request = Request.values()[random.nextInt(Request.values().length)];
+        SimJob job = world.jobs.get(random.nextInt(world.jobs.size()));
+        requests.merge(request, 1, Integer::sum);
+        switch (request) {
+            case SUBMIT -> {
+                if (world.jobs.size() < MAX_JOBS) {
+                    world.user.submit(newJob(world.jobs.size()));
+                }
+            }
+            case STOP -> world.user.stop(job);
+            case SCALE -> world.user.scale(job, 1 + random.nextInt(world.slots.size()));
+            case PRIORITY -> world.user.setPriority(job, random.nextInt(4));
+            case DRAIN -> drain(world.slots.get(random.nextInt(world.slots.size())));
+            case FORK -> {
+                if (job.newestCheckpoint() > 0 && job.newestCheckpoint() < job.reference.steps && !job.corrupted && world.jobs.size() < MAX_JOBS) {
+                    world.user.submit(job.fork());
+                }
+            }
+            case ADD_DATA -> world.user.addData(job);
+            case DELETE -> world.user.delete(job);
+        }
+    }
+
+    private void drain(SimSlot slot) {
+        long durationNs = random.nextInt(20_000) * MS;
+        world.note(() -> slot.id + " is drained");
+        world.disturbFor(durationNs);
+        slot.setDrained(true);
+        world.schedule(durationNs, () -> slot.setDrained(false));
+    }
+}

@@ -1,0 +1,39 @@
+package org.steelworks.core.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Simulates clusters with several jobs, requests and faults. {@code -Dsteel.schedules} sets the number of schedules, and
+ * {@code -Dsteel.seed} repeats one with a trace. With both properties, the series starts at that seed.
+ */
+class ClusterSimulationTest {
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 200);
+
+    @Test
+    void shouldLoseNoRequestAndNoStepAndEndEveryJob() {
+        SimCoverage coverage = new SimCoverage();
+        for (long seed : SimCoverage.seeds(SCHEDULES)) {
+            ClusterSchedule schedule = new ClusterSchedule(seed);
+            schedule.world.run();
+            assertThat(schedule.world.jobs).hasSizeGreaterThanOrEqualTo(ClusterSchedule.MIN_JOBS);
+            assertThat(schedule.world.faults.total()).isGreaterThanOrEqualTo(ClusterSchedule.MIN_FAULTS);
+            coverage.add(schedule.world);
+            schedule.requests.forEach(coverage::add);
+        }
+        coverage.assertMoreThan(SCHEDULES / 40, SimFaults.Fault.values());
+        coverage.assertMoreThan(SCHEDULES / 2, ClusterSchedule.Request.values());
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
+    }
+
+    @Test
+    void shouldRepeatAScheduleExactly() {
+        for (long seed : SimCoverage.seeds(10)) {
+            SimWorld first = new ClusterSchedule(seed).world;
+            SimWorld second = new ClusterSchedule(seed).world;
+            first.run();
+            second.run();
+            assertThat(second.describe()).isEqualTo(first.describe());
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package org.steelworks.core.simulation;
+
+import static org.steelworks.core.simulation.SimWorld.MS;
+import java.time.ZoneOffset;
+import org.apache.pekko.actor.typed.TypedActorContext;
+import org.steelworks.core.protocol.SlotProtocol;
+import java.util.Set;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import java.util.function.Predicate;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.List;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.job.JobScheduler;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.stream.Collectors;
+import java.time.Clock;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.Behavior;
+import java.util.ArrayList;
+import org.steelworks.core.schedule.Policy;
+import org.apache.pekko.actor.typed.internal.receptionist.ReceptionistMessages;
+import java.time.Duration;
+import java.time.InstantSource;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** The process of the control node. It runs the production scheduler, and through it the launchers and coordinators. */
+final class SimControlNode {
+    static final int MAX_RUN_RESTARTS = 3;
+    static final Path JOBS_DIR = Path.of("/simulated/jobs");
+
+    private record Subscription(ServiceKey<?> key, ActorRef<Receptionist.Listing> subscriber) {}
+
+    Policy policy = Policy.SHARE;
+    /** The longest time that nodes need to rejoin a restarted control node. */
+    int rejoinMs = 1;
+
+    final Clock clock;
+    private final SimWorld world;
+    private final List<Subscription> subscriptions = new ArrayList<>();
+    private ActorRef<JobScheduler.Command> scheduler;
+    private boolean up;
+    private boolean shuttingDown;
+    private boolean listingDue;
+    private List<Set<ActorRef<SlotProtocol.ToSlot>>> listings = List.of();
+    private long process;
+    private long pausedUntilNs;
+
+    SimControlNode(SimWorld world) {
+        this.world = world;
+        this.clock = ((InstantSource) () -> Instant.EPOCH.plusNanos(world.now())).withZone(ZoneOffset.UTC);
+    }
+
+    boolean isUp() { return up; }
+
+    boolean isShuttingDown() { return shuttingDown; }
+
+    /** Counts the processes, so that a model can drop what an earlier one began. */
+    long process() { return process; }
+
+    void start() {
+        up = true;
+        world.note(() -> "the control node starts");
+        JobSettings settings = new JobSettings(
+                new JobSettings.Database(JobSettings.Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1),
+                JOBS_DIR, false, policy, 100, 16, MAX_RUN_RESTARTS, Duration.ofSeconds(1));
+        SimActors.SYSTEM.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
+                settings, SimLauncher.RECIPES, new SimLauncher(world), clock, () -> false, this::failingOnException)));
+        SimActors.SYSTEM.run();
+        listings = List.of();
+        onListingChanged();
+    }
+
+    /** The scheduler's supervisor would hide an exception. */
+    private Behavior<JobScheduler.Command> failingOnException(Behavior<JobScheduler.Command> behavior) {
+        return Behaviors.intercept(() -> new BehaviorInterceptor<>(JobScheduler.Command.class) {
+            @Override
+            public Behavior<JobScheduler.Command> aroundReceive(TypedActorContext<JobScheduler.Command> context, JobScheduler.Command message, ReceiveTarget<JobScheduler.Command> target) {
+                try {
+                    return target.apply(context, message);
+                } catch (RuntimeException e) {
+                    throw world.fail("the scheduler threw " + e, e);
+                }
+            }
+        }, behavior);
+    }
+
+    void runActors() {
+        if (world.now() >= pausedUntilNs) {
+            SimActors.SYSTEM.run();
+        }
+    }
+
+    /** A request is lost while the node is down. */
+    void tell(JobScheduler.Command request) {
+        if (up) {
+            scheduler.tell(request);
+        }
+    }
+
+    // ---- the receptionist
+
+    void onSubscription(Receptionist.Command command) {
+        if (command instanceof ReceptionistMessages.Subscribe<?> subscribe
+                && List.of(SlotProtocol.KEY, SlotProtocol.FAULTY_KEY).contains(subscribe.key())) {
+            Subscription subscription = new Subscription(subscribe.key(), subscribe.subscriber());
+            subscriptions.add(subscription);
+            sendListing(subscription);
+        }
+    }
+
+    private Set<ActorRef<SlotProtocol.ToSlot>> slots(Predicate<SimSlot> condition) {
+        return world.slots.stream().filter(condition).map(SimSlot::ref).collect(Collectors.toSet());
+    }
+
+    private void sendListing(Subscription subscription) {
+        boolean faulty = subscription.key().equals(SlotProtocol.FAULTY_KEY);
+        subscription.subscriber().tell(faulty
+                ? Receptionist.listing(SlotProtocol.FAULTY_KEY, slots(SimSlot::isListedAsFaulty))
+                : Receptionist.listing(SlotProtocol.KEY, slots(SimSlot::isListed)));
+    }
+
+    void onListingChanged() {
+        if (listingDue) {
+            return;
+        }
+        listingDue = true;
+        world.schedule(world.random.nextInt(20) * MS, () -> {
+            listingDue = false;
+            List<Set<ActorRef<SlotProtocol.ToSlot>>> current = List.of(slots(SimSlot::isListed), slots(SimSlot::isListedAsFaulty));
+            if (!current.equals(listings)) {
+                listings = current;
+                subscriptions.forEach(this::sendListing);
+                tell(new JobScheduler.WorkersCounted(current.get(0).size(), 0));
+            }
+        });
+    }
+
+    // ---- faults
+
+    /** Pauses the process, as SIGSTOP and SIGCONT would. */
+    void pause(long durationNs) {
+        pausedUntilNs = world.now() + durationNs;
+        world.disturbFor(durationNs);
+    }
+
+    /** Ends the process in order, as SIGTERM does. The node's own workers end with it. */
+    void shutDown() {
+        if (!up || shuttingDown) {
+            return;
+        }
+        shuttingDown = true;
+        world.jobs.forEach(job -> job.checks.onShutdown());
+        long ending = process;
+        tell(new JobScheduler.Suspend(SimRef.on("control", "shutdown", answer -> world.schedule(0, () -> {
+            if (process == ending) {
+                kill();
+                if (world.random.nextBoolean()) {
+                    world.slots.forEach(SimSlot::kill);
+                }
+            }
+        }))));
+    }
+
+    void kill() {
+        if (!up) {
+            return;
+        }
+        stop();
+        long downNs = 100 * MS + world.random.nextInt(3000) * MS;
+        world.schedule(downNs, this::start);
+        Map<String, Long> awayNs = new HashMap<>();
+        for (SimSlot slot : world.slots) {
+            slot.leaveClusterFor(awayNs.computeIfAbsent(slot.id.node(), host -> downNs + world.random.nextInt(rejoinMs) * MS));
+        }
+    }
+
+    /** Stops all actors. Whatever they do from now on has no effect. */
+    void stop() {
+        if (!up) {
+            return;
+        }
+        up = false;
+        shuttingDown = false;
+        process++;
+        pausedUntilNs = 0;
+        subscriptions.clear();
+        SimActors.SYSTEM.inGuardian(context -> context.stop(scheduler));
+        world.journal.onProcessEnded();
+        SimActors.SYSTEM.run();
+        world.user.onConnectionLost();
+    }
+
+    void cutPower() {
+        kill();
+        world.journal.onPowerCut();
+        world.jobs.forEach(SimJob::dropUnsyncedSteps);
+    }
+
+    /** Simulates a failover to a machine whose copies of the runs' files are stale. */
+    void killAndLoseDisk() {
+        if (up) {
+            kill();
+            world.jobs.forEach(SimJob::loseFiles);
+        }
+    }
+}

@@ -1,0 +1,288 @@
+package org.steelworks.core.simulation;
+
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.id.WorkerId;
+import java.util.TreeMap;
+import java.util.Set;
+import org.steelworks.core.spec.RunSpec;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.run.RunAssignment;
+import java.nio.file.Path;
+import java.util.NavigableMap;
+import java.util.Map;
+import java.util.List;
+import org.steelworks.core.id.JobId;
+import java.util.IdentityHashMap;
+import java.util.HashSet;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.DataPlace;
+import java.util.function.Consumer;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.run.machine.AuditRecord;
+import java.util.Arrays;
+import java.util.ArrayList;
+import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.Decision;
+
+/** A job's recipe and its folder, which survives the processes. */
+final class SimJob {
+    private static final String RECIPE = """
+            kind: pretrain
+            model: {config: "%s"}
+            data: {train: [{path: shards}], sequence_length: 64}
+            train: {steps: 1, micro_batch: 1, global_batch: %d}
+            cluster: {workers: {min: %d, max: %d}}
+            """;
+
+    /** A recipe must name a file that exists. Nothing reads it. */
+private static final Path MODEL_CONFIG = emptyFile();
+
+final Path dir;
+    final SimJobChecks checks;
+    final SimDeviceFaults devices;
+    final ReplicationChecker copies;
+
+    // The recipe
+    /** The undisturbed run, including all data changes that have been assigned a step. */
+    SimValues reference;
+
+    int replicas = 2;
+    int minWorkers = 1;
+    int maxWorkers;
+    int priority;
+    /** The time between timed checkpoints, or 0. */
+    long saveEveryNs;
+
+    boolean skipNonFinite;
+    boolean mirrored;
+
+    // The folder
+    final List<Decision> ledger = new ArrayList<>();
+    final NavigableMap<Long, SimState> checkpoints = new TreeMap<>();
+    final Set<Long> timedCheckpoints = new HashSet<>();
+    /** The simulated file of each reported checkpoint part. */
+    final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> partContents = new IdentityHashMap<>();
+
+    long syncedSteps;
+    AuditRecord audits = AuditRecord.EMPTY;
+    Chapter chapter = Chapter.first(null);
+    /** The number of data changes that have not been assigned a step. */
+    int pendingDataChanges;
+
+    DataPlace dataChangePoint = DataPlace.NONE;
+    private Fingerprint checkpointFingerprint;
+
+    // What has happened
+    /** Null until the job is accepted. */
+    JobId id;
+    /** Null unless the job has a run. */
+    SimLauncher.Launch launch;
+
+    SimRunFiles files;
+    GenerationPlan plan;
+    /** The newest process of each worker that has opened the run. */
+    final Map<WorkerId, SimWorker> workers = new TreeMap<>();
+    /** The last step of each finished chapter. A validation that is missed at such a step is never made up. */
+    final Set<Long> chapterEnds = new HashSet<>();
+
+    int feedPort = 1;
+    int crashes;
+    int generations;
+    int rollbacks;
+    /** The last stable step, whether or not it is on the disk. */
+    long lastAcceptedStep;
+    /** The highest step that the ledger had reached when files were lost. */
+    long maxStepAtFileLoss;
+    /** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
+    boolean anyWorkerHasAllDecisions;
+    /** Whether some worker's state may be wrong. */
+    boolean corrupted;
+
+    private final SimWorld world;
+    /** The undisturbed runs from before each data change, by the last generation that used the old data. */
+    private final NavigableMap<Long, SimValues> referenceByLastGeneration = new TreeMap<>();
+
+    SimJob(SimWorld world, SimValues reference) {
+        this.world = world;
+        this.reference = reference;
+        this.maxWorkers = world.slots.size();
+        this.dir = SimControlNode.JOBS_DIR.resolve("folder-" + world.jobs.size());
+        this.checks = new SimJobChecks(world, this);
+        this.devices = new SimDeviceFaults(world, this, world.seed + world.jobs.size());
+        this.copies = new ReplicationChecker(world, this);
+        world.jobs.add(this);
+    }
+
+    private static Path emptyFile() { try { Path file = Files.createTempFile("simulated-model", ".json"); file.toFile().deleteOnExit(); return file; } catch (IOException e) { throw new UncheckedIOException(e); } }
+
+/** Creates a job that continues from this job's newest checkpoint. */
+    SimJob fork() {
+        long step = newestCheckpoint();
+        SimJob fork = new SimJob(world, reference.forkAfter(step));
+        fork.skipNonFinite = skipNonFinite;
+        fork.ledger.addAll(ledger.subList(0, (int) step));
+        fork.syncedSteps = step;
+        fork.checkpoints.put(step, checkpoints.get(step));
+        fork.chapter = new Chapter(chapter.number() + 1, step, checkpointFingerprint, "a fork");
+        fork.checkpointFingerprint = checkpointFingerprint;
+        fork.chapterEnds.addAll(chapterEnds);
+        fork.chapterEnds.add(step);
+        fork.maxStepAtFileLoss = Math.min(step, maxStepAtFileLoss);
+        return fork;
+    }
+
+    String recipe() { return RECIPE.formatted(MODEL_CONFIG, reference.leaves, minWorkers, maxWorkers); }
+
+    RunAssignment assignment(RunRequest request) {
+        RunSpec.Training spec = request.recipe().training();
+        int[] elements = new int[reference.buckets];
+        Arrays.fill(elements, 10);
+        return new RunAssignment(
+                new RunSetup(new RunId(id.value()), spec.model().spec(), spec.train(), 64, "", "", 0, 0),
+                new RunPlanSettings(reference.leaves, elements, reference.spec.units(), spec.cluster().minWorkers(), Integer.MAX_VALUE, replicas,
+                        reference.steps, reference.spec.weightsDigestEvery(), skipNonFinite, reference.spec.snapshotDue(), saveEveryNs,
+                        SimValues::combineDigests, devices.settings),
+                request.workers(), request.fence(), ClusterSpec.FingerprintMismatchPolicy.CHAPTER, request.newChapter(), true);
+    }
+
+    /** Returns the undisturbed run with the data of a generation. */
+    SimValues referenceFor(long generation) {
+        Map.Entry<Long, SimValues> before = referenceByLastGeneration.ceilingEntry(generation);
+        return before == null ? reference : before.getValue();
+    }
+
+    static boolean lacksValidation(Decision decision) {
+        return decision.validationLoss() != null && decision.validationLoss().isNaN();
+    }
+
+    long newestCheckpoint() { return checkpoints.isEmpty() ? 0 : checkpoints.lastKey(); }
+
+    RunStorage.History history() {
+        return new RunStorage.History(
+                ledger.size(), newestCheckpoint(), dataChangePoint, pendingDataChanges > 0,
+                chapter.fingerprint() == null && !checkpoints.isEmpty() ? Chapter.first(checkpointFingerprint) : chapter,
+                !ledger.isEmpty() && lacksValidation(ledger.get(ledger.size() - 1)),
+                audits.rollback() == null ? null : audits.rollback().toPending(), audits);
+    }
+
+    Base base() {
+        long newest = newestCheckpoint();
+        world.check(newest >= chapter.step(), "step " + newest + " is before the chapter");
+        if (newest < ledger.size()) {
+            world.count(Situation.CHECKPOINT_FALLBACK);
+        }
+        return newest == 0 ? Base.initial() : Base.checkpoint(newest, reference.decision(newest).appliedSteps(), Long.toString(newest));
+    }
+
+    /** Appends a step to the ledger, or compares it. Returns false if it differs. */
+    boolean record(Decision decision) {
+        int index = (int) decision.step() - 1;
+        if (index >= ledger.size()) {
+            world.check(index == ledger.size(), "the ledger of " + id + " skips to " + decision.step());
+            ledger.add(decision);
+        } else if (!decision.gradientDigest().equals(ledger.get(index).gradientDigest())) {
+            return false;
+        } else if (index == ledger.size() - 1 && !lacksValidation(decision)) {
+            ledger.set(index, decision);
+        }
+        return true;
+    }
+
+    void publish(long step, SimState state, Fingerprint fingerprint, boolean timed) {
+        checks.onCheckpoint(step, state);
+        checkpoints.put(step, state);
+        checkpointFingerprint = fingerprint;
+        if (timed) {
+            timedCheckpoints.add(step);
+        }
+    }
+
+    /** Assigns the step after which all pending data changes take effect. */
+    void commitDataChanges(DataPlace requested) {
+        if (pendingDataChanges == 0) {
+            return;
+        }
+        pendingDataChanges = 0;
+        long after = Math.max(Math.max(requested.step(), dataChangePoint.step()), ledger.size());
+        dataChangePoint = new DataPlace(after, requested.generation());
+        referenceByLastGeneration.putIfAbsent(requested.generation() - 1, reference);
+        reference = reference.withDataChangeAfter(after);
+        world.note(() -> id + " changes its data after step " + after);
+    }
+
+    void beginChapter(Chapter current, Fingerprint fingerprint) {
+        begin(current.next(newestCheckpoint(), fingerprint));
+        reference = reference.withChapterAfter(chapter.step());
+        world.count(Situation.NEW_HARDWARE);
+    }
+
+    void rollBack(Chapter current, long trustedStep, String reason) {
+        checks.onRollback(trustedStep);
+        checkpoints.tailMap(trustedStep, false).clear();
+        rollbacks++;
+        begin(new Chapter(current.number() + 1, newestCheckpoint(), current.fingerprint(), reason));
+    }
+
+    private void begin(Chapter next) {
+        chapter = next;
+        truncateLedger(next.step());
+        chapterEnds.add(next.step());
+        world.note(() -> id + " begins chapter " + next.number() + " after step " + next.step());
+    }
+
+    private void truncateLedger(long step) {
+        ledger.subList((int) step, ledger.size()).clear();
+        syncedSteps = step;
+    }
+
+    void dropUnsyncedSteps() {
+        truncateLedger(world.random.nextLong(syncedSteps, ledger.size() + 1L));
+    }
+
+    /** Drops a random tail of the ledger, the checkpoints after its new end, and some older ones. */
+    void loseFiles() {
+        maxStepAtFileLoss = Math.max(maxStepAtFileLoss, ledger.size());
+        long minStep = Math.max(chapter.step(), dataChangePoint.step());
+        long kept = Math.min(ledger.size(), minStep + world.random.nextLong(Math.max(1, ledger.size() + 1 - minStep)));
+        if (!checks.hasCompleted()) {
+            truncateLedger(kept);
+            checkpoints.keySet().removeIf(step -> step > kept || (step > chapter.step() && world.random.nextInt(3) == 0));
+        }
+    }
+
+    void onGeneration(GenerationPlan next) {
+        plan = next;
+        if (rollbacks > 0 && next.base().source() != Base.Source.MEMBERS) {
+            corrupted = devices.fault != SimDeviceFaults.Fault.NONE;
+        }
+    }
+
+    void onEvent(RunNotice notice) {
+        if (notice.type() == RunNotice.Type.GENERATION) {
+            generations++;
+        }
+        checks.onEvent(notice);
+        world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step() + " " + notice.worker() + ": " + notice.reason());
+    }
+
+    void ifLaunched(Consumer<SimLauncher.Launch> action) {
+        if (launch != null) {
+            action.accept(launch);
+        }
+    }
+
+    String describe() {
+        return id + ": " + reference.leaves + " leaves, " + reference.buckets + " buckets, " + replicas + " replicas, " + minWorkers + " to " + maxWorkers
+                + " workers, step " + ledger.size() + " of " + reference.steps + ", checkpoint " + newestCheckpoint();
+    }
+}

@@ -1,0 +1,121 @@
+package org.steelworks.core.simulation;
+
+import static org.steelworks.core.simulation.SimWorld.MS;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.steelworks.core.job.JournalReserve;
+import java.io.IOException;
+import org.h2.store.fs.FileBaseDefault;
+import java.util.concurrent.CompletableFuture;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import org.steelworks.core.run.RunEvent;
+import org.apache.pekko.persistence.PersistentRepr;
+
+/**
+ * The journal's database. It writes one byte for each commit through the production code of the journal's file, and a
+ * power cut drops the commits whose bytes were not flushed.
+ */
+final class SimJournal {
+    private final SimWorld world;
+    private final List<List<PersistentRepr>> commits = new ArrayList<>();
+    private final List<CompletableFuture<Void>> writing = new ArrayList<>();
+    private final CachedFile file = new CachedFile();
+    private long downUntilNs;
+
+    SimJournal(SimWorld world) { this.world = world; }
+
+    void goDown(long durationNs) {
+        downUntilNs = Math.max(downUntilNs, world.now() + durationNs);
+        world.disturbFor(durationNs);
+    }
+
+    private boolean isDown() { return world.now() < downUntilNs || !world.control.isUp(); }
+
+    CompletableFuture<List<PersistentRepr>> read(String id) {
+        return isDown()
+                ? CompletableFuture.failedFuture(new IOException("the database is away"))
+                : CompletableFuture.completedFuture(commits.stream().flatMap(List::stream).filter(event -> event.persistenceId().equals(id)).toList());
+    }
+
+    /** A write that fails may have been committed. */
+    CompletableFuture<Void> write(List<PersistentRepr> events) {
+        if (isDown()) {
+            return CompletableFuture.failedFuture(new IOException("the database is away"));
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        writing.add(done);
+        boolean early = world.random.nextBoolean();
+        if (early) {
+            commit(events);
+        }
+        world.schedule(1 + world.random.nextInt(5) * MS, () -> {
+            if (!writing.remove(done)) {
+                return;
+            }
+            if (isDown()) {
+                done.completeExceptionally(new IOException("the database is away"));
+                return;
+            }
+            if (!early) {
+                commit(events);
+            }
+            done.complete(null);
+        });
+        return done;
+    }
+
+    private void commit(List<PersistentRepr> events) {
+        commits.add(events);
+        for (PersistentRepr event : events) {
+            world.trace(() -> "journal " + event.persistenceId() + " " + event.payload());
+            if (event.payload() instanceof RunEvent.RollbackDecided) {
+                world.job(event.persistenceId().substring("run-".length())).devices.onVerdictJournalled();
+            }
+        }
+        try {
+            JournalReserve.writeDurably(file, () -> file.write(ByteBuffer.allocate(1), file.size()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void onProcessEnded() {
+        writing.forEach(write -> write.completeExceptionally(new IOException("the process has ended")));
+        writing.clear();
+    }
+
+    void onPowerCut() {
+        file.implTruncate(world.random.nextLong(file.flushed, file.size() + 1));
+        commits.subList((int) file.size(), commits.size()).clear();
+    }
+
+    /** Only the length of the file is modelled. */
+    private static final class CachedFile extends FileBaseDefault {
+        private long written;
+        private long flushed;
+
+        @Override
+        public int write(ByteBuffer source, long position) {
+            written = position + source.remaining();
+            return source.remaining();
+        }
+
+        @Override
+        public void force(boolean metaData) { flushed = written; }
+
+        @Override
+        public long size() { return written; }
+
+        @Override
+        protected void implTruncate(long size) {
+            written = size;
+            flushed = size;
+        }
+
+        @Override
+        public int read(ByteBuffer destination, long position) {
+            throw new UnsupportedOperationException("the file has no content");
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package org.steelworks.core.simulation;
+
+import static org.steelworks.core.simulation.SimWorld.MS;
+import org.steelworks.core.reason.ReasonCode;
+import java.util.Map;
+import java.util.List;
+import java.util.LinkedHashMap;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobAnswer;
+import java.util.function.Function;
+import java.util.Deque;
+import java.util.function.Consumer;
+import java.util.ArrayList;
+import java.util.ArrayDeque;
+import org.steelworks.core.job.JobState;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Sends requests to the scheduler, and checks that none is lost once it is acknowledged. Like the command line, it repeats
+ * a request until it gets an answer. A job has one request at a time, so its acknowledged state is exact.
+ */
+final class SimUser {
+    private static final long POLL_NS = 500 * MS;
+    private static final long REPAIR_NS = 20_000 * MS;
+
+    /** What the scheduler has acknowledged about a job. */
+    private static final class Acknowledged {
+        private final Deque<Runnable> requests = new ArrayDeque<>();
+        private boolean asking;
+        private boolean exists;
+        private boolean stopped;
+        private boolean finished;
+        private int priority;
+        private int maxWorkers;
+        private JobView view;
+    }
+
+    private final SimWorld world;
+    private final Map<SimJob, Acknowledged> jobs = new LinkedHashMap<>();
+    private final List<Runnable> unanswered = new ArrayList<>();
+
+    SimUser(SimWorld world) { this.world = world; }
+
+    boolean isDone() {
+        return jobs.size() == world.jobs.size() && jobs.values().stream().allMatch(job -> job.finished && !job.asking);
+    }
+
+    /** The job's latest view, or null. */
+    JobView view(SimJob job) { return jobs.containsKey(job) ? jobs.get(job).view : null; }
+
+    int maxWorkers(SimJob job) { return jobs.get(job).maxWorkers; }
+
+    // ---- requests
+
+    void submit(SimJob job) {
+        Acknowledged known = new Acknowledged();
+        known.priority = job.priority;
+        known.maxWorkers = job.maxWorkers;
+        jobs.put(job, known);
+        String name = job.dir.getFileName().toString();
+        ask(job, "submit", replyTo -> new JobScheduler.Submit(name, job.recipe(), "recipe.yaml", "/simulated", job.dir.toString(), name, job.priority, null, replyTo), answer -> {
+            world.check(answer instanceof JobAnswer.Accepted, "a submission is answered with " + answer);
+            job.id = ((JobAnswer.Accepted) answer).job().id();
+            known.exists = true;
+        });
+    }
+
+    /** The job is resumed or deleted some time after it has stopped. */
+    void stop(SimJob job) {
+        ask(job, "stop", replyTo -> new JobScheduler.Stop(job.id, replyTo), answer -> jobs.get(job).stopped = true);
+    }
+
+    private void resume(SimJob job) {
+        ask(job, "resume", replyTo -> new JobScheduler.Resume(job.id, replyTo), answer -> jobs.get(job).stopped = false);
+    }
+
+    void setPriority(SimJob job, int priority) {
+        ask(job, "priority " + priority, replyTo -> new JobScheduler.SetPriority(job.id, priority, replyTo), answer -> jobs.get(job).priority = priority);
+    }
+
+    void scale(SimJob job, int workers) {
+        ask(job, "scale to " + workers, replyTo -> new JobScheduler.Scale(job.id, workers, null, replyTo), answer -> {
+            jobs.get(job).maxWorkers = workers;
+            job.minWorkers = Math.min(job.minWorkers, workers);
+        });
+    }
+
+    void addData(SimJob job) {
+        ask(job, "add data", replyTo -> new JobScheduler.AddData(job.id, List.of("/simulated/more"), null, replyTo), answer -> {});
+    }
+
+    void delete(SimJob job) {
+        ask(job, "delete", replyTo -> new JobScheduler.Delete(job.id, false, replyTo), answer -> {
+            if (!(answer instanceof JobAnswer.Refused refused) || refused.cause() == JobAnswer.Cause.NOT_FOUND) {
+                Acknowledged known = jobs.get(job);
+                known.exists = false;
+                known.finished = true;
+                known.view = null;
+                known.requests.clear();
+            }
+        });
+    }
+
+    private void ask(SimJob job, String name, Function<ActorRef<JobAnswer>, JobScheduler.Command> request, Consumer<JobAnswer> onAnswer) {
+        Acknowledged known = jobs.get(job);
+        if (known == null || (known.finished && !known.exists)) {
+            return;
+        }
+        known.requests.add(new Runnable() {
+            private int attempt;
+
+            @Override
+            public void run() {
+                int current = ++attempt;
+                unanswered.add(this);
+                world.control.tell(request.apply(SimRef.on("user", "answers", answer -> {
+                    if (attempt == current && world.control.isUp() && unanswered.remove(this)) {
+                        onAnswer(answer);
+                    }
+                })));
+                if (!world.control.isUp() && unanswered.remove(this)) {
+                    world.schedule(POLL_NS, this);
+                }
+            }
+
+            private void onAnswer(JobAnswer answer) {
+                if (answer instanceof JobAnswer.Refused refused && refused.cause() == JobAnswer.Cause.UNAVAILABLE) {
+                    world.schedule(POLL_NS, this);
+                    return;
+                }
+                onAnswer.accept(answer);
+                world.note(() -> "request for " + job.id + ": " + name + (answer instanceof JobAnswer.Refused refused ? " is refused: " + refused.reason() : ""));
+                known.asking = false;
+                askNext(known);
+            }
+        });
+        askNext(known);
+    }
+
+    private void askNext(Acknowledged known) {
+        if (!known.asking && !known.requests.isEmpty()) {
+            known.asking = true;
+            world.schedule(0, known.requests.poll());
+        }
+    }
+
+    void onConnectionLost() {
+        unanswered.forEach(request -> world.schedule(POLL_NS, request));
+        unanswered.clear();
+    }
+
+    /** An operator repairs the device, and readmits it. */
+    void onExcluded(SimSlot slot) {
+        world.check(world.jobs.stream().anyMatch(job -> job.devices.isFaulty(slot.id.slot())), "the healthy " + slot.id + " is excluded");
+        world.note(() -> slot.id + " is excluded");
+        world.count(Situation.EXCLUSION);
+        world.schedule(REPAIR_NS, () -> {
+            world.note(() -> slot.id + " is repaired");
+            world.jobs.forEach(job -> job.devices.repair(slot.id.slot()));
+            world.disturbFor(0);
+            slot.readmit();
+        });
+    }
+
+    // ---- checks
+
+    void onLaunched(SimJob job, int workers) {
+        Acknowledged known = jobs.get(job);
+        world.check(known.asking || known.exists, job.id + " runs after its deletion");
+    }
+
+    void poll() {
+        long process = world.control.process();
+        world.control.tell(new JobScheduler.ListJobs(null, 200, SimRef.on("user", "list", answer -> {
+            if (answer instanceof JobAnswer.Listed listed && world.control.process() == process) {
+                jobs.forEach((job, known) -> onView(job, known, listed.jobs().stream().filter(view -> view.dir().equals(job.dir.toString())).findFirst().orElse(null)));
+            }
+        })));
+        world.schedule(world.now() > 60_000 * MS ? 4 * POLL_NS : POLL_NS, this::poll);
+    }
+
+    private void onView(SimJob job, Acknowledged known, JobView view) {
+        JobView before = known.view;
+        known.view = view;
+        if (known.asking) {
+            return;
+        }
+        world.check(known.exists == (view != null), job.id + (known.exists ? " was accepted, and is gone" : " was deleted, and is back"));
+        if (view == null) {
+            return;
+        }
+        if (before == null || before.state() != view.state()) {
+            world.note(() -> job.id + " is " + view.state() + " " + view.reason());
+        }
+        world.check(view.id().equals(job.id), job.id + " has become " + view.id());
+        world.check(view.priority() == known.priority, job.id + " has lost its priority");
+        world.check(!known.finished || view.state().ended(), job.id + " had ended, and is " + view.state());
+        world.check(!known.stopped || view.state().ended() || view.state() == JobState.STOPPING, job.id + " was stopped, and is " + view.state());
+        world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
+        if (view.state().ended() && !known.finished) {
+            onEnded(job, known, view);
+        }
+    }
+
+    private void onEnded(SimJob job, Acknowledged known, JobView view) {
+        if (view.state() == JobState.SUCCEEDED) {
+            job.checks.onSucceeded();
+            known.finished = true;
+        } else if (view.state() == JobState.FAILED && isPermanent(job, view)) {
+            known.finished = true;
+        } else if (world.random.nextInt(world.faultsEnded() ? 1 : 3) == 0) {
+            resume(job);
+        }
+    }
+
+    /** Checks that a failure has a cause in the schedule, and returns whether resuming the job is pointless. */
+    private boolean isPermanent(SimJob job, JobView view) {
+        if (job.reference.nonFiniteStep > 0 && !job.skipNonFinite && view.reason().contains("not finite")) {
+            world.check(job.ledger.size() < job.reference.nonFiniteStep, "a step that is not finite was recorded");
+            world.count(Situation.FAILURE_AT_A_NON_FINITE_STEP);
+            return true;
+        } else if (view.reason().contains("a replayed step differs") && job.devices.fault != SimDeviceFaults.Fault.NONE) {
+            job.devices.replayFailed = true;
+            return true;
+        }
+        world.check(
+                view.cause().is(ReasonCode.STARTS_INTERRUPTED) || (view.cause().is(ReasonCode.RESTARTS_EXHAUSTED) && job.crashes > 1),
+                job.id + " has failed: " + view.reason());
+        return false;
+    }
+}

@@ -1,0 +1,31 @@
+package org.steelworks.core.simulation;
+
+/** What schedules must reach now and then, so that the simulation keeps testing it. */
+enum Situation {
+    /** Every holder of a bucket was lost. */
+    CHECKPOINT_FALLBACK,
+    FRAME_OF_ANOTHER_GENERATION,
+    /** A read in shared memory found its data invalidated. */
+    STALE_READ,
+    SUM_WITHIN_A_MACHINE,
+    SUM_DURING_THE_BACKWARD_PASS,
+    STEP_DURING_AN_UPDATE,
+    /** A computation started before its worker had updated its replicas. */
+    STEP_BEFORE_A_REPLICA_UPDATE,
+    READ_OF_SHARED_WEIGHTS,
+    /** A worker gave up the shared weights, because another could not map them. */
+    SHARING_REFUSED,
+    STATE_COPIED_DURING_TRAINING,
+    COPY_FREED_AFTER_A_MOVE,
+    /** A machine loaded only its part of a checkpoint. */
+    PARTIAL_LOAD,
+    /** A later generation completed a validation that a stop had interrupted. */
+    LATE_VALIDATION,
+    STOP,
+    SHUTDOWN,
+    PAUSE,
+    NEW_HARDWARE,
+    FAILURE_AT_A_NON_FINITE_STEP,
+    OVERDUE_STEP,
+    EXCLUSION
+}
