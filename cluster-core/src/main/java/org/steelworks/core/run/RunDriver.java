@@ -28,6 +28,7 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.CoordinatorMachine;
 import org.steelworks.core.run.machine.CoordinatorPort;
+import org.steelworks.core.run.machine.GenerationChange;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.run.machine.WorkerTime;
@@ -100,16 +101,14 @@ final class RunDriver implements CoordinatorPort {
         }
         if (state.plan() != null) {
             boolean feedMoved = state.feed() != null && !state.feed().equals(feed.endpoint());
-            stateMachine.takeover().recover(state.plan(), state.stopRequested(), feedMoved);
+            stateMachine.takeover().recover(state.plan(), feedMoved);
         }
         stateMachine.takeover().data(history.data(), history.hasPendingDataChanges());
         stateMachine.takeover().audits(history.audits());
         if (history.validationMissing()) {
             stateMachine.takeover().markValidationMissing(history.lastRecordedStep());
         }
-        if (state.stopRequested()) {
-            life.onRequest(RunLife.Request.STOP);
-        }
+
         if (history.lastRecordedStep() > 0) {
             environment.report(new RunUpdate.ResumedFrom(history.lastRecordedStep(), 0));
         }
@@ -143,9 +142,9 @@ final class RunDriver implements CoordinatorPort {
      * constant time if nothing has changed.
      */
     void publishChanges() {
-        if (stateMachine.pendingRollback() != null && life.admitsWorkers()) {
+        if (stateMachine.verdicts().pendingRollback() != null && life.admitsWorkers()) {
             pendingPlan = null;
-            rollBack(stateMachine.pendingRollback());
+            rollBack(stateMachine.verdicts().pendingRollback());
             journalVerdict();
         }
         GenerationPlan plan = stateMachine.plan();
@@ -171,7 +170,7 @@ final class RunDriver implements CoordinatorPort {
             pendingJournalWrites.add(new JournalWrite(
                     new RunEvent.RollbackDecided(
                             assignment.fence(), chapters.current().number(), audits),
-                    stateMachine::excludeBlamedWorkers));
+                    stateMachine.verdicts()::excludeBlamedWorkers));
         }
     }
 
@@ -197,10 +196,10 @@ final class RunDriver implements CoordinatorPort {
     }
 
     void onFaultySlots(Set<ActorRef<ToSlot>> faulty) {
-        exclusions.onExcluded(faulty).forEach(stateMachine::onExcluded);
+        exclusions.onExcluded(faulty).forEach(stateMachine.verdicts()::onExcluded);
     }
 
-    /** Only a stop is journalled. The next scheduler decides about a pause again, and resumes a suspended run. */
+    /** No request is journalled here. The scheduler repeats a stop or a pause to the next coordinator. */
     void onSchedulerCommand(RunCommand command) {
         if (command instanceof RunCommand.Scale scale) {
             roster.onScale(scale);
@@ -208,9 +207,8 @@ final class RunDriver implements CoordinatorPort {
             life.onRequest(RunLife.Request.PAUSE);
         } else if (command instanceof RunCommand.Suspend) {
             requestEnd(RunLife.Request.SUSPEND);
-        } else if (command instanceof RunCommand.Stop && life.accepts(RunLife.Request.STOP)) {
-            pendingJournalWrites.add(new JournalWrite(
-                    new RunEvent.StopRequested(assignment.fence()), () -> requestEnd(RunLife.Request.STOP)));
+        } else if (command instanceof RunCommand.Stop) {
+            requestEnd(RunLife.Request.STOP);
         }
     }
 
@@ -247,11 +245,11 @@ final class RunDriver implements CoordinatorPort {
         } else if (message instanceof WorkerProtocol.Unreached unreached
                 && unreached.run().equals(run)
                 && unreached.member().equals(slots.memberOf(slot))
-                && !stateMachine.isStoppingWithoutTimeout()) {
+                && !stateMachine.changes().isStoppingWithoutTimeout()) {
             roster.excludeUnreachable(slot, unreached.member(), unreached.reason());
         } else if (message instanceof WorkerProtocol.Stopped stopped
                 && stopped.run().equals(run)) {
-            stateMachine.onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
+            stateMachine.changes().onStopReport(stopped.member(), stopped.number(), stopped.report(), nowNs());
         } else if (message instanceof WorkerProtocol.Notified notice
                 && notice.run().equals(run)) {
             if (notice.notice() instanceof StepNotice.Waited waited) {
@@ -345,7 +343,7 @@ final class RunDriver implements CoordinatorPort {
             reportRollback(next.step());
             durableStep = next.step();
             roster.clearRefusals();
-            stateMachine.onChapter(next.step());
+            stateMachine.verdicts().onChapter(next.step());
             publishEvent(RunNotice.of(
                     RunNotice.Type.CHAPTER,
                     stateMachine.generationNumber(),
@@ -361,7 +359,7 @@ final class RunDriver implements CoordinatorPort {
 
     private void onRecorded(RunStorage.Outcome outcome) {
         if (outcome instanceof RunStorage.ReplayMismatch differs) {
-            if (!stateMachine.onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
+            if (!stateMachine.verdicts().onReplayMismatch(Reason.plain(differs.reason()), nowNs())) {
                 failWithoutSaving(Reason.plain(differs.reason()));
             }
             return;
@@ -380,7 +378,7 @@ final class RunDriver implements CoordinatorPort {
      */
     private void onFeedFailed(String reason) {
         if (!life.hasResult()) {
-            stateMachine.onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
+            stateMachine.departures().onFailure(ReasonCode.FEED_FAILED.of(reason), nowNs());
         }
     }
 
@@ -391,7 +389,7 @@ final class RunDriver implements CoordinatorPort {
     void onShardDamaged(Reason reason) {
         if (!life.hasResult()) {
             shardCorruption = reason;
-            stateMachine.onFailure(reason, nowNs());
+            stateMachine.departures().onFailure(reason, nowNs());
         }
     }
 
@@ -447,7 +445,7 @@ final class RunDriver implements CoordinatorPort {
         if (stateMachine.phase() == CoordinatorMachine.Phase.FINDING_BASE) {
             reportRollback(found.base().step());
         }
-        stateMachine.onBaseFound(found.base(), found.reason(), nowNs());
+        stateMachine.changes().onBaseFound(found.base(), found.reason(), nowNs());
     }
 
     void onStored(long step) {
@@ -556,18 +554,20 @@ final class RunDriver implements CoordinatorPort {
         }
     }
 
-    /** Journals the plan as soon as {@link CoordinatorMachine#mayJournal} allows it. */
+    /** Journals the plan as soon as {@link GenerationChange#mayJournal} allows it. */
     @Override
     public void journal(GenerationPlan plan) {
         pendingPlan = plan;
-        if (!stateMachine.mayJournal(plan)) {
+        if (!stateMachine.changes().mayJournal(plan)) {
             ports.flush();
         }
         journalWhenRecorded();
     }
 
     private void journalWhenRecorded() {
-        if (pendingPlan == null || pendingDataChanges > 0 || !stateMachine.mayJournal(pendingPlan)) {
+        if (pendingPlan == null
+                || pendingDataChanges > 0
+                || !stateMachine.changes().mayJournal(pendingPlan)) {
             return;
         }
         GenerationPlan plan = pendingPlan;
@@ -581,7 +581,7 @@ final class RunDriver implements CoordinatorPort {
                             plan.generation().members(),
                             plan.base().step(),
                             plan.reason());
-                    stateMachine.onJournaled(plan.generation().number(), nowNs());
+                    stateMachine.changes().onJournaled(plan.generation().number(), nowNs());
                 }));
     }
 
@@ -635,7 +635,9 @@ final class RunDriver implements CoordinatorPort {
         end(
                 step,
                 completed,
-                completed ? new RunUpdate.Finished(step, stateMachine.caveat()) : new RunUpdate.Stopped(step),
+                completed
+                        ? new RunUpdate.Finished(step, stateMachine.departures().caveat())
+                        : new RunUpdate.Stopped(step),
                 Reason.NONE);
     }
 

@@ -39,7 +39,7 @@ public sealed interface RunEvent {
      */
     record GenerationFormed(long fence, GenerationPlan plan, Endpoint feed) implements RunEvent {}
 
-    /** The user asked to stop the run. */
+    /** Only earlier releases write this event. It is ignored, because the job journal has the same request. */
     record StopRequested(long fence) implements RunEvent {}
 
     /**

@@ -40,7 +40,7 @@ final class RunLife {
         }
     }
 
-    /** A request replaces the ones before it in this order. Only a stop is journalled, and outlives the coordinator. */
+    /** A request replaces the ones before it in this order.  */
     enum Request {
         NONE(State.TRAINING),
         PAUSE(State.PAUSING),
@@ -80,14 +80,9 @@ final class RunLife {
         return !hasResult() && state != State.ROLLING_BACK;
     }
 
-    /** Whether a request would change anything. */
-    boolean accepts(Request next) {
-        return !hasResult() && next.compareTo(request) > 0;
-    }
-
     /** A request during a rollback takes effect when the new chapter has begun. */
     void onRequest(Request next) {
-        if (accepts(next)) {
+        if (!hasResult() && next.compareTo(request) > 0) {
             follow(next);
         }
     }

@@ -68,7 +68,8 @@ final class RunReports {
         if (machine.phase() == CoordinatorMachine.Phase.WAITING) {
             slotWaitReason = slots.waitReason(required);
         }
-        RunUpdate.Limits current = new RunUpdate.Limits(Math.max(required, slots.usableCount()), machine.canSave());
+        RunUpdate.Limits current = new RunUpdate.Limits(
+                Math.max(required, slots.usableCount()), machine.departures().canSave());
         if (!life.hasResult() && !current.equals(limits)) {
             limits = current;
             environment.report(current);

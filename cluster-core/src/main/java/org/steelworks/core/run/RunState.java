@@ -21,39 +21,34 @@ record RunState(
         Endpoint feed,
         Chapter chapter,
         RunEvent.RollbackDecided rollback,
-        boolean stopRequested,
         RunEvent.Ended ended) {
 
     static RunState empty() {
-        return new RunState(0, null, null, Chapter.first(null), null, false, null);
+        return new RunState(0, null, null, Chapter.first(null), null, null);
     }
 
     RunState apply(RunEvent event) {
-        if (event.fence() < fence) {
+        if (event.fence() < fence || event instanceof RunEvent.StopRequested) {
             return this;
         }
         if (event instanceof RunEvent.Started started) {
             boolean resumed = ended != null && !ended.completed();
-            return new RunState(
-                    started.fence(), plan, feed, chapter, rollback, stopRequested && !resumed, resumed ? null : ended);
+            return new RunState(started.fence(), plan, feed, chapter, rollback, resumed ? null : ended);
         }
         if (event instanceof RunEvent.FingerprintTaken taken) {
             Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return new RunState(fence, plan, feed, updated, rollback, stopRequested, ended);
+            return new RunState(fence, plan, feed, updated, rollback, ended);
         }
         if (event instanceof RunEvent.ChapterBegun begun) {
-            return new RunState(fence, plan, feed, begun.chapter(), null, stopRequested, ended);
+            return new RunState(fence, plan, feed, begun.chapter(), null, ended);
         }
         if (event instanceof RunEvent.GenerationFormed formed) {
-            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, stopRequested, ended);
-        }
-        if (event instanceof RunEvent.StopRequested) {
-            return new RunState(fence, plan, feed, chapter, rollback, true, ended);
+            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, ended);
         }
         if (event instanceof RunEvent.RollbackDecided decided) {
-            return new RunState(fence, plan, feed, chapter, decided, stopRequested, ended);
+            return new RunState(fence, plan, feed, chapter, decided, ended);
         }
-        return new RunState(fence, plan, feed, chapter, rollback, stopRequested, (RunEvent.Ended) event);
+        return new RunState(fence, plan, feed, chapter, rollback, (RunEvent.Ended) event);
     }
 
     /** Returns what the run folder holds, together with a journalled verdict that may not have reached it. */

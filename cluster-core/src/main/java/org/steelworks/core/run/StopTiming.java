@@ -29,19 +29,19 @@ final class StopTiming {
         }
         if (life.request() == RunLife.Request.STOP && !awaitsWorkers(nowNs)) {
             life.onSaveBegins();
-            machine.onStopRequested(nowNs);
+            machine.departures().onStopRequested(nowNs);
         } else if (life.request() == RunLife.Request.SUSPEND && !isInGracePeriod(SUSPEND_GRACE_NS, nowNs)) {
             life.onSaveBegins();
-            machine.onSuspended(nowNs);
+            machine.departures().onSuspended(nowNs);
         }
     }
 
     /** Repeats the request, because a rollback or a drain may come first. */
     void pauseWhenDue(long nowNs) {
-        if (!machine.canSave()) {
+        if (!machine.departures().canSave()) {
             life.onCannotSave();
         } else if (life.is(RunLife.State.PAUSING) && !awaitsWorkers(nowNs)) {
-            machine.onPauseRequested(nowNs);
+            machine.departures().onPauseRequested(nowNs);
         }
     }
 

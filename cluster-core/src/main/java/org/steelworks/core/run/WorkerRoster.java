@@ -89,7 +89,7 @@ final class WorkerRoster {
         int next = clampWorkerCount(scale.workers());
         gpus = scale.gpus();
         if (next > maxWorkers && next >= slots.memberCount()) {
-            machine.onShrinkCancelled(nowNs());
+            machine.departures().onShrinkCancelled(nowNs());
         }
         if (next != maxWorkers) {
             LOG.info("run {} continues with up to {} workers instead of {}", run, next, maxWorkers);
@@ -113,7 +113,7 @@ final class WorkerRoster {
         int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
         machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
         if (straggler.isPresent() && slots.memberCount() > maxWorkers && joins.isEmpty()) {
-            machine.onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
+            machine.departures().onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
             return;
         }
         // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
@@ -132,7 +132,7 @@ final class WorkerRoster {
             Member member = slots.memberOf(slot);
             if (member != null && machine.isRegistered(member)) {
                 // Drain the member first, because it may hold the last copy of a bucket.
-                machine.onLeaving(member, ReasonCode.SCALED_DOWN.of(), now);
+                machine.departures().onLeaving(member, ReasonCode.SCALED_DOWN.of(), now);
             } else {
                 release(slot, "the run continues with fewer workers");
                 if (member != null) {
@@ -159,7 +159,7 @@ final class WorkerRoster {
         } else if (message instanceof SlotProtocol.Leaving leaving) {
             Member member = slots.memberOf(leaving.slot());
             if (member != null && machine.isRegistered(member)) {
-                machine.onLeaving(member, ReasonCode.SLOT_GONE.of(), nowNs());
+                machine.departures().onLeaving(member, ReasonCode.SLOT_GONE.of(), nowNs());
             } else {
                 leaving.slot()
                         .tell(new SlotProtocol.Release(

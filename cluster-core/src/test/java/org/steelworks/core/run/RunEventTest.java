@@ -114,13 +114,13 @@ class RunEventTest {
     }
 
     @Test
-    void shouldClearAStopRequestOnlyOnResume() {
-        RunState stopping = RunState.empty().apply(new RunEvent.Started(1, 0)).apply(new RunEvent.StopRequested(1));
-        assertThat(stopping.apply(new RunEvent.Started(1, 0)).stopRequested()).isTrue();
+    void shouldIgnoreTheStopRequestOfAnEarlierRelease() {
+        RunState started = RunState.empty().apply(new RunEvent.Started(1, 0));
+        RunState stopping = started.apply(new RunEvent.StopRequested(1));
+        assertThat(stopping).isEqualTo(started);
 
         RunState next = stopping.apply(new RunEvent.Ended(1, 5, false, "")).apply(new RunEvent.Started(1, 0));
 
-        assertThat(next.stopRequested()).isFalse();
         assertThat(next.ended()).isNull();
     }
 }

@@ -32,7 +32,8 @@ class RunLifeTest {
         life.onCannotSave();
 
         assertThat(life.is(RunLife.State.TRAINING)).isTrue();
-        assertThat(life.accepts(RunLife.Request.PAUSE)).isTrue();
+        life.onRequest(RunLife.Request.PAUSE);
+        assertThat(life.is(RunLife.State.PAUSING)).isTrue();
     }
 
     @Test
@@ -51,7 +52,8 @@ class RunLifeTest {
         assertThatThrownBy(life::onClosed).hasMessageContaining("STARTING to ENDED");
 
         life.onResult(new RunUpdate.Stopped(3));
-        assertThat(life.accepts(RunLife.Request.STOP)).isFalse();
+        life.onRequest(RunLife.Request.STOP);
+        assertThat(life.request()).isNotEqualTo(RunLife.Request.STOP);
         assertThatThrownBy(life::onChapterRequested).hasMessageContaining("MIRRORING to ROLLING_BACK");
         assertThatThrownBy(() -> life.onResult(new RunUpdate.Finished(9))).hasMessageContaining("cannot end with");
     }

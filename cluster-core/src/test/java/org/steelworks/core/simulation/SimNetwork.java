@@ -1,11 +1,12 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import java.util.Map;
-import java.util.List;
-import java.util.stream.IntStream;
+
 import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** Links that drop, duplicate and delay messages. An end of a link is a slot's number, or {@link #CONTROL}. */
 final class SimNetwork {
@@ -22,7 +23,9 @@ final class SimNetwork {
     private final Map<Integer, Long> troubledUntilNs = new HashMap<>();
     private final Map<String, Long> routerDownUntilNs = new HashMap<>();
 
-    SimNetwork(SimWorld world) { this.world = world; }
+    SimNetwork(SimWorld world) {
+        this.world = world;
+    }
 
     /** Sends a frame between workers. It may be dropped, duplicated, delayed or reordered. */
     void sendFrame(SimWorker from, SimWorker to, Runnable delivery) {
@@ -44,10 +47,14 @@ final class SimNetwork {
         }
     }
 
-    private boolean isRouterUp(SimWorker worker) { return world.now() >= routerDownUntilNs.getOrDefault(worker.host(), 0L); }
+    private boolean isRouterUp(SimWorker worker) {
+        return world.now() >= routerDownUntilNs.getOrDefault(worker.host(), 0L);
+    }
 
     /** Drops everything that a host's router should forward, as when it reconnects to its media driver. */
-    void interruptRouter(String host, long durationNs) { routerDownUntilNs.put(host, world.now() + durationNs); }
+    void interruptRouter(String host, long durationNs) {
+        routerDownUntilNs.put(host, world.now() + durationNs);
+    }
 
     private long frameDelay() {
         return world.random.nextInt((int) (50 / world.chanceFactor)) == 0
@@ -58,6 +65,7 @@ final class SimNetwork {
     /** Sends a message between the control node and a slot. Delivery is at most once, and in order on each link. */
     void message(int from, int to, Runnable delivery) {
         if (isCut(from, to) || world.chance(lossRate)) {
+            world.disturbFor(0);
             return;
         }
         long earliestNs = world.now() + 200_000 + world.random.nextInt(5_000_000);
@@ -89,9 +97,14 @@ final class SimNetwork {
 
     /** Returns the control node and all slots, except these. */
     List<Integer> endsOtherThan(List<Integer> ends) {
-        return IntStream.range(CONTROL, world.slots.size()).boxed().filter(end -> !ends.contains(end)).toList();
+        return IntStream.range(CONTROL, world.slots.size())
+                .boxed()
+                .filter(end -> !ends.contains(end))
+                .toList();
     }
 
     /** Whether none of a slot's links was cut in the last {@code ns} nanoseconds. */
-    boolean isReachableFor(int slot, long ns) { return world.now() - troubledUntilNs.getOrDefault(slot, Long.MIN_VALUE / 2) > ns; }
+    boolean isReachableFor(int slot, long ns) {
+        return world.now() - troubledUntilNs.getOrDefault(slot, Long.MIN_VALUE / 2) > ns;
+    }
 }

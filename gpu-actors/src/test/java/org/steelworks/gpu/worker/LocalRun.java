@@ -281,7 +281,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     /** Drives the coordinator until {@code step} is recorded, or the run has ended. */
     void runUntil(long step) throws InterruptedException {
         long deadlineNs = System.nanoTime() + Duration.ofMinutes(2).toNanos();
-        while (!ended && decisions.size() < step && machine.pendingRollback() == null) {
+        while (!ended && decisions.size() < step && machine.verdicts().pendingRollback() == null) {
             feed.allowThrough((long) decisions.size() + STEPS_AHEAD);
             Runnable input = coordinatorTasks.poll(10, TimeUnit.MILLISECONDS);
             if (input != null) {
@@ -300,9 +300,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
      * is pending.
      */
     String pendingRollbackReason() {
-        return machine.pendingRollback() == null
+        return machine.verdicts().pendingRollback() == null
                 ? ""
-                : machine.pendingRollback().reason().english();
+                : machine.verdicts().pendingRollback().reason().english();
     }
 
     void runToEnd() throws InterruptedException {
@@ -328,7 +328,7 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
             endpoints.put(member, offered.endpoint());
             machine.onRegistered(member, offered.inGeneration(), nowNs);
         } else if (message instanceof WorkerProtocol.Stopped stopped) {
-            machine.onStopReport(member, stopped.number(), stopped.report(), nowNs);
+            machine.changes().onStopReport(member, stopped.number(), stopped.report(), nowNs);
         } else if (message instanceof WorkerProtocol.Notified notified) {
             machine.onNotice(member, notified.notice(), nowNs);
         } else if (message instanceof WorkerProtocol.PartReport part) {
@@ -429,7 +429,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
                 plan.generation().number(),
                 members.stream().map(m -> new PeerId(m.toString())).toList(),
                 members.stream().map(endpoints::get).toList());
-        coordinatorTasks.add(() -> machine.onJournaled(plan.generation().number(), coordinatorNs()));
+        coordinatorTasks.add(
+                () -> machine.changes().onJournaled(plan.generation().number(), coordinatorNs()));
     }
 
     @Override
@@ -442,7 +443,8 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
 
     @Override
     public void findBase() {
-        coordinatorTasks.add(() -> machine.onBaseFound(initialBase, Reason.plain("the beginning"), coordinatorNs()));
+        coordinatorTasks.add(
+                () -> machine.changes().onBaseFound(initialBase, Reason.plain("the beginning"), coordinatorNs()));
     }
 
     @Override

@@ -46,7 +46,7 @@ public interface CoordinatorPort {
     /** Stores the record before any step that is recorded later, and before a later rollback. There is no reply. */
     void storeAudits(AuditRecord record);
 
-    /** Makes a plan durable before any member receives it. Completes with {@link CoordinatorMachine#onJournaled}. */
+    /** Makes a plan durable before any member receives it. Completes with {@link GenerationChange#onJournaled}. */
     void journal(GenerationPlan sendPlan);
 
     /**
@@ -56,7 +56,7 @@ public interface CoordinatorPort {
 
     /**
      * Finds the newest valid checkpoint, or falls back to the initial weights. Completes with
-     * {@link CoordinatorMachine#onBaseFound}.
+     * {@link GenerationChange#onBaseFound}.
      */
     void findBase();
 

@@ -38,17 +38,7 @@ final class GenerationPlanner {
     /** The run is ending, and no worker has state newer than the newest checkpoint. */
     record AlreadySaved() implements Start {}
 
-    private final RunPlanSettings settings;
-    private final CoordinatorPort port;
-    private final Generations generations;
-    private final RunHistory history;
-    private final CheckpointScheduler saves;
-    private final StepRecorder recorder;
-    private final Membership workers;
-    private final PendingData pendingData;
-    private final StopIntent stopIntent;
-    private final Audits audits;
-    private final WorkBalance balance;
+    private final CoordinatorParts run;
     private final NonFiniteAttempts nonFinite = new NonFiniteAttempts();
     /**
      * The target placement of buckets. Not journalled, because a restarted coordinator computes its own balanced
@@ -62,29 +52,8 @@ final class GenerationPlanner {
     private List<Member> selectedMembers = List.of();
     private long skipStep = -1;
 
-    GenerationPlanner(
-            RunPlanSettings settings,
-            CoordinatorPort port,
-            Generations generations,
-            RunHistory history,
-            CheckpointScheduler saves,
-            StepRecorder recorder,
-            Membership workers,
-            PendingData pendingData,
-            StopIntent stopIntent,
-            Audits audits,
-            WorkBalance balance) {
-        this.settings = settings;
-        this.port = port;
-        this.generations = generations;
-        this.history = history;
-        this.saves = saves;
-        this.recorder = recorder;
-        this.workers = workers;
-        this.pendingData = pendingData;
-        this.stopIntent = stopIntent;
-        this.audits = audits;
-        this.balance = balance;
+    GenerationPlanner(CoordinatorParts run) {
+        this.run = run;
     }
 
     Reason reason() {
@@ -109,41 +78,41 @@ final class GenerationPlanner {
      */
     Start choose(StopRound round) {
         selectedMembers = round.selectMembers(
-                workers.maxMembers(),
-                generations.plan() == null ? null : generations.plan().generation());
+                run.workers.maxMembers(),
+                run.generations.plan() == null ? null : run.generations.plan().generation());
         List<StopReport> reports = round.reports(selectedMembers);
         Decision knownDecision =
-                generations.plan() == null ? null : generations.plan().decision();
+                run.generations.plan() == null ? null : run.generations.plan().decision();
         RecoveryPlan recovery = RecoveryPlan.of(
                 reports,
                 knownDecision,
-                generations.plan() == null ? 0 : generations.plan().decidedIn(),
-                settings.bucketElements().length);
-        if (stopIntent.isEnding() && recovery.step() <= history.lastCheckpointStep()) {
+                run.generations.plan() == null ? 0 : run.generations.plan().decidedIn(),
+                run.settings.bucketElements().length);
+        if (run.stopIntent.isEnding() && recovery.step() <= run.history.lastCheckpointStep()) {
             return new AlreadySaved();
         }
-        if (!stopIntent.isEnding()
-                && !workers.missing().isEmpty()
-                && Math.max(recovery.step(), history.lastCheckpointStep()) < history.lastAcceptedStep()) {
+        if (!run.stopIntent.isEnding()
+                && !run.workers.missing().isEmpty()
+                && Math.max(recovery.step(), run.history.lastCheckpointStep()) < run.history.lastAcceptedStep()) {
             return new AwaitHolders();
         }
         // workers that return after a long absence may have state that is older than the newest checkpoint
         boolean outdated = recovery.step() >= 0
-                && recovery.step() < history.lastAcceptedStep()
+                && recovery.step() < run.history.lastAcceptedStep()
                 && reports.stream()
-                        .noneMatch(report ->
-                                report.decided() == recovery.step() && report.enteredIn() >= generations.journalled());
+                        .noneMatch(report -> report.decided() == recovery.step()
+                                && report.enteredIn() >= run.generations.journalled());
         if (recovery.step() < 0 || outdated) {
             return new FromCheckpoint(
-                    outdated ? ReasonCode.STEP_LOST.of(history.lastAcceptedStep()) : recovery.reason());
+                    outdated ? ReasonCode.STEP_LOST.of(run.history.lastAcceptedStep()) : recovery.reason());
         }
-        recorder.record(history.accept(reports, recovery.step()));
-        boolean decisionUnknown = recovery.decision() == null && !history.contains(recovery.step());
-        if (decisionUnknown || history.lastAcceptedStep() < recovery.step() - 1) {
+        run.recorder.record(run.history.accept(reports, recovery.step()));
+        boolean decisionUnknown = recovery.decision() == null && !run.history.contains(recovery.step());
+        if (decisionUnknown || run.history.lastAcceptedStep() < recovery.step() - 1) {
             return new FromCheckpoint(
-                    history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
+                    run.history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
         }
-        return new FromMembers(stopIntent.isEnding() ? restrictToMembersWithState(recovery) : recovery);
+        return new FromMembers(run.stopIntent.isEnding() ? restrictToMembersWithState(recovery) : recovery);
     }
 
     /** Restricts a save-only generation to the members that have state. The others would have to copy it first. */
@@ -178,39 +147,42 @@ final class GenerationPlanner {
         List<BitSet> noHeldBuckets =
                 selectedMembers.stream().map(m -> new BitSet()).toList();
         addReasonDetail(baseReason);
-        history.resumeFrom(base.step());
+        run.history.resumeFrom(base.step());
         form(base, new RecoveryPlan(base.step(), base.appliedSteps(), null, 0, noHeldBuckets, baseReason), base.step());
     }
 
     private void form(Base base, RecoveryPlan recovery, long recordedThrough) {
         List<BitSet> heldBuckets = recovery.bucketsByMember();
-        if (history.lastAcceptedStep() < 0) {
-            history.resumeFrom(recordedThrough);
+        if (run.history.lastAcceptedStep() < 0) {
+            run.history.resumeFrom(recordedThrough);
         }
-        generations.nextNumber();
+        run.generations.nextNumber();
         Machines machines = Machines.of(selectedMembers);
-        RankPlan ranks = balance.plan(selectedMembers);
+        RankPlan ranks = run.balance.plan(selectedMembers);
         long inspectStep = nonFinite.stepToInspect(base.step());
         int rotation = inspectStep > 0 ? nonFinite.rotation(machines) : 0;
         if (rotation > 0) {
             ranks = ranks.rotated(rotation);
         }
         Generation generation = new Generation(
-                generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
-        workers.expectStateTransfers(recovery.membersNeedingCopies(generation));
+                run.generations.number(), selectedMembers, ranks.ranges(), holders(base, machines, heldBuckets));
+        run.workers.expectStateTransfers(recovery.membersNeedingCopies(generation));
         BaseValidation validation = baseValidation(base);
-        long lastStep =
-                validation == BaseValidation.AS_DUE ? settings.lastStep() : Math.min(base.step(), settings.lastStep());
-        CheckpointScheduler.SavePlan savePlan = saves.plan(generation, base, heldBuckets, lastStep);
-        pendingData.feedMoved(false);
+        long lastStep = validation == BaseValidation.AS_DUE
+                ? run.settings.lastStep()
+                : Math.min(base.step(), run.settings.lastStep());
+        CheckpointScheduler.SavePlan savePlan = run.saves.plan(generation, base, heldBuckets, lastStep);
+        run.pendingData.feedMoved(false);
         // A restarted coordinator only accepts a data position whose generation directly follows the newest journalled
         // plan.
-        boolean appliesDataChange = pendingData.hasPending() && generations.number() == generations.journalled() + 1;
+        boolean appliesDataChange =
+                run.pendingData.hasPending() && run.generations.number() == run.generations.journalled() + 1;
         if (appliesDataChange) {
-            pendingData.applyPending(Math.max(base.step(), history.highestAccepted()), generations.number());
+            run.pendingData.applyPending(
+                    Math.max(base.step(), run.history.highestAccepted()), run.generations.number());
             // Later steps no longer use the samples that gave the non-finite result.
             nonFinite.reset();
-            skipStep = skipStep > pendingData.position().step() ? -1 : skipStep;
+            skipStep = skipStep > run.pendingData.position().step() ? -1 : skipStep;
         }
         Reason planReason = reason.withDetail(ranks.reason()).withDetail(memoryShortage(ranks, machines));
         GenerationPlan pending = new GenerationPlan(
@@ -223,17 +195,17 @@ final class GenerationPlanner {
                 savePlan.snapshotBase(),
                 skipStep,
                 recordedThrough,
-                pendingData.position(),
+                run.pendingData.position(),
                 savePlan.oldestValidGeneration(),
                 validation,
                 planReason.english(),
                 inspectStep,
-                audits.plan(selectedMembers, base.step(), lastStep));
-        generations.propose(pending, planReason);
+                run.audits.plan(selectedMembers, base.step(), lastStep));
+        run.generations.propose(pending, planReason);
         if (appliesDataChange) {
-            port.persistDataChangePoint(pendingData.position());
+            run.port.persistDataChangePoint(run.pendingData.position());
         }
-        port.journal(pending);
+        run.port.journal(pending);
     }
 
     private Reason memoryShortage(RankPlan ranks, Machines machines) {
@@ -248,14 +220,19 @@ final class GenerationPlanner {
     }
 
     private List<int[]> holders(Base base, Machines machines, List<BitSet> heldBuckets) {
-        if (stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
-            return HolderPlan.forCheckpointOnly(settings.units(), settings.bucketElements(), heldBuckets);
+        if (run.stopIntent.isEnding() && base.source() == Base.Source.MEMBERS) {
+            return HolderPlan.forCheckpointOnly(run.settings.units(), run.settings.bucketElements(), heldBuckets);
         }
         List<BitSet> previous = selectedMembers.stream()
                 .map(member -> placement.getOrDefault(member, new BitSet()))
                 .toList();
         HolderPlan plan = HolderPlan.ofUnits(
-                settings.units(), settings.bucketElements(), machines, settings.replicas(), heldBuckets, previous);
+                run.settings.units(),
+                run.settings.bucketElements(),
+                machines,
+                run.settings.replicas(),
+                heldBuckets,
+                previous);
         placement.clear();
         for (int member = 0; member < selectedMembers.size(); member++) {
             placement.put(selectedMembers.get(member), plan.placement().get(member));
@@ -265,10 +242,10 @@ final class GenerationPlanner {
 
     /** A run that is ending skips validation. On resume, a dedicated generation runs the skipped validation. */
     private BaseValidation baseValidation(Base base) {
-        if (stopIntent.isEnding()) {
+        if (run.stopIntent.isEnding()) {
             return BaseValidation.SKIP;
         }
-        return recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
+        return run.recorder.lacksValidation(base.step()) ? BaseValidation.MAKE_UP : BaseValidation.AS_DUE;
     }
 
     // ---- non-finite steps
@@ -288,9 +265,9 @@ final class GenerationPlanner {
      * samples, so it cancels a planned skip of such a step.
      */
     void recoverData(DataPlace current, boolean hasPending) {
-        pendingData.recover(current, hasPending, generations.number());
-        if (pendingData.position().generation() > generations.number()
-                && skipStep > pendingData.position().step()) {
+        run.pendingData.recover(current, hasPending, run.generations.number());
+        if (run.pendingData.position().generation() > run.generations.number()
+                && skipStep > run.pendingData.position().step()) {
             skipStep = -1;
         }
     }

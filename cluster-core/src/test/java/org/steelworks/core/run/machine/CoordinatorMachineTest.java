@@ -177,9 +177,10 @@ class CoordinatorMachineTest {
     }
 
     private void plan() {
-        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
-        machine.onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
-        machine.onJournaled(effects.journaledPlan.generation().number(), nowNs);
+        members.forEach(member ->
+                machine.changes().onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
+        machine.changes().onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
+        machine.changes().onJournaled(effects.journaledPlan.generation().number(), nowNs);
     }
 
     private Progress idle(Member member) {
@@ -245,7 +246,7 @@ class CoordinatorMachineTest {
         }
 
         machine.onCrashed(members.get(0), Reason.plain("illegal address in layer 3"), nowNs);
-        machine.onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
 
         assertThat(effects.calls.get(effects.calls.size() - 1))
                 .startsWith("failed: 3 workers crashed in a row at step 1")
@@ -348,7 +349,7 @@ class CoordinatorMachineTest {
         machine.onTick(nowNs);
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
 
-        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
         assertThat(advanceTime(60, this::idle)).isBetween(3.5, 3.75);
         assertThat(effects.calls).contains("expel if silent 1").doesNotContain("expel 0");
     }
@@ -464,8 +465,8 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(2), new StepNotice.Overdue(machine.generationNumber(), 1, List.of(1)), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
-        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
-        machine.onStopReport(members.get(2), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(2), machine.generationNumber(), StopReport.empty(), nowNs);
         assertThat(machine.phase())
                 .as("the expelled member's stop report is not awaited")
                 .isNotEqualTo(Phase.STOPPING);
@@ -477,7 +478,7 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 0, 0);
-        successor.takeover().recover(plan, false, false);
+        successor.takeover().recover(plan, false);
 
         successor.onRegistered(member(2, 1), 0, nowNs);
         assertThat(successor.phase()).isEqualTo(Phase.WAITING);
@@ -524,8 +525,8 @@ class CoordinatorMachineTest {
 
     private void reportAllStoppedAt(long step, long enteredGeneration) {
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member ->
-                machine.onStopReport(member, machine.generationNumber(), stopReportAt(step, enteredGeneration), nowNs));
+        members.forEach(member -> machine.changes()
+                .onStopReport(member, machine.generationNumber(), stopReportAt(step, enteredGeneration), nowNs));
     }
 
     @Test
@@ -539,7 +540,7 @@ class CoordinatorMachineTest {
         assertThat(effects.journaledPlan.data()).isEqualTo(effects.dataChangePoint);
         assertThat(effects.journaledPlan.generation().members()).isEqualTo(members);
         assertThat(effects.calls).noneMatch(calls -> calls.startsWith("expel"));
-        machine.onJournaled(2, nowNs);
+        machine.changes().onJournaled(2, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
         assertThat(machine.phase())
                 .as("the data change forms only one generation")
@@ -552,7 +553,7 @@ class CoordinatorMachineTest {
         machine.onDataChanged(nowNs);
         reportAllStoppedAt(7, 1);
         machine.onDataChanged(nowNs);
-        machine.onJournaled(2, nowNs);
+        machine.changes().onJournaled(2, nowNs);
         assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(7, 2));
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
 
@@ -565,17 +566,17 @@ class CoordinatorMachineTest {
     void shouldNotResumeFromAStepComputedWithoutTheNewData() {
         startRun(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
         machine.onExited(members.get(1), Reason.plain("cut off"), nowNs);
-        machine.onJournaled(2, nowNs);
+        machine.changes().onJournaled(2, nowNs);
         assertThat(effects.dataChangePoint).isEqualTo(new DataPlace(7, 2));
 
         // The member reconnects with an extra step that it decided but never reported.
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         machine.onRegistered(members.get(1), 1, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(8, 2), nowNs);
-        machine.onStopReport(members.get(1), machine.generationNumber(), stopReportAt(9, 1), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), stopReportAt(8, 2), nowNs);
+        machine.changes().onStopReport(members.get(1), machine.generationNumber(), stopReportAt(9, 1), nowNs);
 
         assertThat(effects.journaledPlan.base().step()).isEqualTo(8);
     }
@@ -584,8 +585,8 @@ class CoordinatorMachineTest {
     void shouldAdmitAWorkerBetweenStepsAndRebalanceOnceItHasItsState() {
         startRun(member(0, 1), member(1, 1));
         machine.onExited(members.get(1), Reason.plain("killed"), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
-        machine.onJournaled(2, nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
+        machine.changes().onJournaled(2, nowNs);
         machine.onNotice(members.get(0), new StepNotice.Ready(2), nowNs);
         members.set(1, member(1, 2));
 
@@ -596,10 +597,10 @@ class CoordinatorMachineTest {
         machine.onNotice(members.get(0), new StepNotice.Stable(2, 8, List.of()), nowNs);
         assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
 
-        machine.onStopReport(members.get(0), 2, stopReportAt(8, 2), nowNs);
-        machine.onStopReport(members.get(1), 2, StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(0), 2, stopReportAt(8, 2), nowNs);
+        machine.changes().onStopReport(members.get(1), 2, StopReport.empty(), nowNs);
         assertThat(effects.journaledPlan.generation().holders().get(0)).containsExactly(0, 1);
-        machine.onJournaled(3, nowNs);
+        machine.changes().onJournaled(3, nowNs);
         members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(3), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
 
@@ -613,11 +614,11 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 7, 0);
-        successor.takeover().recover(plan, false, false);
+        successor.takeover().recover(plan, false);
         successor.takeover().data(new DataPlace(7, 2), false);
         members.forEach(member -> successor.onRegistered(member, 0, nowNs));
-        successor.onStopReport(members.get(0), 1, stopReportAt(7, 1), nowNs);
-        successor.onStopReport(members.get(1), 1, stopReportAt(8, 1), nowNs);
+        successor.changes().onStopReport(members.get(0), 1, stopReportAt(7, 1), nowNs);
+        successor.changes().onStopReport(members.get(1), 1, stopReportAt(8, 1), nowNs);
         assertThat(successorEffects.journaledPlan.base().step())
                 .as("the persisted data change point applies")
                 .isEqualTo(7);
@@ -629,7 +630,7 @@ class CoordinatorMachineTest {
         CoordinatorMachine otherClusterMachine = new CoordinatorMachine(settings(2), otherClusterEffects, 7, 0);
         otherClusterMachine.takeover().data(new DataPlace(5, 40), true);
         members.forEach(member -> otherClusterMachine.onRegistered(member, 0, nowNs));
-        members.forEach(member -> otherClusterMachine.onStopReport(member, 0, stopReportAt(8, 0), nowNs));
+        members.forEach(member -> otherClusterMachine.changes().onStopReport(member, 0, stopReportAt(8, 0), nowNs));
         assertThat(otherClusterEffects.journaledPlan.base().step())
                 .as("generation numbers from another cluster's journal are ignored")
                 .isEqualTo(8);
@@ -642,11 +643,11 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 0);
-        successor.takeover().recover(plan, false, true);
+        successor.takeover().recover(plan, true);
         successor.takeover().data(DataPlace.NONE, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> successor.onStopReport(member, 1, stopReportAt(7, 1), nowNs));
+        members.forEach(member -> successor.changes().onStopReport(member, 1, stopReportAt(7, 1), nowNs));
 
         assertThat(successorEffects.journaledPlan.base()).isEqualTo(new Base(7, 7, Base.Source.MEMBERS, ""));
         assertThat(successorEffects.journaledPlan.generation().members()).isEqualTo(members);
@@ -659,14 +660,14 @@ class CoordinatorMachineTest {
         startRun(member(0, 1));
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 7, 0);
-        successor.takeover().recover(machine.plan(), false, false);
+        successor.takeover().recover(machine.plan(), false);
 
         successor.onRegistered(member(1, 1), 0, nowNs);
         successor.onRegistered(member(0, 1), 1, nowNs);
 
         assertThat(successor.phase()).isEqualTo(Phase.STOPPING);
-        successor.onStopReport(member(0, 1), 1, stopReportAt(7, 1), nowNs);
-        successor.onStopReport(member(1, 1), 1, StopReport.empty(), nowNs);
+        successor.changes().onStopReport(member(0, 1), 1, stopReportAt(7, 1), nowNs);
+        successor.changes().onStopReport(member(1, 1), 1, StopReport.empty(), nowNs);
         assertThat(successorEffects.journaledPlan.generation().members())
                 .containsExactlyInAnyOrder(member(0, 1), member(1, 1));
     }
@@ -677,17 +678,17 @@ class CoordinatorMachineTest {
         GenerationPlan plan = machine.plan();
         Effects successorEffects = new Effects();
         CoordinatorMachine successor = new CoordinatorMachine(settings(2), successorEffects, 5, 4);
-        successor.takeover().recover(plan, false, false);
+        successor.takeover().recover(plan, false);
         members.forEach(member -> successor.onRegistered(member, 1, nowNs));
         assertThat(successor.phase()).isEqualTo(Phase.RUNNING);
 
         // The member has received acknowledgements for steps 6 and 7.
         List<StableStep> unacknowledged = List.of(StableStep.unmeasured(decision(8)));
         successor.onNotice(members.get(0), new StepNotice.Stable(1, 9, unacknowledged), nowNs);
-        members.forEach(member -> successor.onStopReport(member, 1, stopReportAt(9, 1, 8), nowNs));
+        members.forEach(member -> successor.changes().onStopReport(member, 1, stopReportAt(9, 1, 8), nowNs));
 
         assertThat(successorEffects.calls).contains("find base");
-        successor.onBaseFound(Base.checkpoint(4, 4, "step-4"), Reason.plain("the newest checkpoint"), nowNs);
+        successor.changes().onBaseFound(Base.checkpoint(4, 4, "step-4"), Reason.plain("the newest checkpoint"), nowNs);
         assertThat(successorEffects.journaledPlan.reason())
                 .contains("steps 6 to 7 were recorded in files that are gone");
         assertThat(successorEffects.journaledPlan.base().step()).isEqualTo(4);
@@ -728,8 +729,8 @@ class CoordinatorMachineTest {
         assertThat(advanceTime(100, this::idle)).isEqualTo(100);
 
         machine.onRegistered(memberOn("a", 1), 1, nowNs);
-        machine.onStopReport(memberOn("b", 1), 1, stopReportAt(4, 1), nowNs);
-        machine.onStopReport(memberOn("a", 1), 1, stopReportAt(10, 1), nowNs);
+        machine.changes().onStopReport(memberOn("b", 1), 1, stopReportAt(4, 1), nowNs);
+        machine.changes().onStopReport(memberOn("a", 1), 1, stopReportAt(10, 1), nowNs);
 
         assertThat(effects.journaledPlan.base().step()).isEqualTo(10);
         assertThat(effects.journaledPlan.base().source()).isEqualTo(Base.Source.MEMBERS);
@@ -750,7 +751,7 @@ class CoordinatorMachineTest {
         disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
 
         machine.onRegistered(memberOn("a", 2), 0, nowNs);
-        machine.onStopReport(memberOn("a", 2), 1, StopReport.empty(), nowNs);
+        machine.changes().onStopReport(memberOn("a", 2), 1, StopReport.empty(), nowNs);
         reportAllStoppedAt(4, 1);
 
         assertThat(machine.phase()).isIn(Phase.JOURNALING, Phase.FINDING_BASE);
@@ -761,8 +762,8 @@ class CoordinatorMachineTest {
         startRun(member(0, 1), member(1, 1));
         machine.onDataChanged(nowNs);
 
-        machine.onStopReport(member(1, 1), 1, stopReportAt(50, 7), nowNs);
-        machine.onStopReport(member(0, 1), 1, stopReportAt(3, 1), nowNs);
+        machine.changes().onStopReport(member(1, 1), 1, stopReportAt(50, 7), nowNs);
+        machine.changes().onStopReport(member(0, 1), 1, stopReportAt(3, 1), nowNs);
 
         assertThat(effects.calls).contains("expel 1");
         assertThat(effects.journaledPlan.base().step()).isEqualTo(3);
@@ -771,7 +772,7 @@ class CoordinatorMachineTest {
     /** Runs a generation that trains no steps and only saves a checkpoint of its starting step. */
     private void runSaveOnlyGeneration(long step, long generation) {
         machine.onRecorded(step - 1, nowNs);
-        machine.onJournaled(generation, nowNs);
+        machine.changes().onJournaled(generation, nowNs);
         for (Member member : effects.journaledPlan.generation().members()) {
             machine.onNotice(member, new StepNotice.Ready(generation), nowNs);
             machine.onNotice(
@@ -793,7 +794,7 @@ class CoordinatorMachineTest {
         startRun(member(0, 1), member(1, 1));
 
         machine.onRecorded(6, nowNs);
-        machine.onSuspended(nowNs);
+        machine.departures().onSuspended(nowNs);
         reportAllStoppedAt(7, 1);
 
         assertThat(effects.journaledPlan.lastStep()).isEqualTo(7);
@@ -809,9 +810,9 @@ class CoordinatorMachineTest {
         startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
 
-        machine.onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
+        machine.departures().onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
         assertThat(effects.calls).contains("release 1");
-        machine.onLeaving(members.get(0), Reason.plain("drained"), nowNs);
+        machine.departures().onLeaving(members.get(0), Reason.plain("drained"), nowNs);
         reportAllStoppedAt(7, 1);
         runSaveOnlyGeneration(7, 2);
         assertThat(effects.journaledPlan.snapshotBase()).isTrue();
@@ -827,11 +828,11 @@ class CoordinatorMachineTest {
     void shouldTrainOnIfTheSaveForAPauseOrAShrinkFails(boolean pause) {
         startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
-        machine.onLeaving(members.remove(1), ReasonCode.SCALED_DOWN.of(), nowNs);
+        machine.departures().onLeaving(members.remove(1), ReasonCode.SCALED_DOWN.of(), nowNs);
         if (pause) {
-            machine.onPauseRequested(nowNs);
+            machine.departures().onPauseRequested(nowNs);
         } else {
-            machine.onLeaving(members.get(0), ReasonCode.SCALED_DOWN.of(), nowNs);
+            machine.departures().onLeaving(members.get(0), ReasonCode.SCALED_DOWN.of(), nowNs);
         }
         reportAllStoppedAt(7, 1);
         runSaveOnlyGeneration(7, 2);
@@ -839,11 +840,11 @@ class CoordinatorMachineTest {
 
         machine.saves().onFailed(7, Reason.plain("the disk is full"), nowNs);
         machine.onTick(nowNs);
-        assertThat(machine.canSave()).isFalse();
+        assertThat(machine.departures().canSave()).isFalse();
         if (pause) {
-            machine.onPauseRequested(nowNs);
+            machine.departures().onPauseRequested(nowNs);
         } else {
-            machine.onShrinkCancelled(nowNs);
+            machine.departures().onShrinkCancelled(nowNs);
         }
         reportAllStoppedAt(7, 2);
 
@@ -855,9 +856,9 @@ class CoordinatorMachineTest {
     void shouldExcludeAJoinerFromASaveOnlyGeneration() {
         startRun(member(0, 1), member(1, 1));
 
-        machine.onSuspended(nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
-        machine.onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.departures().onSuspended(nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
+        machine.changes().onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
 
         assertThat(effects.journaledPlan.generation().members()).containsExactly(members.get(0));
     }
@@ -865,14 +866,15 @@ class CoordinatorMachineTest {
     @Test
     void shouldEndAtOnceIfNothingIsNewerThanTheCheckpoint() {
         CoordinatorMachine waiting = new CoordinatorMachine(settings(2), effects, 5, 5);
-        waiting.onSuspended(nowNs);
+        waiting.departures().onSuspended(nowNs);
         assertThat(effects.calls).containsExactly("ended at 5");
 
         members.addAll(List.of(member(0, 1), member(1, 1)));
         members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        members.forEach(member -> machine.onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
+        members.forEach(member ->
+                machine.changes().onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
         assertThat(machine.phase()).isEqualTo(Phase.FINDING_BASE);
-        machine.onSuspended(nowNs);
+        machine.departures().onSuspended(nowNs);
         assertThat(machine.phase()).isEqualTo(Phase.ENDED);
     }
 
@@ -881,7 +883,7 @@ class CoordinatorMachineTest {
         startRun(member(0, 1), member(1, 1));
 
         machine.onRecorded(6, nowNs);
-        machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
+        machine.departures().onFailure(Reason.plain("no blocks can be fed"), nowNs);
         reportAllStoppedAt(7, 1);
         runSaveOnlyGeneration(7, 2);
         assertThat(effects.calls).doesNotContain("failed: no blocks can be fed");
@@ -894,7 +896,7 @@ class CoordinatorMachineTest {
     void shouldFailInBoundedTimeWhenTheLastStepCannotBeSaved() {
         startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
-        machine.onFailure(Reason.plain("no blocks can be fed"), nowNs);
+        machine.departures().onFailure(Reason.plain("no blocks can be fed"), nowNs);
         reportAllStoppedAt(7, 1);
         runSaveOnlyGeneration(7, 2);
         machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
@@ -952,7 +954,7 @@ class CoordinatorMachineTest {
     void shouldNotKillAWorkerThatSendsHeartbeatsWhileStopDoesNotReachIt() {
         startRun(member(0, 1), member(1, 1));
         machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
 
         advanceTime(60, this::idle);
 
@@ -991,7 +993,7 @@ class CoordinatorMachineTest {
     void shouldGiveAWorkerThatRegistersDuringAStopItsOwnTimeToAnswer() {
         startRun(member(0, 1), member(1, 1));
         machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
-        machine.onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
+        machine.changes().onStopReport(members.get(0), machine.generationNumber(), StopReport.empty(), nowNs);
         advanceTime(3, this::idle);
         machine.onRegistered(member(2, 1), 0, nowNs);
 

@@ -1,0 +1,183 @@
+package org.steelworks.core.run.machine;
+
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
+import org.steelworks.core.run.machine.RunNotice.Type;
+
+/** Lets workers leave and ends the run, in both cases after a checkpoint if state would otherwise be lost. */
+public final class Departures {
+
+    private final CoordinatorParts run;
+
+    Departures(CoordinatorParts run) {
+        this.run = run;
+    }
+
+    /** Handles a registered worker that is being drained or is surplus. A member is audited before it leaves. */
+    public void onLeaving(Member member, Reason reason, long nowNs) {
+        if (run.generations.includes(member) && !run.workers.isDraining(member) && run.verdicts.canAudit()) {
+            run.audits.holdUntilAudited(member, reason);
+        } else {
+            letLeave(member, reason, nowNs);
+        }
+    }
+
+    /** Releases a worker at once if other workers hold all state, otherwise after a checkpoint. */
+    void letLeave(Member member, Reason reason, long nowNs) {
+        if (reason.is(ReasonCode.PAUSED)) {
+            pause(nowNs);
+            return;
+        }
+        if (!run.workers.contains(member) || run.phase() == Phase.ENDED) {
+            return;
+        }
+        run.workers.drain(member, reason);
+        if (run.stopIntent.isEnding()) {
+            return;
+        }
+        boolean isMember = run.generations.plan() != null
+                && (run.generations.includes(member) || run.generations.pendingIncludes(member));
+        if (!isMember
+                || run.phase() == Phase.WAITING
+                || run.phase() == Phase.FINDING_BASE
+                || run.workers.remainingWorkersHoldAllBuckets()) {
+            run.workers.releaseDrained(member);
+            run.machine.onExited(member, reason, nowNs);
+        } else {
+            saveAndEnd(ReasonCode.DRAIN_SAVE.of(), nowNs);
+        }
+    }
+
+    /** Keeps the surplus workers that have not left yet, because the run's grant has grown again. */
+    public void onShrinkCancelled(long nowNs) {
+        run.audits.cancelLeaving(ReasonCode.SCALED_DOWN);
+        if (run.workers.cancelDraining(ReasonCode.SCALED_DOWN)) {
+            resumeIfEndingFor(ReasonCode.DRAIN_SAVE, nowNs);
+        }
+    }
+
+    /** Handles the user's stop request: saves the last decided step and ends the run. */
+    public void onStopRequested(long nowNs) {
+        saveAndEnd(ReasonCode.STOP_REQUESTED.of(), nowNs);
+    }
+
+    /** Handles a shutdown of the run's node: saves the last decided step, so that nothing is recomputed on resume. */
+    public void onSuspended(long nowNs) {
+        saveAndEnd(ReasonCode.SUSPENDED.of(), nowNs);
+    }
+
+    /** Audits the members, saves and ends, to make room for another job. Call it until the run has ended or cannot save. */
+    public void onPauseRequested(long nowNs) {
+        if (run.verdicts.canAudit()) {
+            run.audits.holdUntilAudited(run.generations.members().get(0), ReasonCode.PAUSED.of());
+        } else {
+            pause(nowNs);
+        }
+    }
+
+    private void pause(long nowNs) {
+        if (canSave() && !run.stopIntent.isEnding() && !run.workers.awaitsHolders()) {
+            saveAndEnd(ReasonCode.PAUSED.of(), nowNs);
+        }
+    }
+
+    /** False from a failed write until the next successful one. */
+    public boolean canSave() {
+        return run.history.writeError().isEmpty() && run.saves.failureReason().isEmpty();
+    }
+
+    void resumeIfEndingFor(ReasonCode cause, long nowNs) {
+        if (run.stopIntent.reason().is(cause) && run.phase() != Phase.ENDED) {
+            run.stopIntent.resume();
+            if (run.phase() != Phase.WAITING && run.phase() != Phase.STOPPING) {
+                run.changes.begin(ReasonCode.TRAINING_RESUMES.of(run.history.lastAcceptedStep()), nowNs);
+            }
+        }
+    }
+
+    /**
+     * Handles a fatal error that leaves the training state valid. Saves the last decided step if possible, then fails
+     * the run.
+     */
+    public void onFailure(Reason reason, long nowNs) {
+        if (run.phase() == Phase.ENDED || run.stopIntent.isFailing()) {
+            return;
+        }
+        run.stopIntent.fail(reason, nowNs);
+        saveAndEnd(ReasonCode.RUN_FAILS.of(reason), nowNs);
+    }
+
+    private void saveAndEnd(Reason reason, long nowNs) {
+        if (run.phase() == Phase.ENDED) {
+            return;
+        }
+        run.stopIntent.requestEnd(reason);
+        switch (run.phase()) {
+            // No worker has state newer than the newest checkpoint.
+            case WAITING, FINDING_BASE -> {
+                if (run.rollbacks.due() == null) {
+                    end(run.history.lastCheckpointStep(), false, nowNs);
+                }
+            }
+            case FORMING, JOURNALING, RUNNING -> run.changes.begin(reason, nowNs);
+            // STOPPING handles the stop request once all reports have arrived. ENDING only has the checkpoint left to
+            // write.
+            case STOPPING, ENDING, ENDED -> {}
+        }
+    }
+
+    void tryEnd(long nowNs) {
+        if ((run.phase() != Phase.RUNNING && run.phase() != Phase.ENDING)
+                || !run.recorder.isDurable(run.generations.plan())) {
+            return;
+        }
+        long step = run.generations.plan().lastStep();
+        boolean completed = step >= run.settings.lastStep() && !run.recorder.lacksValidation(step);
+        if (completed || run.stopIntent.isEnding()) {
+            end(step, completed, nowNs);
+        } else {
+            run.changes.begin(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
+        }
+    }
+
+    void end(long step, boolean completed, long nowNs) {
+        if (run.rollbacks.deferred() != null) {
+            run.verdicts.rollBack(run.rollbacks.deferred(), nowNs);
+        } else if (!completed && run.stopIntent.isFailing()) {
+            fail(run.stopIntent.failure());
+        } else if (!completed && run.stopIntent.reason().is(ReasonCode.DRAIN_SAVE)) {
+            // This checkpoint was only for draining workers. Release them and resume training.
+            run.stopIntent.resume();
+            run.workers.releaseAllDrained();
+            run.changes.begin(ReasonCode.TRAINING_RESUMES.of(step), nowNs);
+        } else {
+            if (completed) {
+                run.audits.onCompleted(step);
+            }
+            close(
+                    Type.ENDED,
+                    step,
+                    completed ? ReasonCode.COMPLETED.of().withDetail(caveat()) : run.stopIntent.reason());
+            run.port.ended(step, completed);
+        }
+    }
+
+    /** Returns the skipped and the disputed steps of a completed run, or an empty reason. */
+    public Reason caveat() {
+        return RunCaveat.of(run.generations.plan(), run.audits.record(), run.settings.lastStep());
+    }
+
+    /** Fails the run without another checkpoint, because its state is absent, suspect or already saved. */
+    void fail(Reason reason) {
+        close(Type.FAILED, run.history.lastAcceptedStep(), reason);
+        run.port.failed(reason);
+    }
+
+    private void close(Type type, long step, Reason reason) {
+        run.enter(Phase.ENDED, run.phaseStartNs);
+        run.notices.emit(type, step, reason);
+        run.workers.releaseAll(reason);
+    }
+}
