@@ -26,6 +26,7 @@ import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.RunCaveat;
 
@@ -327,12 +328,16 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
     }
 
     /**
-     * Handles messages after the run has ended: releases slots that accept a claim late, and repeats the final result.
+     * Handles messages after the run has ended: releases slots that accept a claim late or have missed their release, and repeats the final result.
      */
     private Effect<RunEvent, RunState> onAfterEnd(Command command) {
         if (command instanceof SlotMessage slotMessage
                 && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
+        } else if (command instanceof SlotMessage slotMessage
+                && slotMessage.message() instanceof SlotProtocol.Heard heard
+                && heard.message() instanceof WorkerProtocol.Offered) {
+            heard.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
         } else if (command instanceof SchedulerCommand && life.is(RunLife.State.ENDED)) {
             parent.tell(life.result());
         } else if (command instanceof GetStatus get && driver != null) {

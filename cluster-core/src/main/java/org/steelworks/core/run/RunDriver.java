@@ -224,6 +224,8 @@ final class RunDriver implements CoordinatorPort {
             roster.onSlotMessage(message);
         } else if (slots.held(forwarded.slot())) {
             onWorkerMessage(forwarded.slot(), forwarded.message());
+        } else if (forwarded.message() instanceof WorkerProtocol.Offered offered) {
+            roster.onOfferWithoutClaim(forwarded.slot(), offered.member());
         }
     }
 

@@ -56,6 +56,9 @@ final class SlotTable {
         private ClaimState claim = ClaimState.FREE;
         private long lastClaimSentNs;
         private long stateSinceNs;
+        /** Whether the run has given the slot up since it last claimed it. */
+        private boolean released;
+
         private WorkerId worker;
         private Member member;
         private Reason refusal = Reason.NONE;
@@ -86,6 +89,10 @@ final class SlotTable {
         }
 
         void transitionTo(ClaimState next, long nowNs) {
+            released = next == ClaimState.REFUSED
+                    || (next != ClaimState.REQUESTED
+                            && next != ClaimState.HELD
+                            && (released || claim == ClaimState.HELD));
             claim = next;
             stateSinceNs = nowNs;
             backoffNs = BACKOFF_NS;
@@ -312,6 +319,16 @@ final class SlotTable {
     /** Returns the number of slots that have a member. */
     int memberCount() {
         return slotsByMember.size();
+    }
+
+    /** Whether the run holds this slot, and its worker is among the given ones. */
+    boolean hasWorkerOf(ActorRef<ToSlot> ref, Set<WorkerId> workers) {
+        return held(ref) && workers.contains(slots.get(ref).worker);
+    }
+
+    boolean isReleased(ActorRef<ToSlot> ref) {
+        Slot slot = slots.get(ref);
+        return slot != null && slot.released;
     }
 
     boolean held(ActorRef<ToSlot> ref) {

@@ -10,17 +10,22 @@ final class StopTiming {
     private static final long STOP_GRACE_NS = 5_000_000_000L;
     /** The longer wait while steps are unsaved. Nodes need some time to rejoin a restarted control node. */
     private static final long RETURN_GRACE_NS = 30_000_000_000L;
+    /** Nobody has asked for a pause, so it waits for such workers as long as training would. */
+    private static final long PAUSE_GRACE_NS = 120_000_000_000L;
     /** The shorter wait on node shutdown. The node's own workers either register at once or have no state. */
     private static final long SUSPEND_GRACE_NS = 1_500_000_000L;
 
     private final RunLife life;
     private final CoordinatorMachine machine;
     private final long startNs;
+    /** The last time at which no member with unsaved steps was missing. */
+    private long hadStateNs;
 
     StopTiming(RunLife life, CoordinatorMachine machine, long startNs) {
         this.life = life;
         this.machine = machine;
         this.startNs = startNs;
+        this.hadStateNs = startNs;
     }
 
     void stopWhenDue(long nowNs) {
@@ -38,17 +43,21 @@ final class StopTiming {
 
     /** Repeats the request, because a rollback or a drain may come first. */
     void pauseWhenDue(long nowNs) {
+        if (!machine.isLookingForState()) {
+            hadStateNs = nowNs;
+        }
         if (!machine.departures().canSave()) {
             life.onCannotSave();
-        } else if (life.is(RunLife.State.PAUSING) && !awaitsWorkers(nowNs)) {
+        } else if (life.is(RunLife.State.PAUSING)
+                && !isInGracePeriod(STOP_GRACE_NS, nowNs)
+                && (hadStateNs == nowNs || nowNs - hadStateNs >= PAUSE_GRACE_NS)) {
             machine.departures().onPauseRequested(nowNs);
         }
     }
 
     private boolean awaitsWorkers(long nowNs) {
         return isInGracePeriod(STOP_GRACE_NS, nowNs)
-                || (isInGracePeriod(RETURN_GRACE_NS, nowNs)
-                        && !machine.possibleHolders().isEmpty());
+                || (nowNs - startNs < RETURN_GRACE_NS && machine.isLookingForState());
     }
 
     private boolean isInGracePeriod(long graceNs, long nowNs) {

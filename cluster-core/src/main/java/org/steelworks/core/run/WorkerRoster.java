@@ -148,6 +148,15 @@ final class WorkerRoster {
         slot.tell(new SlotProtocol.Release(run, reason));
     }
 
+    /** A slot that the run does not hold still serves it, so its release or its answer to the claim was lost. */
+    void onOfferWithoutClaim(ActorRef<ToSlot> slot, Member member) {
+        if (slots.isReleased(slot)) {
+            slot.tell(new SlotProtocol.Release(run, "the run has released this worker"));
+        } else {
+            slots.markClaimed(slot, member.worker(), nowNs());
+        }
+    }
+
     /** Handles a slot's message about itself or its process. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
@@ -160,7 +169,7 @@ final class WorkerRoster {
             Member member = slots.memberOf(leaving.slot());
             if (member != null && machine.isRegistered(member)) {
                 machine.departures().onLeaving(member, ReasonCode.SLOT_GONE.of(), nowNs());
-            } else {
+            } else if (!slots.hasWorkerOf(leaving.slot(), machine.possibleHolders())) {
                 leaving.slot()
                         .tell(new SlotProtocol.Release(
                                 run, ReasonCode.SLOT_GONE.of().english()));

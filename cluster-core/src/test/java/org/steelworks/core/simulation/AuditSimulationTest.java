@@ -8,8 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.simulation.SimDeviceFaults.Fault;
 import org.steelworks.core.spec.ClusterSpec;
 
@@ -25,8 +24,11 @@ class AuditSimulationTest {
         forSchedules(3, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
             world.job().devices.inject(world.job().devices.settings.coversOwnStep() ? Fault.GRADIENTS : Fault.UPDATES);
             world.run();
-            long interval = world.job().devices.settings.every() > 0 ? world.job().devices.settings.every() : world.job().reference.steps;
-            assertThat(world.job().devices.blamedAtStep - world.job().devices.fromStep).isBetween(0L, interval - 1);
+            long interval = world.job().devices.settings.every() > 0
+                    ? world.job().devices.settings.every()
+                    : world.job().reference.steps;
+            assertThat(world.job().devices.blamedAtStep - world.job().devices.fromStep)
+                    .isBetween(0L, interval - 1);
             assertThat(world.job().devices.admitsDoubt()).isFalse();
             assertThat(world.job().devices.record.disputed()).isEmpty();
             assertThat(world.job().rollbacks).isOne();
@@ -39,9 +41,40 @@ class AuditSimulationTest {
         forSchedules(3, SimSchedules::withFaults, world -> {
             world.job().devices.inject(Fault.GRADIENTS);
             world.run();
-            repaired.addAndGet(world.job().devices.blamedAtStep > 0 && !world.job().devices.admitsDoubt() ? 1 : 0);
+            repaired.addAndGet(
+                    world.job().devices.blamedAtStep > 0 && !world.job().devices.admitsDoubt() ? 1 : 0);
         });
         assertCoverage("repaired runs", repaired.get(), SCHEDULES / 10);
+    }
+
+    /** The ledger holds steps of a device that is gone. The second coordinator meets their replay halfway. */
+    @Test
+    void shouldNotPublishAReplayedStepBeforeItIsComparedWithTheLedger() {
+        forSchedules(1, 30, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
+            SimJob job = world.job();
+            job.reference = new SimValues(job.reference.leaves, 2, 30, 10, 4, 0, false);
+            job.saveEveryNs = 0;
+            world.when(() -> job.ledger.size() >= 24, () -> {
+                world.slots.forEach(SimSlot::kill);
+                world.control.kill();
+                replayAcrossARestart(world);
+            });
+            world.run();
+            assertThat(job.rollbacks > 0 || job.devices.replayFailed).isTrue();
+        });
+    }
+
+    private static void replayAcrossARestart(SimWorld world) {
+        SimJob job = world.job();
+        job.checkpoints.clear();
+        job.corrupted = true;
+        job.devices.fault = Fault.GRADIENTS;
+        job.ledger.replaceAll(step ->
+                step.step() < 6 ? step : job.reference.withDataChangeAfter(5).decision(step.step()));
+        world.when(() -> job.lastAcceptedStep == 1, () -> {
+            job.launch.moveFeed();
+            world.when(() -> job.plan.base().source() == Base.Source.MEMBERS, job.launch::crash);
+        });
     }
 
     @Test
@@ -63,7 +96,9 @@ class AuditSimulationTest {
         forSchedules(3, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
             world.job().devices.inject(Fault.GRADIENTS);
             world.job().devices.fromStep = 1;
-            world.when(() -> !world.job().ledger.isEmpty(), () -> world.slots.get(world.job().devices.slot).setDrained(true));
+            world.when(
+                    () -> !world.job().ledger.isEmpty(),
+                    () -> world.slots.get(world.job().devices.slot).setDrained(true));
             world.run();
             assertThat(world.job().devices.blamedAtStep).isBetween(1L, 4L);
             assertThat(world.job().devices.admitsDoubt()).isFalse();
@@ -85,8 +120,13 @@ class AuditSimulationTest {
     }
 
     private static void forSchedules(int minWorkers, LongFunction<SimWorld> schedule, Consumer<SimWorld> check) {
+        forSchedules(minWorkers, SCHEDULES, schedule, check);
+    }
+
+    private static void forSchedules(
+            int minWorkers, int count, LongFunction<SimWorld> schedule, Consumer<SimWorld> check) {
         int checked = 0;
-        for (long seed : seeds(SCHEDULES)) {
+        for (long seed : seeds(count)) {
             SimWorld world = schedule.apply(seed);
             if (world.slots.size() >= minWorkers
                     && world.job().devices.settings.every() != ClusterSpec.AUDIT_OFF
@@ -100,6 +140,6 @@ class AuditSimulationTest {
                 checked++;
             }
         }
-        assertCoverage("schedules", checked, SCHEDULES / 3);
+        assertCoverage("schedules", checked, count / 3);
     }
 }

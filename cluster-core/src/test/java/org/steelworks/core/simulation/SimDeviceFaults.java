@@ -22,6 +22,8 @@ final class SimDeviceFaults {
         NOT_REPEATABLE
     }
 
+    private static final long EXCLUSION_NS = 3000 * SimWorld.MS;
+
     final AuditSettings settings;
     AuditRecord record = AuditRecord.EMPTY;
     Fault fault = Fault.NONE;
@@ -35,11 +37,15 @@ final class SimDeviceFaults {
     boolean replayFailed;
 
     /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
-int nanSlot = -1;
+    int nanSlot = -1;
 
-private final SimWorld world; private final SimJob job; private boolean repaired; private boolean verdictJournalled;
+    private final SimWorld world;
+    private final SimJob job;
+    private boolean repaired;
 
-SimDeviceFaults(SimWorld world, SimJob job, long seed) { this.world = world; this.job = job;
+    SimDeviceFaults(SimWorld world, SimJob job, long seed) {
+        this.world = world;
+        this.job = job;
         this.settings = new AuditSettings(Math.floorMod(SimValues.mix(seed), 6) - 1, seed % 3 != 0, true);
     }
 
@@ -50,15 +56,29 @@ SimDeviceFaults(SimWorld world, SimJob job, long seed) { this.world = world; thi
         job.corrupted = true;
     }
 
-    boolean isFaulty(int device) { return device == slot || device == nanSlot; }
+    boolean isFaulty(int device) {
+        return device == slot || device == nanSlot;
+    }
 
-void repair(int device) { repaired |= isFaulty(device); }
+    void repair(int device) {
+        repaired |= isFaulty(device);
+    }
 
-boolean computesNan(int device) { return device == nanSlot && !repaired; }
+    boolean computesNan(int device) {
+        return device == nanSlot && !repaired;
+    }
 
-void onVerdictJournalled() { verdictJournalled = true; }
+    /** Not even a full disk may delay an exclusion. */
+    private void expectExclusion() {
+        long verdictNs = world.now();
+        world.schedule(
+                EXCLUSION_NS,
+                () -> world.check(
+                        world.slots.get(slot).isListedAsFaulty() || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
+                        "a wrong device is not excluded"));
+    }
 
-/** Returns the bits that a device changes in a result of this kind. */
+    /** Returns the bits that a device changes in a result of this kind. */
     long error(Fault kind, int device, long step) {
         if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
             return world.random.nextLong() & 0x007f_007f_007f_007fL;
@@ -82,6 +102,7 @@ void onVerdictJournalled() { verdictJournalled = true; }
     void onRecord(AuditRecord next) {
         if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
             blamedAtStep = job.plan.base().step() + 1;
+            expectExclusion();
         }
         record = next;
     }

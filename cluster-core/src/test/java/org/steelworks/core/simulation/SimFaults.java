@@ -1,21 +1,41 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import java.util.Map;
-import java.util.List;
+
 import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
 
 /** The faults that a schedule can inject. */
 final class SimFaults {
     private static final long FLAP_NS = 2000 * MS;
 
     enum Fault {
-        KILL, TWO_KILLED, ALL_KILLED, HOST_KILLED, HANG, DEVICE_HANGS, NOT_FINITE_ONCE,
-        PARTITION, ONE_WAY_CUT, HOST_CUT_OFF, HOST_CUT_OFF_ONE_WAY, EVERY_HOST_ALONE, LINK_FLAPS,
+        KILL,
+        TWO_KILLED,
+        ALL_KILLED,
+        HOST_KILLED,
+        HANG,
+        DEVICE_HANGS,
+        NOT_FINITE_ONCE,
+        PARTITION,
+        ONE_WAY_CUT,
+        HOST_CUT_OFF,
+        HOST_CUT_OFF_ONE_WAY,
+        EVERY_HOST_ALONE,
+        LINK_FLAPS,
         /** A host is removed from the cluster, and rejoins with its processes. */
         HOST_REMOVED,
-        CONTROL_KILLED, CONTROL_PAUSED, CONTROL_LOST_WITH_ITS_DISK, CONTROL_SHUT_DOWN, POWER_CUT, RUN_CRASHES,
-        DATABASE_AWAY, DISK_FULL, MIRROR_HANGS, FEED_MOVED,
+        CONTROL_KILLED,
+        CONTROL_PAUSED,
+        CONTROL_LOST_WITH_ITS_DISK,
+        CONTROL_SHUT_DOWN,
+        POWER_CUT,
+        RUN_CRASHES,
+        DATABASE_AWAY,
+        DISK_FULL,
+        MIRROR_HANGS,
+        FEED_MOVED,
         /** Every machine is replaced by one with another fingerprint. */
         MACHINES_REPLACED
     }
@@ -24,9 +44,13 @@ final class SimFaults {
     private final SimWorld world;
     private int fullDisks;
 
-    SimFaults(SimWorld world) { this.world = world; }
+    SimFaults(SimWorld world) {
+        this.world = world;
+    }
 
-    int total() { return counts.values().stream().mapToInt(count -> count).sum(); }
+    int total() {
+        return counts.values().stream().mapToInt(count -> count).sum();
+    }
 
     /** Injects one of the faults. Single kills are the most frequent. */
     void injectAny() {
@@ -58,8 +82,15 @@ final class SimFaults {
             case ONE_WAY_CUT -> network.cut(alone, List.of(anySlot().id.slot()), cutNs);
             case HOST_CUT_OFF -> network.separate(host, network.endsOtherThan(host), cutNs);
             case HOST_CUT_OFF_ONE_WAY -> network.cut(host, network.endsOtherThan(host), cutNs);
-            case EVERY_HOST_ALONE -> world.slots.stream().map(each -> numbersOn(each.id.node())).distinct().forEach(each -> network.separate(each, network.endsOtherThan(each), cutNs));
-            case LINK_FLAPS -> List.of(0L, 2 * FLAP_NS).forEach(delayNs -> world.schedule(delayNs, () -> network.separate(alone, network.endsOtherThan(alone), FLAP_NS)));
+            case EVERY_HOST_ALONE ->
+                world.slots.stream()
+                        .map(each -> numbersOn(each.id.node()))
+                        .distinct()
+                        .forEach(each -> network.separate(each, network.endsOtherThan(each), cutNs));
+            case LINK_FLAPS ->
+                List.of(0L, 2 * FLAP_NS)
+                        .forEach(delayNs -> world.schedule(
+                                delayNs, () -> network.separate(alone, network.endsOtherThan(alone), FLAP_NS)));
             case HOST_REMOVED -> {
                 network.separate(host, network.endsOtherThan(host), cutNs);
                 host.forEach(number -> world.slots.get(number).leaveClusterFor(cutNs));
@@ -88,7 +119,8 @@ final class SimFaults {
         int earlier = counts.getOrDefault(fault, 0);
         return switch (fault) {
             // A wrong gradient would go unnoticed in a step that is skipped anyway.
-            case NOT_FINITE_ONCE -> earlier < 2 && allSound && world.jobs.stream().allMatch(job -> job.reference.nonFiniteStep == 0);
+            case NOT_FINITE_ONCE ->
+                earlier < 2 && allSound && world.jobs.stream().allMatch(job -> job.reference.nonFiniteStep == 0);
             // Finding a hung device can take minutes of virtual time, and the timeout doubles after each.
             case DEVICE_HANGS -> earlier == 0 && world.random.nextInt(3) == 0;
             // A faulty device stays alive, so its machine is not replaced.
@@ -100,16 +132,20 @@ final class SimFaults {
     void fillDisk(long durationNs) {
         fullDisks++;
         world.diskFull = true;
-        world.disturbFor(durationNs);
         world.schedule(durationNs, () -> {
             world.diskFull = --fullDisks > 0;
             world.note(() -> world.diskFull ? "the disk stays full" : "the disk has space");
         });
     }
 
-    private SimSlot anySlot() { return world.slots.get(world.random.nextInt(world.slots.size())); }
+    private SimSlot anySlot() {
+        return world.slots.get(world.random.nextInt(world.slots.size()));
+    }
 
     private List<Integer> numbersOn(String host) {
-        return world.slots.stream().filter(slot -> slot.id.node().equals(host)).map(slot -> slot.id.slot()).toList();
+        return world.slots.stream()
+                .filter(slot -> slot.id.node().equals(host))
+                .map(slot -> slot.id.slot())
+                .toList();
     }
 }

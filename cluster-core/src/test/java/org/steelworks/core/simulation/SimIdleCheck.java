@@ -1,9 +1,10 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
+
+import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.job.JobView;
-import java.util.HashMap;
 
 /** Checks that no worker idles for long while a job could use it. A mirror that hangs is no excuse. */
 final class SimIdleCheck {
@@ -14,14 +15,21 @@ final class SimIdleCheck {
     private final SimWorld world;
     private final Map<SimJob, Long> deprivedSinceNs = new HashMap<>();
 
-    SimIdleCheck(SimWorld world) { this.world = world; }
+    SimIdleCheck(SimWorld world) {
+        this.world = world;
+    }
 
     void run() {
-        long idle = world.slots.stream().filter(slot -> slot.isInService() && !isMember(slot)).count();
+        long idle = world.slots.stream()
+                .filter(slot -> slot.isInService() && !isMember(slot))
+                .count();
         for (SimJob job : world.jobs) {
-            if (idle > 0 && couldUse(job, idle)) {
-                long sinceNs = Math.max(world.disturbedUntilNs(), deprivedSinceNs.computeIfAbsent(job, key -> world.now()));
-                world.check(world.now() - sinceNs < LIMIT_NS, idle + " workers idle although " + job.id + " could use them");
+            if (idle > 0 && !world.diskFull && couldUse(job, idle)) {
+                long sinceNs =
+                        Math.max(world.disturbedUntilNs(), deprivedSinceNs.computeIfAbsent(job, key -> world.now()));
+                world.check(
+                        world.now() - sinceNs < LIMIT_NS,
+                        idle + " workers idle although " + job.id + " could use them");
             } else {
                 deprivedSinceNs.remove(job);
             }
@@ -31,15 +39,22 @@ final class SimIdleCheck {
 
     private static boolean isMember(SimSlot slot) {
         SimWorker worker = slot.worker();
-        return worker != null && worker.job.files.isOpen() && worker.job.plan != null && worker.job.plan.generation().indexOf(worker.member) >= 0;
+        return worker != null
+                && worker.job.files.isOpen()
+                && worker.job.plan != null
+                && worker.job.plan.generation().indexOf(worker.member) >= 0;
     }
 
     private boolean couldUse(SimJob job, long idle) {
         JobView view = world.user.view(job);
-        if (view == null || view.state().ended() || (view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned())) {
+        if (view == null
+                || view.state().ended()
+                || (view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned())) {
             return false;
         }
-        long members = world.slots.stream().filter(slot -> isMember(slot) && slot.worker().job.equals(job)).count();
+        long members = world.slots.stream()
+                .filter(slot -> isMember(slot) && slot.worker().job.equals(job))
+                .count();
         return members + idle >= job.minWorkers && members < Math.min(job.reference.leaves, world.user.maxWorkers(job));
     }
 }

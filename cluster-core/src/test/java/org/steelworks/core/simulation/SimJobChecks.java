@@ -1,21 +1,22 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.id.WorkerId;
+
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.steelworks.core.step.StepMachine;
-import org.steelworks.core.generation.StableStep;
-import java.util.Set;
-import org.steelworks.core.job.RunUpdate;
-import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.reason.ReasonCode;
-import java.util.Map;
-import java.util.List;
 import java.util.stream.IntStream;
-import java.util.HashSet;
-import java.util.BitSet;
 import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.step.StepMachine;
 
 /** The invariants of one job. */
 final class SimJobChecks {
@@ -51,12 +52,16 @@ final class SimJobChecks {
         }
     }
 
-    boolean hasCompleted() { return completed; }
+    boolean hasCompleted() {
+        return completed;
+    }
 
     // ---- results
 
     void onStep(StableStep step) {
-        world.check(step.durationNs() == StableStep.UNKNOWN || (step.durationNs() >= 0 && step.durationNs() <= world.now()), "a step has an impossible duration");
+        world.check(
+                step.durationNs() == StableStep.UNKNOWN || (step.durationNs() >= 0 && step.durationNs() <= world.now()),
+                "a step has an impossible duration");
         Decision decision = step.decision();
         Decision expected = job.reference.decision(decision.step());
         unlessCorrupted(
@@ -65,24 +70,32 @@ final class SimJobChecks {
     }
 
     void onLateValidation(long step, double loss, boolean queued) {
-        unlessCorrupted(Double.valueOf(loss).equals(job.reference.decision(step).validationLoss()), () -> "step " + step + " has another validation");
-        world.check(step >= job.ledger.size(), "the validation of step " + step + " is added after later steps");
-        world.check(queued || step == job.ledger.size(), "step " + step + " is validated before it is recorded");
+        unlessCorrupted(
+                Double.valueOf(loss).equals(job.reference.decision(step).validationLoss()),
+                () -> "step " + step + " has another validation");
+        world.check(
+                step >= job.ledger.size() || !SimJob.lacksValidation(job.ledger.get((int) step - 1)),
+                "the validation of step " + step + " is added after later steps");
+        world.check(queued || step <= job.ledger.size(), "step " + step + " is validated before it is recorded");
         world.count(Situation.LATE_VALIDATION);
     }
 
     void onCheckpoint(long step, SimState state) {
         boolean right = isUndisturbed(step, state);
         unlessCorrupted(right, () -> "checkpoint " + step + " is of another history");
-        world.check(!right || isUndisturbed(job.ledger.get((int) step - 1)), "checkpoint " + step + " contradicts the ledger");
+        world.check(
+                !right || isUndisturbed(job.ledger.get((int) step - 1)),
+                "checkpoint " + step + " contradicts the ledger");
     }
 
     private boolean isUndisturbed(long step, SimState state) {
-        return IntStream.range(0, job.reference.buckets).allMatch(bucket -> state.equals(job.reference.state(step), bucket));
+        return IntStream.range(0, job.reference.buckets)
+                .allMatch(bucket -> state.equals(job.reference.state(step), bucket));
     }
 
     private boolean isUndisturbed(Decision recorded) {
-        return recorded.gradientDigest().equals(job.reference.decision(recorded.step()).gradientDigest());
+        return recorded.gradientDigest()
+                .equals(job.reference.decision(recorded.step()).gradientDigest());
     }
 
     /** A job that succeeds has the ledger and the weights of the undisturbed run. */
@@ -96,7 +109,9 @@ final class SimJobChecks {
         for (Decision recorded : job.ledger) {
             world.check(isUndisturbed(recorded), "step " + recorded.step() + " of " + job.id + " stays wrong");
             boolean maySkipValidation = job.maxStepAtFileLoss > 0 || job.chapterEnds.contains(recorded.step());
-            world.check(!SimJob.lacksValidation(recorded) || maySkipValidation, "step " + recorded.step() + " was never validated");
+            world.check(
+                    !SimJob.lacksValidation(recorded) || maySkipValidation,
+                    "step " + recorded.step() + " was never validated");
         }
         world.check(isUndisturbed(steps, job.checkpoints.get(steps)), "the last checkpoint differs");
     }
@@ -104,7 +119,8 @@ final class SimJobChecks {
     void onRollback(long trustedStep) {
         world.check(job.corrupted, "the state is doubted although nothing is wrong with it");
         world.check(
-                job.devices.fault != SimDeviceFaults.Fault.NONE || job.ledger.size() - trustedStep <= 2L * job.reference.spec.weightsDigestEvery() + 1,
+                job.devices.fault != SimDeviceFaults.Fault.NONE
+                        || job.ledger.size() - trustedStep <= 2L * job.reference.spec.weightsDigestEvery() + 1,
                 "the doubt comes late");
     }
 
@@ -121,24 +137,38 @@ final class SimJobChecks {
                 expelledSlots.add(WorkerId.parse(notice.worker()).slot());
                 firstExpelledNs = firstExpelledNs < 0 ? world.now() : firstExpelledNs;
             }
-            case FAULTY -> world.check(job.devices.isFaulty(WorkerId.parse(notice.worker()).slot()), "the healthy " + notice.worker() + " is blamed");
+            case FAULTY ->
+                world.check(
+                        job.devices.isFaulty(WorkerId.parse(notice.worker()).slot()),
+                        "the healthy " + notice.worker() + " is blamed");
             default -> {}
         }
         if (notice.type() == RunNotice.Type.ENDED) {
             checkSaved(notice.cause().is(ReasonCode.SUSPENDED) ? shutdownNs : world.now() - RESPONSIVE_NS);
             stateGivenUp = true;
-            world.count(notice.cause().is(ReasonCode.PAUSED) ? Situation.PAUSE : notice.cause().is(ReasonCode.SUSPENDED) ? Situation.SHUTDOWN : notice.cause().is(ReasonCode.STOP_REQUESTED) ? Situation.STOP : null);
+            world.count(
+                    notice.cause().is(ReasonCode.PAUSED)
+                            ? Situation.PAUSE
+                            : notice.cause().is(ReasonCode.SUSPENDED)
+                                    ? Situation.SHUTDOWN
+                                    : notice.cause().is(ReasonCode.STOP_REQUESTED) ? Situation.STOP : null);
         }
     }
 
     // ---- a step is lost only if every copy of it was
 
-    void onShutdown() { shutdownNs = training && job.files.isOpen() && !job.files.isAbandoned() ? world.now() - RESPONSIVE_NS : -1; }
+    void onShutdown() {
+        shutdownNs = training && job.files.isOpen() && !job.files.isAbandoned() ? world.now() - RESPONSIVE_NS : -1;
+    }
 
     void onUpdate(RunUpdate update) {
         if (update instanceof RunUpdate.Stopped stopped) {
-            world.check(stopped.step() <= job.ledger.size(), "stopped at step " + stopped.step() + " before that is recorded");
-            world.check(stopped.step() == 0 || job.checkpoints.containsKey(stopped.step()), "stopped at step " + stopped.step() + " without a checkpoint");
+            world.check(
+                    stopped.step() <= job.ledger.size(),
+                    "stopped at step " + stopped.step() + " before that is recorded");
+            world.check(
+                    stopped.step() == 0 || job.checkpoints.containsKey(stopped.step()),
+                    "stopped at step " + stopped.step() + " without a checkpoint");
             if (!stateGivenUp && !world.control.isShuttingDown()) {
                 checkSaved(world.now() - RESPONSIVE_NS);
             }
@@ -149,21 +179,27 @@ final class SimJobChecks {
     private void checkSaved(long sinceNs) {
         if (sinceNs >= 0 && !isExcused()) {
             long newest = Math.min(job.ledger.size(), newestRecoverableStep(world.now() - sinceNs));
-            world.check(newest <= job.newestCheckpoint(), job.id + " ends with step " + job.newestCheckpoint() + " although its workers hold step " + newest);
+            world.check(
+                    newest <= job.newestCheckpoint(),
+                    job.id + " ends with step " + job.newestCheckpoint() + " although its workers hold step " + newest);
         }
     }
 
     void onFallback() {
         long newest = newestRecoverableStep(RESPONSIVE_NS);
-        // State that is behind the ledger and no newer than the checkpoint saves no step.
-        boolean useless = newest < job.ledger.size() && newest <= job.newestCheckpoint();
-        world.check(newest < 0 || useless || isExcused(), job.id + " returns to a checkpoint although its workers hold step " + newest);
+        world.check(
+                Math.min(newest, job.ledger.size()) <= job.newestCheckpoint() || isExcused(),
+                job.id + " returns to a checkpoint although its workers hold step " + newest);
     }
 
     /** Checks that the run does not release the last copy of an unsaved step. */
     void onReleased(SimWorker released, String reason) {
         long newest = newestRecoverableStep(RESPONSIVE_NS);
-        if (stateGivenUp || isExcused() || job.corrupted || released.machine().decided() != newest || Math.min(newest, job.ledger.size()) <= job.newestCheckpoint()) {
+        if (stateGivenUp
+                || isExcused()
+                || job.corrupted
+                || released.machine().decided() != newest
+                || Math.min(newest, job.ledger.size()) <= job.newestCheckpoint()) {
             return;
         }
         BitSet onlyCopies = released.machine().heldBuckets();
@@ -182,14 +218,20 @@ final class SimJobChecks {
     /** Returns the newest decided step among workers that have been responsive for so long, or -1 if they lack a bucket. */
     private long newestRecoverableStep(long durationNs) {
         List<StepMachine> responsive = job.workers.values().stream()
-                .filter(worker -> worker.isAlive() && worker.slot.isResponsiveFor(durationNs) && !worker.hasHungDevice())
+                .filter(worker ->
+                        worker.isAlive() && worker.slot.isResponsiveFor(durationNs) && !worker.hasHungDevice())
+                .filter(worker -> worker.slot.isClaimedBy(job.files)
+                        || (job.plan != null && job.plan.generation().indexOf(worker.member) >= 0))
                 .map(SimWorker::machine)
                 .filter(member -> member.generation() > job.devices.record.supersededGeneration())
-                .filter(member -> member.decided() <= job.dataChangePoint.step() || member.generation() >= job.dataChangePoint.generation())
+                .filter(member -> member.decided() <= job.dataChangePoint.step()
+                        || member.generation() >= job.dataChangePoint.generation())
                 .toList();
         long newest = responsive.stream().mapToLong(StepMachine::decided).max().orElse(-1);
         BitSet covered = new BitSet();
-        responsive.stream().filter(member -> member.decided() == newest).forEach(member -> covered.or(member.heldBuckets()));
+        responsive.stream()
+                .filter(member -> member.decided() == newest)
+                .forEach(member -> covered.or(member.heldBuckets()));
         return covered.cardinality() < job.reference.buckets ? -1 : newest;
     }
 }

@@ -1,16 +1,16 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import java.io.UncheckedIOException;
-import java.util.List;
-import org.steelworks.core.job.JournalReserve;
+
 import java.io.IOException;
-import org.h2.store.fs.FileBaseDefault;
-import java.util.concurrent.CompletableFuture;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import org.steelworks.core.run.RunEvent;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.PersistentRepr;
+import org.h2.store.fs.FileBaseDefault;
+import org.steelworks.core.job.JournalReserve;
 
 /**
  * The journal's database. It writes one byte for each commit through the production code of the journal's file, and a
@@ -23,19 +23,26 @@ final class SimJournal {
     private final CachedFile file = new CachedFile();
     private long downUntilNs;
 
-    SimJournal(SimWorld world) { this.world = world; }
+    SimJournal(SimWorld world) {
+        this.world = world;
+    }
 
     void goDown(long durationNs) {
         downUntilNs = Math.max(downUntilNs, world.now() + durationNs);
         world.disturbFor(durationNs);
     }
 
-    private boolean isDown() { return world.now() < downUntilNs || !world.control.isUp(); }
+    private boolean isDown() {
+        return world.now() < downUntilNs || !world.control.isUp();
+    }
 
     CompletableFuture<List<PersistentRepr>> read(String id) {
         return isDown()
                 ? CompletableFuture.failedFuture(new IOException("the database is away"))
-                : CompletableFuture.completedFuture(commits.stream().flatMap(List::stream).filter(event -> event.persistenceId().equals(id)).toList());
+                : CompletableFuture.completedFuture(commits.stream()
+                        .flatMap(List::stream)
+                        .filter(event -> event.persistenceId().equals(id))
+                        .toList());
     }
 
     /** A write that fails may have been committed. */
@@ -44,13 +51,14 @@ final class SimJournal {
             return CompletableFuture.failedFuture(new IOException("the database is away"));
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
+        writing.removeIf(CompletableFuture::isDone);
         writing.add(done);
         boolean early = world.random.nextBoolean();
         if (early) {
             commit(events);
         }
         world.schedule(1 + world.random.nextInt(5) * MS, () -> {
-            if (!writing.remove(done)) {
+            if (done.isDone()) {
                 return;
             }
             if (isDown()) {
@@ -69,9 +77,6 @@ final class SimJournal {
         commits.add(events);
         for (PersistentRepr event : events) {
             world.trace(() -> "journal " + event.persistenceId() + " " + event.payload());
-            if (event.payload() instanceof RunEvent.RollbackDecided) {
-                world.job(event.persistenceId().substring("run-".length())).devices.onVerdictJournalled();
-            }
         }
         try {
             JournalReserve.writeDurably(file, () -> file.write(ByteBuffer.allocate(1), file.size()));
@@ -96,16 +101,20 @@ final class SimJournal {
         private long flushed;
 
         @Override
-        public int write(ByteBuffer source, long position) {
+        public synchronized int write(ByteBuffer source, long position) {
             written = position + source.remaining();
             return source.remaining();
         }
 
         @Override
-        public void force(boolean metaData) { flushed = written; }
+        public void force(boolean metaData) {
+            flushed = written;
+        }
 
         @Override
-        public long size() { return written; }
+        public long size() {
+            return written;
+        }
 
         @Override
         protected void implTruncate(long size) {
@@ -114,7 +123,7 @@ final class SimJournal {
         }
 
         @Override
-        public int read(ByteBuffer destination, long position) {
+        public synchronized int read(ByteBuffer destination, long position) {
             throw new UnsupportedOperationException("the file has no content");
         }
     }

@@ -1,33 +1,34 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.run.machine.WorkerTime;
-import org.steelworks.core.protocol.WorkerProtocol;
-import java.util.function.Supplier;
-import org.steelworks.core.generation.StableStep;
-import org.steelworks.core.run.RunStorage;
-import org.steelworks.core.run.RunProgress;
-import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.reason.Reason;
-import java.util.Map;
-import java.util.List;
+
 import java.io.IOException;
-import java.util.HashMap;
-import org.steelworks.core.generation.GenerationPlan;
-import org.steelworks.core.generation.Fingerprint;
-import org.apache.pekko.Done;
-import java.util.Deque;
-import org.steelworks.core.generation.DataPlace;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import org.steelworks.core.generation.Base;
-import org.steelworks.core.run.machine.AuditRecord;
-import java.util.ArrayList;
 import java.util.ArrayDeque;
-import org.steelworks.core.reward.AnsweredPrompt;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reward.AnsweredPrompt;
+import org.steelworks.core.run.RunProgress;
+import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.core.simulation.SimDurations.Operation;
 
 /** One coordinator's access to the folder of a {@link SimJob}. Like the real files, it does its work in order. */
@@ -65,6 +66,7 @@ final class SimRunFiles implements RunStorage {
     private boolean blocked;
     private boolean flushDue;
     private boolean replayDiffers;
+    private boolean hasWritten;
 
     SimRunFiles(SimWorld world, SimJob job) {
         this.world = world;
@@ -74,12 +76,18 @@ final class SimRunFiles implements RunStorage {
         job.files = this;
     }
 
-    boolean isOpen() { return open && !closing; }
+    boolean isOpen() {
+        return open && !closing;
+    }
 
     /** Whether the coordinator's actor has ended. */
-    boolean isAbandoned() { return abandoned; }
+    boolean isAbandoned() {
+        return abandoned;
+    }
 
-    private boolean holdsFolder() { return world.control.process() == process && !closed.isDone(); }
+    private boolean holdsFolder() {
+        return world.control.process() == process && !closed.isDone();
+    }
 
     private void later(long delayNs, Runnable work) {
         world.schedule(delayNs, () -> {
@@ -119,16 +127,20 @@ final class SimRunFiles implements RunStorage {
     @Override
     public CompletionStage<History> open() {
         CompletableFuture<History> done = new CompletableFuture<>();
-        inOrder(MS, () -> when(() -> previous == null || !previous.holdsFolder(), 20 * MS, () -> {
-            open = true;
-            rewindTo(job.ledger.size());
-            done.complete(job.history());
-        }));
+        inOrder(
+                MS,
+                () -> when(() -> previous == null || !previous.holdsFolder(), 20 * MS, () -> {
+                    open = true;
+                    rewindTo(job.ledger.size());
+                    done.complete(job.history());
+                }));
         return done;
     }
 
     @Override
-    public void start(Host coordinator) { host = coordinator; }
+    public void start(Host coordinator) {
+        host = coordinator;
+    }
 
     private void rewindTo(long step) {
         writtenStep = step;
@@ -165,10 +177,13 @@ final class SimRunFiles implements RunStorage {
     }
 
     private void writeQueued() {
-        while (!replayDiffers && !queued.isEmpty() && !(world.diskFull && queued.peek().step() > job.ledger.size())) {
+        while (!replayDiffers
+                && !queued.isEmpty()
+                && !(world.diskFull && queued.peek().step() > job.ledger.size())) {
             Decision decision = queued.poll();
             replayDiffers = !job.record(decision);
             writtenStep = replayDiffers ? writtenStep : decision.step();
+            hasWritten |= !replayDiffers;
         }
         if (unwrittenAudits != null && !world.diskFull) {
             job.audits = unwrittenAudits;
@@ -210,11 +225,21 @@ final class SimRunFiles implements RunStorage {
     }
 
     private RunProgress progress() {
-        return new RunProgress(durableStep, 1, 1, 1, 1, plan == null ? 1 : plan.generation().members().size(), plan == null ? 0 : plan.generation().number(), null);
+        return new RunProgress(
+                durableStep,
+                1,
+                1,
+                1,
+                1,
+                plan == null ? 1 : plan.generation().members().size(),
+                plan == null ? 0 : plan.generation().number(),
+                null);
     }
 
     @Override
-    public void flush() { inOrder(0, this::flushNow); }
+    public void flush() {
+        inOrder(0, this::flushNow);
+    }
 
     @Override
     public void recordValidation(long step, double loss) {
@@ -222,7 +247,8 @@ final class SimRunFiles implements RunStorage {
             job.checks.onLateValidation(step, loss, queued.stream().anyMatch(decision -> decision.step() == step));
             List<Decision> decisions = List.copyOf(queued);
             queued.clear();
-            decisions.forEach(decision -> queued.add(decision.step() == step ? decision.withValidationLoss(loss) : decision));
+            decisions.forEach(
+                    decision -> queued.add(decision.step() == step ? decision.withValidationLoss(loss) : decision));
             if (step == job.ledger.size()) {
                 job.ledger.set((int) step - 1, job.ledger.get((int) step - 1).withValidationLoss(loss));
             }
@@ -278,7 +304,9 @@ final class SimRunFiles implements RunStorage {
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
         job.checks.onFallback();
         CompletableFuture<FoundBase> done = new CompletableFuture<>();
-        later(world.durations.of(Operation.FIND_BASE), () -> done.complete(new FoundBase(job.base(), Reason.plain("the newest checkpoint"))));
+        later(
+                world.durations.of(Operation.FIND_BASE),
+                () -> done.complete(new FoundBase(job.base(), Reason.plain("the newest checkpoint"))));
         return done;
     }
 
@@ -318,7 +346,8 @@ final class SimRunFiles implements RunStorage {
         if (save == null) {
             save = new PendingSave(part.step(), timed, new HashMap<>());
         }
-        world.check(save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
+        world.check(
+                save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
         if (part instanceof WorkerProtocol.SaveFailed failed) {
             laterInSave(MS, () -> failSave(Reason.plain(failed.reason())));
             return;
@@ -356,7 +385,7 @@ final class SimRunFiles implements RunStorage {
         flushNow();
         if (world.diskFull || world.chance(0.03)) {
             failSave(NO_SPACE);
-        } else if (durableStep < save.step) {
+        } else if (!hasWritten || durableStep < save.step) {
             laterInSave(world.tickNs(20 * MS), this::publishWhenDurable);
         } else {
             SimState state = new SimState(job.reference.buckets);
@@ -375,12 +404,14 @@ final class SimRunFiles implements RunStorage {
     public CompletionStage<Done> close() {
         if (!closing) {
             closing = true;
-            inOrder(MS, () -> when(() -> abandoned || !job.mirrored || !world.isMirrorHanging(), 500 * MS, () -> {
-                if (open) {
-                    flushNow();
-                }
-                closed.complete(Done.getInstance());
-            }));
+            inOrder(
+                    MS,
+                    () -> when(() -> abandoned || !job.mirrored || !world.isMirrorHanging(), 500 * MS, () -> {
+                        if (open) {
+                            flushNow();
+                        }
+                        closed.complete(Done.getInstance());
+                    }));
         }
         return closed;
     }

@@ -1,19 +1,20 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.protocol.SlotProtocol;
-import org.steelworks.core.run.SlotClaim;
-import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.generation.Member;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Deque;
-import java.util.function.Consumer;
+
 import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.run.SlotClaim;
 
 /** A slot and its worker process. The production {@link SlotClaim} decides which run it serves. */
 final class SimSlot {
@@ -51,17 +52,33 @@ final class SimSlot {
         renewActor();
     }
 
-    ActorRef<SlotProtocol.ToSlot> ref() { return ref; }
+    ActorRef<SlotProtocol.ToSlot> ref() {
+        return ref;
+    }
 
-    SimWorker worker() { return worker; }
+    SimWorker worker() {
+        return worker;
+    }
 
-    boolean isListed() { return inCluster && listed; }
+    boolean isListed() {
+        return inCluster && listed;
+    }
 
-    boolean isListedAsFaulty() { return inCluster && excluded; }
+    boolean isListedAsFaulty() {
+        return inCluster && excluded;
+    }
 
-    boolean isInService() { return inCluster && !drained && !excluded; }
+    boolean isInService() {
+        return inCluster && !drained && !excluded;
+    }
 
-    boolean isPaused() { return world.now() < pausedUntilNs; }
+    boolean isClaimedBy(SimRunFiles coordinator) {
+        return claim.coordinator() != null && claim.coordinator().equals(coordinators.get(coordinator));
+    }
+
+    boolean isPaused() {
+        return world.now() < pausedUntilNs;
+    }
 
     /** Whether the process has been running, reachable and not paused for this long. */
     boolean isResponsiveFor(long ns) {
@@ -100,7 +117,8 @@ final class SimSlot {
 
     private void renewActor() {
         int membership = ++memberships;
-        ref = SimRef.on(id.node(), "slot-" + (10_000 + id.slot()) + "-" + membership, message -> onSent(message, membership));
+        ref = SimRef.on(
+                id.node(), "slot-" + (10_000 + id.slot()) + "-" + membership, message -> onSent(message, membership));
         RunSetup setup = claim == null ? null : claim.setup();
         claim = new SlotClaim(id, ref, false);
         claim.resume(setup, false);
@@ -137,7 +155,9 @@ final class SimSlot {
         if (!world.control.isUp()) {
             return;
         }
-        SimRunFiles sender = message instanceof SlotProtocol.Claim request ? world.job(request.setup().run().toString()).files : null;
+        SimRunFiles sender = message instanceof SlotProtocol.Claim request
+                ? world.job(request.setup().run().toString()).files
+                : null;
         world.network.message(SimNetwork.CONTROL, id.slot(), () -> {
             if (membership == memberships && message instanceof SlotProtocol.Claim request) {
                 onClaim(request, sender);
@@ -151,8 +171,13 @@ final class SimSlot {
         if (!isInService()) {
             return;
         }
-        ActorRef<SlotProtocol.FromSlot> coordinator = coordinators.computeIfAbsent(sender, key -> SimRef.on("control", "coordinator",
-                reply -> world.network.message(id.slot(), SimNetwork.CONTROL, () -> sent.coordinator().tell(reply))));
+        ActorRef<SlotProtocol.FromSlot> coordinator = coordinators.computeIfAbsent(
+                sender,
+                key -> SimRef.on(
+                        "control",
+                        "coordinator",
+                        reply -> world.network.message(id.slot(), SimNetwork.CONTROL, () -> sent.coordinator()
+                                .tell(reply))));
         SlotProtocol.Claim request = new SlotProtocol.Claim(sent.setup(), coordinator);
         SlotClaim.Decision decision = claim.decide(request, world.now());
         if (decision == SlotClaim.Decision.BUSY) {
@@ -242,7 +267,11 @@ final class SimSlot {
         if (setup != null) {
             runWhenUnpaused(() -> {
                 if (worker == null) {
-                    worker = new SimWorker(world, world.job(setup.run().toString()), this, member, setup, hardwareVersion); } else { worker.offer(); }
+                    worker = new SimWorker(
+                            world, world.job(setup.run().toString()), this, member, setup, hardwareVersion);
+                } else {
+                    worker.offer();
+                }
             });
         }
     }
@@ -286,7 +315,8 @@ final class SimSlot {
         queuedInputs.clear();
         closeRun();
         world.disturbFor(0);
-        world.schedule(5 * MS + world.random.nextInt(50) * MS, () -> claim.reportExit(dead, Reason.plain("killed"), false));
+        world.schedule(
+                5 * MS + world.random.nextInt(50) * MS, () -> claim.reportExit(dead, Reason.plain("killed"), false));
         world.schedule(300 * MS + world.random.nextInt(3000) * MS, this::startProcess);
     }
 
@@ -309,7 +339,8 @@ final class SimSlot {
     }
 
     String describe() {
-        return id + (member == null ? " dead" : worker == null ? " idle" : " " + worker.describe())
+        return id
+                + (member == null ? " dead" : worker == null ? " idle" : " " + worker.describe())
                 + (claim.run() == null ? "" : ", claimed by " + claim.run())
                 + (isPaused() ? ", paused" : "")
                 + (isInService() ? "" : ", out of service");

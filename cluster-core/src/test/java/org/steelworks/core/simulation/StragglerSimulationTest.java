@@ -1,7 +1,7 @@
 package org.steelworks.core.simulation;
 
-import static org.steelworks.core.simulation.SimWorld.MS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +20,8 @@ class StragglerSimulationTest {
     static Stream<SimWorld> worlds() {
         return LongStream.range(0, 1000)
                 .mapToObj(seed -> SimSchedules.withFixedWorkers(seed, false))
-                .filter(world -> world.slots.size() == 4 && world.job().devices.settings.every() <= ClusterSpec.AUDIT_AUTO)
+                .filter(world ->
+                        world.slots.size() == 4 && world.job().devices.settings.every() <= ClusterSpec.AUDIT_AUTO)
                 .limit(4);
     }
 
@@ -30,7 +31,8 @@ class StragglerSimulationTest {
         useTimedLeaves(world, 4, 40);
         atStep(world, 9, () -> world.slowdown = 1.5);
         world.run();
-        assertThat(world.job().checks.reportedSlow).containsOnlyKeys(world.slots.get(0).id.toString());
+        assertThat(world.job().checks.reportedSlow)
+                .containsOnlyKeys(world.slots.get(0).id.toString());
         assertThat(world.job().checks.reportedSlow.values()).allMatch(step -> step <= 9 + 20);
         assertThat(world.job().generations)
                 .as("with one leaf each, no other plan is faster")
@@ -49,13 +51,15 @@ class StragglerSimulationTest {
         assertThat((double) (reachedNs.get(40) - reachedNs.get(32)) / (reachedNs.get(10) - reachedNs.get(2)))
                 .isBetween(1.0, 1.35);
         assertThat(world.job().plan.generation().ranges()).map(LeafRange::size).containsExactly(8, 8, 8, 8);
-        assertThat(world.job().generations).as("the work may return in two parts").isBetween(3, 4);
+        assertThat(world.job().generations)
+                .as("the work may return in two parts")
+                .isBetween(3, 4);
     }
 
     @ParameterizedTest
     @MethodSource("worlds")
     void shouldRemoveAWorkerForWhichOneLeafIsTooMuchWithoutExcludingIt(SimWorld world) {
-        useTimedLeaves(world, 4, 50);
+        useTimedLeaves(world, 4, 400);
         world.slowdown = 5;
         world.when(
                 () -> world.job().plan != null
@@ -72,5 +76,8 @@ class StragglerSimulationTest {
         world.when(() -> world.job().ledger.size() >= step, action);
     }
 
-private static void useTimedLeaves(SimWorld world, int leaves, int steps) { world.leafNs = 1000 * MS; world.job().reference = new SimValues(leaves, 4, steps, 10, steps, 0, false); }
+    private static void useTimedLeaves(SimWorld world, int leaves, int steps) {
+        world.leafNs = 1000 * MS;
+        world.job().reference = new SimValues(leaves, 4, steps, 10, steps, 0, false);
+    }
 }

@@ -227,6 +227,12 @@ public final class CoordinatorMachine {
         return run.workers.possibleHolders();
     }
 
+    /** Whether members with unsaved steps are missing, and no generation has shown that the run can do without them. */
+    public boolean isLookingForState() {
+        return (run.phase() == Phase.WAITING || run.phase() == Phase.STOPPING)
+                && !possibleHolders().isEmpty();
+    }
+
     /**
      * Handles a worker crash. The run fails after {@link #MAX_CONSECUTIVE_CRASHES} crashes, on any workers, with no
      * step decided in between.

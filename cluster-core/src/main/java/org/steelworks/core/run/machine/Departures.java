@@ -33,6 +33,12 @@ public final class Departures {
         if (!run.workers.contains(member) || run.phase() == Phase.ENDED) {
             return;
         }
+        if (run.machine.isLookingForState()
+                && run.generations.includes(member)
+                && !run.workers.remainingWorkersHoldAllBuckets()) {
+            // Its state may complete that of the missing members. The request is repeated.
+            return;
+        }
         run.workers.drain(member, reason);
         if (run.stopIntent.isEnding()) {
             return;

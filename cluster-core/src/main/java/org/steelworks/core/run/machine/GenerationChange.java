@@ -37,7 +37,9 @@ public final class GenerationChange {
         if (run.workers.isEmpty()) {
             run.notices.emit(Type.WAITING, run.history.lastAcceptedStep(), ReasonCode.NO_WORKER_LEFT.of(reason));
             run.enter(Phase.WAITING, nowNs);
-            if (run.stopIntent.isEnding()) {
+            if (run.stopIntent.canWait() && run.machine.isLookingForState()) {
+                run.stopIntent.resume();
+            } else if (run.stopIntent.isEnding()) {
                 run.departures.end(run.history.lastCheckpointStep(), false, nowNs);
             }
             return;
@@ -106,6 +108,7 @@ public final class GenerationChange {
             run.enter(Phase.FINDING_BASE, nowNs);
             run.port.findBase();
         } else if (start instanceof GenerationPlanner.AwaitHolders) {
+            run.stopIntent.resume();
             run.workers.awaitHolders(true);
             run.notices.emit(Type.WAITING, run.history.lastAcceptedStep(), run.workers.holderWaitReason());
             run.enter(Phase.WAITING, nowNs);

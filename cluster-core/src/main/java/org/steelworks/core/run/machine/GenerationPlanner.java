@@ -88,13 +88,13 @@ final class GenerationPlanner {
                 knownDecision,
                 run.generations.plan() == null ? 0 : run.generations.plan().decidedIn(),
                 run.settings.bucketElements().length);
-        if (run.stopIntent.isEnding() && recovery.step() <= run.history.lastCheckpointStep()) {
-            return new AlreadySaved();
-        }
-        if (!run.stopIntent.isEnding()
+        if ((!run.stopIntent.isEnding() || run.stopIntent.canWait())
                 && !run.workers.missing().isEmpty()
                 && Math.max(recovery.step(), run.history.lastCheckpointStep()) < run.history.lastAcceptedStep()) {
             return new AwaitHolders();
+        }
+        if (run.stopIntent.isEnding() && recovery.step() <= run.history.lastCheckpointStep()) {
+            return new AlreadySaved();
         }
         // workers that return after a long absence may have state that is older than the newest checkpoint
         boolean outdated = recovery.step() >= 0

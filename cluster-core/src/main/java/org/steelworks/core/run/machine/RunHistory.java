@@ -21,8 +21,11 @@ final class RunHistory {
     /** The step through which members may discard their decisions. It falls back when steps are replayed. */
     private long acknowledgedStep;
 
-    /** The last accepted step if it was skipped and not yet compared with the ledger, otherwise -1. */
-    private long stepToCompare = -1;
+    /**
+     * The last step that this coordinator passed to the ledger, or from which it resumed. Members that report a later
+     * step may be replaying it, so it is compared even if the ledger has it.
+     */
+    private long comparedStep = -1;
 
     private Reason writeError = Reason.NONE;
     private long lastCheckpointStep;
@@ -36,7 +39,6 @@ final class RunHistory {
         this.lastCheckpointStep = lastCheckpointStep;
         this.highestAccepted = lastRecordedStep;
         this.submittedStep = lastRecordedStep;
-        this.acknowledgedStep = lastRecordedStep;
     }
 
     /** Last step whose decision was handed to ledger and metrics; -1 before the first generation. */
@@ -83,7 +85,9 @@ final class RunHistory {
 
     /** Whether members hold as many unrecorded decisions as they can, counting the one that is not stable yet. */
     boolean isWaitingForDisk() {
-        return !writeError.isEmpty() && lastAcceptedStep + 1 - acknowledgedStep >= StepMachine.MAX_UNRECORDED_STEPS;
+        return !writeError.isEmpty()
+                && lastAcceptedStep + 1 - Math.max(acknowledgedStep, Math.min(lastRecordedStep, lastAcceptedStep))
+                        >= StepMachine.MAX_UNRECORDED_STEPS;
     }
 
     /** Whether every step through {@code step} that was passed to the ledger is on disk. */
@@ -97,31 +101,19 @@ final class RunHistory {
 
     /** After a coordinator restart, treats every step in the ledger as accepted. */
     void recover() {
-        skipTo(lastRecordedStep);
-        acknowledgedStep = Math.max(0, lastRecordedStep - 1);
-    }
-
-    /**
-     * Treats the ledger's steps through {@code step} as accepted. The members may be replaying them, so the last one is
-     * still compared with the ledger if they report it. A difference in any earlier step shows in that one.
-     */
-    private void skipTo(long step) {
-        if (step > lastAcceptedStep) {
-            lastAcceptedStep = step;
-            stepToCompare = step;
-        }
+        lastAcceptedStep = lastRecordedStep;
     }
 
     /** Resumes after {@code step}, even if later steps were decided before. */
     void resumeFrom(long step) {
-        acknowledgedStep = Math.min(acknowledgedStep, step);
+        acknowledgedStep = Math.min(lastRecordedStep, step);
         lastAcceptedStep = step;
-        stepToCompare = -1;
+        comparedStep = step;
     }
 
     /** Discards the progress recorded or saved after {@code step}. */
     void truncateAfter(long step) {
-        stepToCompare = -1;
+        comparedStep = step;
         submittedStep = step;
         acknowledgedStep = step;
         lastAcceptedStep = step;
@@ -129,7 +121,7 @@ final class RunHistory {
         lastCheckpointStep = step;
     }
 
-    /** Accepts the steps that directly follow the last accepted one, and returns them for recording. */
+    /** Accepts the steps that leave no gap in the ledger, and returns those that must be recorded or compared. */
     List<StableStep> accept(List<StableStep> steps) {
         List<StableStep> newSteps = new ArrayList<>();
         for (StableStep step : steps) {
@@ -141,11 +133,11 @@ final class RunHistory {
     }
 
     private boolean acceptIfNext(long step) {
-        if (step != lastAcceptedStep + 1 && step != stepToCompare) {
+        if (step <= comparedStep || step > lastAcceptedStep + 1) {
             return false;
         }
-        lastAcceptedStep = step;
-        stepToCompare = -1;
+        lastAcceptedStep = Math.max(lastAcceptedStep, step);
+        comparedStep = step;
         return true;
     }
 
@@ -156,7 +148,11 @@ final class RunHistory {
      * @return the steps to record
      */
     List<StableStep> accept(List<StopReport> reports, long baseStep) {
-        skipTo(Math.min(lastRecordedStep, baseStep - 1));
+        // Of the steps that the coordinator missed, the last one is compared. A difference in an earlier one shows in
+        // it.
+        long lastMissed = Math.min(lastRecordedStep, baseStep - 1);
+        lastAcceptedStep = Math.max(lastAcceptedStep, lastMissed);
+        comparedStep = Math.max(comparedStep, lastMissed - 1);
         Map<Long, Decision> decisions = new TreeMap<>();
         for (StopReport report : reports) {
             for (Decision decision : report.unrecorded()) {

@@ -1,6 +1,7 @@
 package org.steelworks.core.run.machine;
 
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Tracks why a run is ending before its last step, and how long a failed run may try to save a final checkpoint. */
 final class StopIntent {
@@ -26,6 +27,11 @@ final class StopIntent {
     /** Whether the run ends with a checkpoint of its last decided step. */
     boolean isEnding() {
         return !endReason.isEmpty();
+    }
+
+    /** Whether the end is only for a pause or a drain. Their requests are repeated, so they can wait for missing workers. */
+    boolean canWait() {
+        return !isFailing() && (endReason.is(ReasonCode.PAUSED) || endReason.is(ReasonCode.DRAIN_SAVE));
     }
 
     /** Whether the run will end as failed rather than stopped. */

@@ -70,6 +70,9 @@ final class RecordFiles implements Closeable {
     /** The last metrics step that the current chapter supersedes, until a metrics line has recorded it; otherwise 0. */
     private long supersededTo;
 
+    /** Whether a step has been written or compared since the files were opened. */
+    private boolean hasWritten;
+
     private String mismatch;
 
     private RecordFiles(
@@ -186,6 +189,14 @@ final class RecordFiles implements Closeable {
         return unsynced == 0 ? lastDurableStep : Math.min(lastDurableStep, durableStep);
     }
 
+    /**
+     * Whether the workers' state after {@code step} matches a durable part of the ledger. That is unknown until they report
+     * a step, because they may have been replaying when the files were opened.
+     */
+    boolean vouchesFor(long step) {
+        return hasWritten && lastDurableStep() >= step;
+    }
+
     /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
     void rewindTo(long step) {
         lastDurableStep = step;
@@ -280,6 +291,7 @@ final class RecordFiles implements Closeable {
             fillPlaceholder(decision.step(), decision.validationLoss());
         }
         lastDurableStep = decision.step();
+        hasWritten = true;
         latestProgress = new RunProgress(
                 decision.step(),
                 decision.loss(),

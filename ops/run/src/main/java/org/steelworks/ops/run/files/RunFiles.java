@@ -503,7 +503,7 @@ public final class RunFiles implements RunStorage {
         }
         for (Iterator<DurabilityWaiter> iterator = durabilityWaiters.iterator(); iterator.hasNext(); ) {
             DurabilityWaiter gate = iterator.next();
-            if (files.lastDurableStep() >= gate.step()) {
+            if (files.vouchesFor(gate.step())) {
                 iterator.remove();
                 gate.done().complete(files.lastDurableStep());
             }

@@ -514,6 +514,22 @@ class RunFilesTest {
     }
 
     @Test
+    void shouldNotPublishACheckpointAfterARestartUntilAStepIsCompared() throws Exception {
+        RunFiles first = open(1);
+        get(first.record(List.of(step(1), step(2), step(3))));
+        get(first.close());
+        RunFiles files = open(2);
+        files.onNewGeneration(plan(2, new Base(1, 1, Base.Source.MEMBERS, "")), FINGERPRINT, 1e9);
+        files.part(savedMessage(MEMBER_A, 2, writeBucketGroup(0, 2, MEMBER_A)), false);
+        files.part(savedMessage(MEMBER_B, 2, writeBucketGroup(1, 2, MEMBER_B)), false);
+        await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(20)).until(checkpointEvents::isEmpty);
+
+        get(files.record(List.of(step(2))));
+
+        await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 2"));
+    }
+
+    @Test
     void shouldStartAChapterAtTheNewestCheckpointAndIgnoreSupersededSteps() throws Exception {
         Fingerprint other = new Fingerprint(Map.of("threads", "2"));
         Chapter secondChapter = new Chapter(2, 2, other, "threads was 1, now 2");
@@ -712,7 +728,8 @@ class RunFilesTest {
                     0,
                     true);
             files.storeAudits(verdict);
-            CompletionStage<Chapter> chapter = files.awaitSpace().thenCompose(space -> files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong"));
+            CompletionStage<Chapter> chapter =
+                    files.awaitSpace().thenCompose(space -> files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong"));
             Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> checkpointEvents.stream()
                     .anyMatch(event -> event.contains("No space left")));
             assertThat(chapter.toCompletableFuture()).isNotDone();
