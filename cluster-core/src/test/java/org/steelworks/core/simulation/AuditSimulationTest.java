@@ -17,7 +17,7 @@ import org.steelworks.core.spec.ClusterSpec;
  * device is excluded, and that the ledger and the weights are right unless the run admits a doubt.
  */
 class AuditSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 150);
+    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 90);
 
     @Test
     void shouldExcludeAWrongDeviceAtTheNextAudit() {

@@ -23,7 +23,7 @@ class ClusterSimulationTest {
         }
         coverage.assertMoreThan(SCHEDULES / 40, SimFaults.Fault.values());
         coverage.assertMoreThan(SCHEDULES / 2, ClusterSchedule.Request.values());
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION); coverage.assertMoreThan(0, Situation.STALE_READ);
     }
 
     @Test

@@ -1,12 +1,13 @@
 package org.steelworks.core.simulation;
 
+import org.steelworks.core.reason.ReasonCode;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.job.JobView;
 
-/** Checks that no worker idles for long while a job could use it. A mirror that hangs is no excuse. */
+/** Checks that no worker idles for long while a job could use it. A mirror that hangs is no excuse, but the limited wait for missing state is. */
 final class SimIdleCheck {
     private static final long INTERVAL_NS = 2_000 * MS;
     /** Covers the 30 s for which a slot waits for its lost coordinator, and the start of a run. */
@@ -47,8 +48,7 @@ final class SimIdleCheck {
 
     private boolean couldUse(SimJob job, long idle) {
         JobView view = world.user.view(job);
-        if (view == null
-                || view.state().ended()
+        if (view == null || view.state().ended() || view.cause().is(ReasonCode.AWAITS_HOLDERS)
                 || (view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned())) {
             return false;
         }

@@ -14,7 +14,7 @@ final class SimSchedules {
     private SimSchedules() {}
 
     static SimWorld withFaults(long seed) {
-        SimWorld world = create(seed, true, seed % SLOW_SEED_INTERVAL == 1, false);
+        SimWorld world = create(seed, true, seed % SLOW_SEED_INTERVAL == SLOW_SEED_INTERVAL - 1, false);
         scheduleFaults(world);
         return world;
     }

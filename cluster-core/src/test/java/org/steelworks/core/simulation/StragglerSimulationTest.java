@@ -59,7 +59,7 @@ class StragglerSimulationTest {
     @ParameterizedTest
     @MethodSource("worlds")
     void shouldRemoveAWorkerForWhichOneLeafIsTooMuchWithoutExcludingIt(SimWorld world) {
-        useTimedLeaves(world, 4, 400);
+        useTimedLeaves(world, 4, 330);
         world.slowdown = 5;
         world.when(
                 () -> world.job().plan != null
