@@ -52,7 +52,7 @@ class WireShapesTest {
         assertThat(actual)
                 .as(
                         "What nodes say to each other has changed. If a node of the last commit would misunderstand it, or cannot"
-                                + " read what it needs, raise WireProtocol.MESSAGES, or for frames the version in steel-frames.xml:"
+                                + " read what it needs, raise WireProtocol.MESSAGE_VERSION, or for frames the version in steel-frames.xml:"
                                 + " such nodes then wait outside and say why. In any case run this test once with"
                                 + " -Dsteel.wire.write=true, and commit " + GOLDEN_FILE)
                 .isEqualTo(Files.readAllLines(GOLDEN_FILE));
