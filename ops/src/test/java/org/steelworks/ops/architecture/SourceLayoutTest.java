@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.steelworks.ops.testkit.MavenModules;
 
-/** Checks that packages stay small, and that each has a description. */
+/** Checks that packages stay small, that each has a description, and that NullAway checks the newer ones. */
 class SourceLayoutTest {
     private static final int MAX_FILES = 45;
 
@@ -46,6 +46,31 @@ class SourceLayoutTest {
         assertThat(filesPerPackage().keySet())
                 .as("packages without package-info.java")
                 .filteredOn(folder -> !Files.exists(folder.resolve("package-info.java")))
+                .isEmpty();
+    }
+
+    @Test
+    void shouldMarkEveryNewPackageForNullAway() throws IOException {
+        Pattern declaration = Pattern.compile("(?m)^package (.*);");
+        List<String> unmarked = new ArrayList<>();
+        for (Path file : sources) {
+            if (file.endsWith("package-info.java")) {
+                String text = Files.readString(file);
+                if (text.lines().noneMatch("@NullMarked"::equals)) {
+                    declaration.matcher(text).results().forEach(name -> unmarked.add(name.group(1)));
+                }
+            }
+        }
+        List<String> older = Files.readAllLines(Path.of("../.ci/null-exclusions")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+        assertThat(unmarked)
+                .filteredOn(name -> !older.contains(name))
+                .as("new packages without @NullMarked in package-info.java")
+                .isEmpty();
+        assertThat(older)
+                .filteredOn(name -> !unmarked.contains(name))
+                .as("packages in .ci/null-exclusions that are gone or marked")
                 .isEmpty();
     }
 
