@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -140,7 +141,8 @@ final class ActiveRuns {
     }
 
     private Recipe read(Job job, List<String> options) throws IOException {
-        return launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
+        Recipe recipe = launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
+        return job.hasAutoKeys() ? recipe : AutoKeys.ofEarlierJob(recipe, Path.of(job.dir()));
     }
 
     /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */

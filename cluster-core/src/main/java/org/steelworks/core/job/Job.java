@@ -21,6 +21,7 @@ import org.steelworks.core.spec.RunKind;
  * @param owner null if unknown
  * @param inputs the inputs that the job may use, or null for no restriction
  * @param group null if the job belongs to none
+ * @param hasAutoKeys see {@link JobEvent.Submitted}. A revised recipe counts as one of this release
  * @param place see {@link Demand#place}
  * @param overtaken see {@link Demand.Run#overtaken}
  */
@@ -48,6 +49,7 @@ record Job(
         JobInputs inputs,
         String group,
         boolean ownsFolder,
+        boolean hasAutoKeys,
         boolean exempt,
         long place,
         Set<JobId> overtaken,
@@ -91,6 +93,7 @@ record Job(
                 event.inputs(),
                 event.group(),
                 event.ownsFolder(),
+                event.hasAutoKeys(),
                 false,
                 Demand.NO_PLACE,
                 Set.of(),
@@ -155,6 +158,7 @@ record Job(
     Job revised(JobEvent.Revised event) {
         return copyWith(job -> {
             job.recipe = event.recipe();
+            job.hasAutoKeys = true;
             job.dir = event.dir();
             job.minWorkers = event.minWorkers();
             job.maxWorkers = event.maxWorkers();
@@ -232,6 +236,7 @@ record Job(
                 inputs,
                 group,
                 ownsFolder && job.dir.equals(dir),
+                job.hasAutoKeys,
                 job.exempt,
                 job.place,
                 job.overtaken,
@@ -253,6 +258,7 @@ record Job(
         long generation = generation();
         long changedMs = changedMs();
         boolean newChapter = newChapter();
+        boolean hasAutoKeys = hasAutoKeys();
         boolean exempt = exempt();
         long place = place();
         Set<JobId> overtaken = overtaken();

@@ -34,6 +34,7 @@ public sealed interface JobEvent {
      * @param inputs the inputs that the job may use, or absent for no restriction
      * @param group absent if the job belongs to none
      * @param ownsFolder whether the folder held no files other than those of earlier jobs. False if absent
+     * @param hasAutoKeys whether the accepting release left keys to the run. False if absent; see {@code AutoKeys}
      */
     record Submitted(
             long fence,
@@ -52,7 +53,8 @@ public sealed interface JobEvent {
             JobOwner owner,
             JobInputs inputs,
             String group,
-            boolean ownsFolder)
+            boolean ownsFolder,
+            boolean hasAutoKeys)
             implements JobEvent {
         Submitted owningFolder() {
             return new Submitted(
@@ -72,7 +74,8 @@ public sealed interface JobEvent {
                     owner,
                     inputs,
                     group,
-                    true);
+                    true,
+                    hasAutoKeys);
         }
     }
 

@@ -163,7 +163,8 @@ final class SubmitRule {
                 submit.owner(),
                 submit.inputs(),
                 submit.group(),
-                false));
+                false,
+                true));
     }
 
     /** Returns the minimum number of workers for a recipe, or for its most demanding stage. */

@@ -20,7 +20,7 @@ class ChangeRuleTest {
     private static JobTable tableWith(JobState state) {
         JobTable table = new JobTable();
         table.apply(new JobEvent.Submitted(
-                1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null, false));
+                1, 5, ID, null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null, false, true));
         if (state != JobState.QUEUED) {
             table.apply(new JobEvent.Launched(1, 6, ID, 1, 2));
         }
@@ -90,7 +90,24 @@ class ChangeRuleTest {
     void shouldNotResumeInAFolderThatAnotherJobUses() {
         JobTable table = tableWith(JobState.STOPPED);
         table.apply(new JobEvent.Submitted(
-                1, 9, "pretrain-0002", null, "d", "x", "pretrain", "", "/d", 0, 100, 1, 4, null, null, null, false));
+                1,
+                9,
+                "pretrain-0002",
+                null,
+                "d",
+                "x",
+                "pretrain",
+                "",
+                "/d",
+                0,
+                100,
+                1,
+                4,
+                null,
+                null,
+                null,
+                false,
+                true));
 
         assertThat(name(ChangeRule.resume(table, new JobScheduler.Resume(JOB, null), 10)))
                 .isEqualTo("FOLDER_IN_USE");
@@ -106,7 +123,7 @@ class ChangeRuleTest {
                 .isEqualTo("INVALID_ARGUMENT");
         JobTable prepareTable = new JobTable();
         prepareTable.apply(new JobEvent.Submitted(
-                1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null, null, false));
+                1, 5, ID, null, "d", "x", "prepare", "", "/d", 0, 0, 0, 0, null, null, null, false, true));
         assertThat(name(ChangeRule.scale(prepareTable, new JobScheduler.Scale(JOB, 3, null, null), Policy.QUEUE, 8)))
                 .isEqualTo("INVALID_ARGUMENT");
     }

@@ -471,6 +471,7 @@ class JobSchedulerActorTest {
         assertThat(again.resume()).isTrue();
         assertThat(again.workers()).isEqualTo(2);
         assertThat(again.fence()).isEqualTo(2);
+        assertThat(again.recipe().resolvedYaml()).doesNotContain("validation_rule", "kernels");
         assertThat(((Accepted) submit("key-1", RECIPE, null)).created()).isFalse();
     }
 

@@ -30,7 +30,8 @@ class JobTableTest {
                 null,
                 null,
                 null,
-                false));
+                false,
+                true));
         return table;
     }
 
@@ -89,7 +90,8 @@ class JobTableTest {
                 null,
                 null,
                 null,
-                false));
+                false,
+                true));
         assertThat(table.find(new JobId("pretrain-0002")).order()).isEqualTo(2);
     }
 
@@ -127,7 +129,8 @@ class JobTableTest {
                                 new JobOwner("ada", 0, 0),
                                 null,
                                 null,
-                                false),
+                                false,
+                                true),
                         new JobEvent.Launched(1, hour, "j", 1, 4),
                         new JobEvent.Regrouped(1, 3 * hour, "j", 2, 1, 0),
                         new JobEvent.Alive(1, 4 * hour - JobEvent.Alive.INTERVAL_MS),

@@ -54,6 +54,10 @@ class ReleasedJournalActorTest {
                             job("prepare-0003", "texts", JobState.STOPPED, 1, 4, 4, 0),
                             job("pretrain-0004", "pretrain-0004", JobState.STARTING, 0, 20, 2, 8),
                             job("pretrain-0005", "pretrain-0005", JobState.QUEUED, 0, 20, 7, 1));
+            assertThat(table.all())
+                    .filteredOn(job -> job.state() == JobState.QUEUED)
+                    .isNotEmpty()
+                    .noneMatch(Job::hasAutoKeys);
             Job first = table.find(new JobId("pretrain-0001"));
             assertThat(first.dir()).isEqualTo("/tmp/steel-released/moved");
             assertThat(first.newChapter()).isFalse();

@@ -42,7 +42,8 @@ class ReviseRuleTest {
                 null,
                 null,
                 null,
-                false);
+                false,
+                true);
     }
 
     static Stream<Arguments> decisions() {

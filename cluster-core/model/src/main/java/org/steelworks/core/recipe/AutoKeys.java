@@ -1,5 +1,8 @@
 package org.steelworks.core.recipe;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -7,6 +10,7 @@ import java.util.function.UnaryOperator;
 import org.steelworks.core.spec.Keyed;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.spec.TrainSpec.Kernels;
 import org.steelworks.core.spec.TrainSpec.ValidationRule;
 
 /**
@@ -18,6 +22,7 @@ public final class AutoKeys {
     public static final String IGNORE_INDEX = "train.ignore_index";
     public static final String VALIDATION_RULE = "train.validation_rule";
 
+    static final String KERNELS = "train.kernels";
     static final String AUTO = "auto";
 
     private static final int QWEN_PADDING = 151_643;
@@ -93,6 +98,36 @@ public final class AutoKeys {
                 resolved.spec(),
                 resolved.settings(),
                 resolved.stages().stream().map(AutoKeys::withLegacyDefaults).toList());
+    }
+
+    /**
+     * Decides the open keys of a job that a release without these keys accepted. Its run and its stages then compute what
+     * that release would have, even if they were still queued at the upgrade. Blocks on disk I/O.
+     *
+     * @param dir the job's folder
+     */
+    public static Recipe ofEarlierJob(Recipe recipe, Path dir) throws IOException {
+        // A run that the earlier release started has its choices already, and so has a fork's parent.
+        boolean decided = recipe.spec().kind().trains()
+                && (recipe.training().fork() != null || (RunInputCopies.hasStarted(dir) && !recordsStockKernels(dir)));
+        return decided ? recipe : withEarlierChoices(recipe);
+    }
+
+    private static boolean recordsStockKernels(Path run) throws IOException {
+        return Files.exists(run.resolve(RunInputCopies.RECIPE))
+                && Kernels.STOCK.key().equals(RunInputCopies.recordedValues(run).text(KERNELS));
+    }
+
+    private static Recipe withEarlierChoices(Recipe recipe) {
+        Origin origin = new Origin(Origin.Kind.DERIVED, "for a job of an earlier release");
+        Recipe decided = decide(
+                withRule(recipe, ValidationRule.FIRST, origin),
+                new Setting(KERNELS, Kernels.STOCK.key(), origin),
+                train -> train.withKernels(Kernels.STOCK));
+        return new Recipe(
+                decided.spec(),
+                decided.settings(),
+                decided.stages().stream().map(AutoKeys::withEarlierChoices).toList());
     }
 
     private static Recipe withIgnoreIndex(Recipe recipe, int id, Origin origin) {

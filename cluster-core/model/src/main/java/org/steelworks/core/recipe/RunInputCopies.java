@@ -36,7 +36,7 @@ public final class RunInputCopies {
     /** The folder with the tokenizer. */
     public static final String TOKENIZER = "tokenizer";
 
-    private static final String RECIPE = "recipe.resolved.yaml";
+    static final String RECIPE = "recipe.resolved.yaml";
     private static final String INIT = "model.init";
     private static final String MODEL_CONFIG = "config.json";
     private static final Logger LOG = LoggerFactory.getLogger(RunInputCopies.class);
@@ -48,7 +48,12 @@ public final class RunInputCopies {
     private RunInputCopies(Path run, RecipeValues values) throws IOException {
         this.run = run;
         this.values = values;
-        this.recorded = RecipeReader.values(
+        this.recorded = recordedValues(run);
+    }
+
+    /** Reads the recipe that a run stored when it started. */
+    static RecipeValues recordedValues(Path run) throws IOException {
+        return RecipeReader.values(
                 RecipeReader.parse(readSmallFile(run.resolve(RECIPE)), RECIPE), RECIPE, run, Overrides.none(), false);
     }
 
