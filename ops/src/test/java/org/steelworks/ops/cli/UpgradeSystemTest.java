@@ -1,12 +1,15 @@
 package org.steelworks.ops.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -23,7 +26,8 @@ import org.steelworks.ops.lab.Lab;
 import org.steelworks.ops.lab.drill.DrillRun;
 
 /**
- * Tests a rolling upgrade of two simulated machines over SSH during training.
+ * Tests a rolling upgrade of two simulated machines over SSH, with a running, a paused and a queued job. Each job must
+ * end with the bits that the old release computes without a cluster.
  *
  * <p>The machines start on the current build by default. {@code -Dsteel.upgrade.from} selects a commit to build
  * instead, or the path of a built checkout. {@link HostsSystemTest} is the fast counterpart, without training.
@@ -34,6 +38,9 @@ import org.steelworks.ops.lab.drill.DrillRun;
 @Tag("needs-root")
 class UpgradeSystemTest {
     private static final String OLD_REVISION = System.getProperty("steel.upgrade.from", "");
+    /** Less than the steps of {@link WatchedRun#awaitSteadyTraining}, so that each job validates after the upgrade. */
+    private static final int VALIDATE_EVERY = 10;
+
     private static final String INVENTORY =
             """
             directory: %s
@@ -45,6 +52,26 @@ class UpgradeSystemTest {
               machine-2: {address: 2@127.0.0.1}
               machine-1: {address: 1@127.0.0.1}
             """;
+
+    /** A job that needs both workers. Its number is also its seed, so no two jobs have the same weights. */
+    private record Job(int number, Path recipe, TrainedRun trained, WatchedRun watched) {
+        String id() {
+            return "pretrain-000" + number;
+        }
+
+        List<String> settings() {
+            return List.of(
+                    "--set=train.seed=" + number,
+                    "--set=data.validation=[{path: shards}]",
+                    "--set=train.validate_every=" + VALIDATE_EVERY,
+                    "--set=train.validate_batches=2");
+        }
+
+        void awaitMoreSteps() {
+            watched.pollUntil("what was trained meanwhile is seen", () -> watched.step() >= trained.steps());
+            watched.awaitSteadyTraining(2);
+        }
+    }
 
     @TempDir
     private Path dir;
@@ -72,18 +99,21 @@ class UpgradeSystemTest {
                     Files.writeString(dir.resolve("hosts.yaml"), INVENTORY.formatted(lab.localFolder(), ssh.options()));
             hosts("start", inventory);
             Path recipe = DrillRun.write(lab.folder(1).resolve("drill"), LabRun.HIDDEN_SIZE);
-            TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run"));
-            WatchedRun run = new WatchedRun(List.of(trained));
-            Path log = lab.folder(1).resolve("node.log");
-            run.pollUntil(
-                    "it serves",
-                    () -> Files.exists(log) && Files.readString(log).contains("Token"));
-            String requireTwoWorkers = "cluster.workers.min=2";
-            run.pollUntil(
-                    "it takes the job",
-                    () -> steel(
-                            lab, "submit", recipe, "--dir", trained.dir(), "--key", "k", "--set", requireTwoWorkers));
-            run.awaitSteadyTraining(2);
+            awaitScheduler(lab);
+            Job paused = submit(lab, 1, recipe, 0);
+            paused.awaitMoreSteps();
+            Job running = submit(lab, 2, recipe, 1);
+            Job queued = submit(lab, 3, recipe, 0);
+            running.awaitMoreSteps();
+            long pausedAt = paused.trained().steps();
+            assertQueued(lab, paused, pausedAt);
+            assertQueued(lab, queued, 0);
+
+            hosts("stop", inventory, "machine-1");
+            ProcessBuilder backup = new ProcessBuilder("current/steel", "backup", "state", "--out", "node.zip");
+            assertThat(succeeds(lab.wrapCommand(1, backup))).as(output()).isTrue();
+            hosts("start", inventory, "machine-1");
+            running.awaitMoreSteps();
 
             CliRun failedUpgrade = CliRun.of(
                     "hosts", "upgrade", inventory, "--archive", dir.resolve("steelworks-lost.tar.gz"), "--wait", 30);
@@ -91,22 +121,83 @@ class UpgradeSystemTest {
             assertThat(failedUpgrade.out())
                     .contains("machine-2: steelworks-lost did not come up (the node has not joined a cluster yet)")
                     .doesNotContain("machine-1");
-            run.pollUntil("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
-            run.awaitSteadyTraining(2);
+            running.awaitMoreSteps();
 
-            run.markFault();
             assertThat(hosts("upgrade", inventory, "--archive", dir.resolve("steelworks-new.tar.gz")))
                     .contains("machine-1: runs steelworks-new; the node is a member")
                     .contains("machine-2: runs steelworks-new; the node "
                             + (sameProtocol ? "is a member" : "waits until"));
-            run.pollUntil("what was trained meanwhile is seen", () -> run.step() >= trained.steps());
-            run.awaitSteadyTraining(2);
+            running.awaitMoreSteps();
+            assertQueued(lab, paused, pausedAt);
+            assertQueued(lab, queued, 0);
 
-            assertThat(steel(lab, "stop", "pretrain-0001")).isTrue();
-            run.pollUntil("it ends", trained::stopped);
-            int steps = (int) trained.steps();
-            trained.assertSameAs(TrainedRun.reference(recipe, dir.resolve("calm"), steps), steps);
+            // Each job starts by itself once the one before it has stopped.
+            List<Job> jobs = List.of(running, paused, queued);
+            for (Job job : jobs) {
+                job.awaitMoreSteps();
+                assertThat(steel(lab, "stop", job.id())).as(output()).isTrue();
+                job.watched().pollUntil("it ends", job.trained()::stopped);
+            }
+            for (Job job : jobs) {
+                assertThat(view(lab, job).path("lost_steps").asLong(-1))
+                        .as(output())
+                        .isZero();
+            }
+            hosts("stop", inventory);
+            for (Job job : jobs) {
+                assertSameAsUndisturbed(job, oldCommand);
+            }
         }
+    }
+
+    private void awaitScheduler(Lab lab) {
+        await("the first machine lists its jobs")
+                .atMost(LabRun.TIMEOUT)
+                .pollInterval(Duration.ofSeconds(2))
+                .until(() -> Files.exists(lab.folder(1).resolve("state/token")) && steel(lab, "jobs"));
+    }
+
+    private Job submit(Lab lab, int number, Path recipe, int priority) throws Exception {
+        TrainedRun trained = new TrainedRun(lab.folder(1).resolve("run-" + number));
+        Job job = new Job(number, recipe, trained, new WatchedRun(List.of(trained)));
+        List<Object> submit =
+                new ArrayList<>(List.of("submit", recipe, "--dir", trained.dir(), "--priority", priority));
+        submit.addAll(job.settings());
+        submit.add("--set=cluster.workers.min=2");
+        assertThat(steel(lab, submit.toArray())).as(output()).isTrue();
+        assertThat(output()).contains(job.id());
+        return job;
+    }
+
+    /** A paused job is queued too, at the step that it saved. */
+    private void assertQueued(Lab lab, Job job, long step) throws Exception {
+        JsonNode view = view(lab, job);
+        assertThat(view.path("state").asText()).as(output()).isEqualTo("queued");
+        assertThat(view.path("step").asLong(-1)).as(output()).isEqualTo(step);
+        assertThat(job.trained().steps()).isEqualTo(step);
+    }
+
+    private JsonNode view(Lab lab, Job job) throws Exception {
+        assertThat(steel(lab, "job", job.id(), "--json")).as(output()).isTrue();
+        // The JVM may first print a note about its options.
+        return Steel.JSON.readTree(output().substring(output().indexOf('{')));
+    }
+
+    private void assertSameAsUndisturbed(Job job, List<String> oldCommand) throws Exception {
+        int steps = (int) job.trained().steps();
+        Path reference = dir.resolve("reference-" + job.number());
+        List<String> train = new ArrayList<>(oldCommand);
+        train.addAll(List.of("train", job.recipe().toString(), "--dir=" + reference, "--workers=1", "--port=0"));
+        train.addAll(job.settings());
+        train.add("--set=train.steps=" + steps);
+        shell("\"$@\"", train.toArray(String[]::new));
+
+        job.trained().assertSameAs(new TrainedRun(reference), steps);
+        // The stop may have cancelled the last step's validation.
+        int validated = (steps - 1) / VALIDATE_EVERY * VALIDATE_EVERY;
+        assertThat(Steel.metric(job.trained().dir(), validated, "validation_loss"))
+                .isPositive()
+                .isEqualTo(Steel.metric(reference, validated, "validation_loss"));
     }
 
     private List<String> buildRevision(String revision) throws Exception {
@@ -168,7 +259,12 @@ class UpgradeSystemTest {
     private void shell(String script, String... arguments) throws Exception {
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", script, "sh").directory(dir.toFile());
         shell.command().addAll(List.of(arguments));
-        assertThat(succeeds(shell)).as(Files.readString(dir.resolve("said"))).isTrue();
+        assertThat(succeeds(shell)).as(output()).isTrue();
+    }
+
+    /** Returns what the last command printed. */
+    private String output() throws IOException {
+        return Files.readString(dir.resolve("said"));
     }
 
     private boolean succeeds(ProcessBuilder command) throws Exception {
