@@ -155,14 +155,16 @@ final class ActiveRuns {
 
     /**
      * Changes a job's data, through its run if it has one. The request is refused if the recipe is no longer readable.
+     *
+     * @return the actor that will answer
      */
-    void changeData(Job job, long fence, RunCommand.ChangeData request) {
+    ActorRef<?> changeData(Job job, long fence, RunCommand.ChangeData request) {
         RunSlot slot = slots.get(job.id());
         if (slot != null && slot.isAlive()) {
             slot.actor().tell(request);
-            return;
+            return slot.actor();
         }
-        context.spawnAnonymous(RecipeReadResult.<Void>readThen(() -> storedRecipe(job), reading -> {
+        return context.spawnAnonymous(RecipeReadResult.<Void>readThen(() -> storedRecipe(job), reading -> {
             if (reading.errorMessage() != null) {
                 refuse(request, reading.errorMessage());
                 return Behaviors.stopped();

@@ -5,11 +5,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.jobfiles.FolderDeletion;
@@ -17,39 +21,79 @@ import org.steelworks.core.jobfiles.FolderSizes;
 import org.steelworks.core.jobfiles.JobFolder;
 import org.steelworks.core.spec.RunKind;
 
-/** Answers the requests that walk the folders of jobs. The walks run on their own threads, outside the scheduler's actor. */
+/**
+ * Answers the requests that walk the folders of jobs, and keeps deletions apart from additions of data. The walks run on
+ * their own threads, outside the scheduler's actor.
+ */
 final class FolderRequests {
     private static final int MAX_WALKS = 16;
 
+    private record Deleting(String dir, CompletableFuture<Void> ended) {}
+
     private final Path jobsDir;
     private final FolderDeletion.AddedData addedData;
+    private final ActorContext<JobScheduler.Command> context;
     private final ActorRef<JobScheduler.Command> scheduler;
     private final Semaphore walks = new Semaphore(MAX_WALKS);
-    private final Set<String> deleting = ConcurrentHashMap.newKeySet();
+    private final Queue<Deleting> deleting = new ConcurrentLinkedQueue<>();
+    /** The additions without an answer. A run's folder lists an addition only once its shards have been hashed. */
+    private final Queue<FolderDeletion.Addition> adding = new ConcurrentLinkedQueue<>();
 
-    FolderRequests(Path jobsDir, FolderDeletion.AddedData addedData, ActorRef<JobScheduler.Command> scheduler) {
+    FolderRequests(Path jobsDir, FolderDeletion.AddedData addedData, ActorContext<JobScheduler.Command> context) {
         this.jobsDir = jobsDir;
         this.addedData = addedData;
-        this.scheduler = scheduler;
+        this.context = context;
+        this.scheduler = context.getSelf();
     }
 
     /** Refuses a change of a job that names a folder which is being deleted. */
     Optional<JobAnswer> conflict(Job job) {
-        return conflict(
-                dir -> Path.of(job.dir()).startsWith(dir) || job.recipe().contains(dir));
-    }
-
-    /** Refuses data from a folder which is being deleted. */
-    Optional<JobAnswer> conflict(JobScheduler.AddData add) {
-        return conflict(dir -> add.paths().stream().anyMatch(path -> (path + "/").startsWith(dir + "/")));
-    }
-
-    private Optional<JobAnswer> conflict(Predicate<String> needsFolder) {
         return deleting.stream()
-                .filter(needsFolder)
+                .map(Deleting::dir)
+                .filter(dir ->
+                        Path.of(job.dir()).startsWith(dir) || job.recipe().contains(dir))
                 .findAny()
                 .map(dir -> new JobAnswer.Refused(
                         JobAnswer.Cause.UNAVAILABLE, "the files in " + dir + " are being deleted", "Try again later"));
+    }
+
+    /**
+     * Starts an addition of data, and keeps its shards from being deleted until it is answered. It first waits for the
+     * deletions in progress, because a link may lead into any of their folders.
+     *
+     * @param start returns the actor that will answer, or null if it has answered already
+     */
+    void add(JobScheduler.AddData add, Function<RunCommand.AddData, ActorRef<?>> start) {
+        CompletableFuture<?>[] deletions =
+                deleting.stream().map(Deleting::ended).toArray(CompletableFuture<?>[]::new);
+        if (deletions.length > 0) {
+            var unused = CompletableFuture.allOf(deletions).thenRun(() -> scheduler.tell(add));
+            return;
+        }
+        ActorRef<Object> relay = context.spawnAnonymous(relay(add));
+        ActorRef<?> responder = start.apply(new RunCommand.AddData(add.paths(), add.set(), relay.narrow()));
+        if (responder != null) {
+            relay.tell(responder);
+        }
+    }
+
+    /** Records an addition, and returns an actor that removes it and passes the answer on. */
+    private Behavior<Object> relay(JobScheduler.AddData add) {
+        FolderDeletion.Addition addition = new FolderDeletion.Addition(add.job(), add.paths());
+        JobAnswer lost = new JobAnswer.Refused(
+                JobAnswer.Cause.UNAVAILABLE,
+                "the run of job " + add.job() + " ended before it answered",
+                "Repeat the request. Data that was already added will be refused");
+        adding.add(addition);
+        return Behaviors.receive((relay, message) -> {
+            if (message instanceof ActorRef<?> responder) {
+                relay.watchWith(responder, lost);
+                return Behaviors.same();
+            }
+            adding.remove(addition);
+            add.replyTo().tell((JobAnswer) message);
+            return Behaviors.stopped();
+        });
     }
 
     /** Deletes the files before the job, so that an interrupted deletion can be repeated. */
@@ -71,18 +115,21 @@ final class FolderRequests {
         if (!reserveWalk(request.replyTo())) {
             return;
         }
-        deleting.add(job.dir());
+        FolderDeletion deletion = new FolderDeletion(folder(job), others, List.copyOf(adding), jobsDir, addedData);
+        Deleting inProgress = new Deleting(job.dir(), new CompletableFuture<>());
+        deleting.add(inProgress);
         Daemons.start("steel-delete", () -> {
             JobAnswer refusal = null;
             try {
-                new FolderDeletion(folder(job), others, jobsDir, addedData).run();
+                deletion.run();
             } catch (IOException | RuntimeException e) {
                 refusal = new JobAnswer.Refused(
                         JobAnswer.Cause.FOLDER_IN_USE,
                         "the files of job " + job.id() + " cannot be deleted: " + Futures.message(e),
                         "Resolve that and try again, or delete the job without its files");
             } finally {
-                deleting.remove(job.dir());
+                deleting.remove(inProgress);
+                inProgress.ended().complete(null);
                 walks.release();
             }
             if (refusal == null) {

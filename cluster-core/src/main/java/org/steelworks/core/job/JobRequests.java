@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.job.JobScheduler.Change;
@@ -49,13 +50,13 @@ final class JobRequests {
             JobWatch watch,
             Clock clock,
             Runnable queueChanged,
-            ActorRef<Command> self) {
-        this.self = self;
+            ActorContext<Command> context) {
+        this.self = context.getSelf();
         this.changes = changes;
         this.journal = journal;
         this.runs = runs;
         this.watch = watch;
-        this.folders = new FolderRequests(changes.settings().dir(), changes.launcher()::addedData, self);
+        this.folders = new FolderRequests(changes.settings().dir(), changes.launcher()::addedData, context);
         this.clock = clock;
         this.queueChanged = queueChanged;
     }
@@ -141,10 +142,7 @@ final class JobRequests {
                 folders.answerUsage(table, usage, clock.millis());
             }
         } else if (command instanceof JobScheduler.AddData add) {
-            folders.conflict(add)
-                    .ifPresentOrElse(
-                            add.replyTo()::tell,
-                            () -> changeData(add.job(), new RunCommand.AddData(add.paths(), add.set(), add.replyTo())));
+            folders.add(add, request -> changeData(add.job(), request));
         } else if (command instanceof JobScheduler.MixData mix) {
             changeData(mix.job(), new RunCommand.MixData(mix.weights(), mix.replyTo()));
         }
@@ -257,7 +255,8 @@ final class JobRequests {
         }
     }
 
-    private void changeData(JobId id, RunCommand.ChangeData request) {
+    /** Returns the actor that will answer, or null after a refusal. */
+    private ActorRef<?> changeData(JobId id, RunCommand.ChangeData request) {
         Job job = table == null ? null : table.find(id);
         if (table == null) {
             request.replyTo().tell(journal.refusal());
@@ -270,8 +269,9 @@ final class JobRequests {
                     "a job of kind " + job.kind() + " does not train",
                     "Change the data of a training job");
         } else {
-            runs.changeData(job, table.fence(), request);
+            return runs.changeData(job, table.fence(), request);
         }
+        return null;
     }
 
     private JobAnswer lookUp(JobId id) {

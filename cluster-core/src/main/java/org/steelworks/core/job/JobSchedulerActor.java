@@ -102,7 +102,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 watch,
                 clock,
                 () -> queueChanged = true,
-                context.getSelf());
+                context);
         this.notices = context.spawnAnonymous(NoticePublisher.create());
         context.getSystem()
                 .eventStream()

@@ -7,13 +7,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.steelworks.core.id.JobId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.RecipeResource;
 
 /** Deletes a job's folder unless another job needs it. It follows no link. Blocks on disk I/O. */
-public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir, AddedData addedData) {
+public record FolderDeletion(
+        JobFolder job, List<JobFolder> others, List<Addition> adding, Path jobsDir, AddedData addedData) {
     private static final Set<RecipeResource.Purpose> REPLAYS =
             Set.of(RecipeResource.Purpose.FORKED_RUN, RecipeResource.Purpose.VERIFIED_RUN);
+
+    /** Shards that are being added to a job, and that its folder does not list yet. */
+    public record Addition(JobId job, List<String> paths) {}
 
     /** Lists the files and folders that were added to a run after its submission, including pending additions. */
     @FunctionalInterface
@@ -23,17 +28,23 @@ public record FolderDeletion(JobFolder job, List<JobFolder> others, Path jobsDir
 
     /** @throws IOException if the deletion is refused, in which case nothing was deleted, or if it fails */
     public void run() throws IOException {
+        Path dir = real(job.dir());
+        FolderReaders readers = new FolderReaders(dir);
+        for (Addition addition : adding) {
+            List<Path> paths = addition.paths().stream().map(Path::of).toList();
+            if (addition.job().equals(job.job()) || readers.anyReadsData(paths)) {
+                throw new IOException("data is being added to job " + addition.job() + ", which needs " + job.dir());
+            }
+        }
         if (Files.notExists(job.dir(), LinkOption.NOFOLLOW_LINKS)) {
             return;
         }
-        Path dir = real(job.dir());
         if (Files.isSymbolicLink(job.dir())) {
             throw new IOException(job.dir() + " is a symbolic link");
         }
         if (real(jobsDir).startsWith(dir)) {
             throw new IOException(job.dir() + " contains the cluster's own files");
         }
-        FolderReaders readers = new FolderReaders(dir);
         for (JobFolder other : others) {
             if (needs(other, dir, readers)) {
                 throw new IOException("job " + other.job() + " needs " + job.dir() + " until it is deleted too"

@@ -444,8 +444,9 @@ class JobSchedulerActorTest {
         scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
         awaitLaunch();
         scheduler.tell(add);
-        assertThat(commands.receiveMessage(TIMEOUT))
-                .isEqualTo(new RunCommand.AddData(List.of("/more"), "1", answers.getRef()));
+        assertThat(commands.expectMessageClass(RunCommand.AddData.class, TIMEOUT))
+                .extracting(RunCommand.AddData::paths, RunCommand.AddData::set)
+                .containsExactly(List.of("/more"), "1");
         scheduler.tell(new JobScheduler.MixData(FIRST_JOB, Map.of("0", 2.5, "/b", 0.0), answers.getRef()));
         assertThat(commands.receiveMessage(TIMEOUT))
                 .isEqualTo(new RunCommand.MixData(Map.of("0", 2.5, "/b", 0.0), answers.getRef()));

@@ -48,6 +48,7 @@ class FolderDeletionTest {
         new FolderDeletion(
                         job(dir, "base", true),
                         List.of(others),
+                        List.of(),
                         temp.resolve("node/jobs"),
                         run -> added.getOrDefault(run, List.of()))
                 .run();

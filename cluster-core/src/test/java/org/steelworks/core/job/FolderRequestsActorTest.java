@@ -1,0 +1,174 @@
+package org.steelworks.core.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.job.SchedulerFixture.DEADLINE;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.testkit.ActorKits;
+import org.steelworks.core.testkit.TestModels;
+
+/** Deletes a job's files while another job adds shards from them. The test decides when each of the two ends. */
+class FolderRequestsActorTest {
+    private static final JobId ENDED = new JobId("pretrain-0001");
+    private static final JobId READER = new JobId("pretrain-0002");
+
+    /** A request that an actor has received, and has not answered. */
+    private record Adding(RunCommand.ChangeData request, ActorRef<?> actor) {}
+
+    @TempDir
+    Path folder;
+
+    private volatile CompletableFuture<Void> deletionMayProceed = CompletableFuture.completedFuture(null);
+    private ActorTestKit kit;
+    private ActorRef<JobScheduler.Command> scheduler;
+    private TestProbe<RunRequest> launches;
+    private TestProbe<Adding> additions;
+    private TestProbe<JobAnswer> answers;
+    private Path shard;
+
+    private final class Launcher implements RunLauncher {
+        @Override
+        public Behavior<RunCommand> launch(RunRequest request) {
+            launches.getRef().tell(request);
+            return Behaviors.receive((context, command) -> {
+                if (command instanceof RunCommand.AddData add) {
+                    additions.getRef().tell(new Adding(add, context.getSelf()));
+                }
+                return Behaviors.same();
+            });
+        }
+
+        @Override
+        public Behavior<Void> changeData(DataRequest request) {
+            return Behaviors.<Object>setup(context -> {
+                        additions.getRef().tell(new Adding(request.change(), context.getSelf()));
+                        return Behaviors.receiveMessage(any -> Behaviors.stopped());
+                    })
+                    .narrow();
+        }
+
+        @Override
+        public List<Path> addedData(Path dir) {
+            deletionMayProceed.join();
+            return List.of();
+        }
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        Files.writeString(folder.resolve("tiny.json"), "{}");
+        Config root = ConfigFactory.load();
+        JobSettings settings = JobSettings.from(root, folder);
+        JournalSchema.ensure(settings.database());
+        kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(root));
+        launches = kit.createTestProbe();
+        additions = kit.createTestProbe();
+        answers = kit.createTestProbe();
+        scheduler = kit.spawn(JobScheduler.create(
+                settings,
+                new RecipeReader(path -> TestModels.small().build()),
+                new Launcher(),
+                Clock.systemUTC(),
+                () -> false,
+                UnaryOperator.identity()));
+        for (int job = 0; job < 2; job++) {
+            scheduler.tell(new JobScheduler.Submit(
+                    null, Recipes.TRAINING, "r.yaml", folder.toString(), null, null, 0, null, answers.getRef()));
+            answers.expectMessageClass(JobAnswer.Accepted.class, DEADLINE);
+        }
+        scheduler.tell(new JobScheduler.Stop(ENDED, answers.getRef()));
+        answers.expectMessageClass(JobAnswer.Accepted.class, DEADLINE);
+        Path shards =
+                Files.createDirectories(settings.dir().resolve(ENDED.value()).resolve("shards"));
+        shard = Files.writeString(shards.resolve("a.bin"), "tokens");
+        Files.createSymbolicLink(folder.resolve("link"), shards);
+    }
+
+    @AfterEach
+    void stop() {
+        deletionMayProceed.complete(null);
+        kit.shutdownTestKit();
+    }
+
+    private void add(JobId job, String path) {
+        scheduler.tell(
+                new JobScheduler.AddData(job, List.of(folder.resolve(path).toString()), null, answers.getRef()));
+    }
+
+    private JobAnswer delete() {
+        scheduler.tell(new JobScheduler.Delete(ENDED, true, answers.getRef()));
+        return answers.receiveMessage(DEADLINE);
+    }
+
+    private void assertDeletionIsRefusedFor(JobId job) {
+        assertThat(delete()).isInstanceOfSatisfying(JobAnswer.Refused.class, refusal -> assertThat(refusal.reason())
+                .contains("data is being added to job " + job));
+        assertThat(shard).exists();
+    }
+
+    private void assertDeletionSucceeds() {
+        assertThat(delete()).isInstanceOf(JobAnswer.Accepted.class);
+        assertThat(shard).doesNotExist();
+    }
+
+    @Test
+    void shouldKeepTheShardsUntilTheRunHasAnswered() {
+        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        launches.receiveMessage(DEADLINE);
+        add(READER, "link");
+        Adding adding = additions.receiveMessage(DEADLINE);
+
+        assertDeletionIsRefusedFor(READER);
+
+        JobAnswer damaged = new JobAnswer.Refused(JobAnswer.Cause.INVALID_ARGUMENT, "a.bin is damaged", "Pack it");
+        adding.request().replyTo().tell(damaged);
+        answers.expectMessage(DEADLINE, damaged);
+        add(READER, "elsewhere");
+        assertDeletionSucceeds();
+    }
+
+    @Test
+    void shouldKeepAJobsOwnFolderUntilItsAdditionIsLost() {
+        add(ENDED, "elsewhere");
+        Adding adding = additions.receiveMessage(DEADLINE);
+
+        assertDeletionIsRefusedFor(ENDED);
+
+        adding.actor().<String>unsafeUpcast().tell("stop without an answer");
+        answers.expectMessageClass(JobAnswer.Refused.class, DEADLINE);
+        assertDeletionSucceeds();
+    }
+
+    @Test
+    void shouldStartAnAdditionOnlyAfterTheDeletionInProgress() {
+        deletionMayProceed = new CompletableFuture<>();
+        scheduler.tell(new JobScheduler.Delete(ENDED, true, answers.getRef()));
+        add(READER, "link");
+        additions.expectNoMessage(Duration.ofMillis(300));
+
+        deletionMayProceed.complete(null);
+
+        additions.receiveMessage(DEADLINE);
+        assertThat(shard).doesNotExist();
+    }
+}
