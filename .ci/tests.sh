@@ -292,7 +292,7 @@ quick_tests() {
         set -- "-Dsteel.aeron.folder=$state/shm" "$@"
     fi
     maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real,cuda \
-        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.schedules=500 -Dsteel.test.forks=2 -Dsteel.test.tier=1 "$@" test
+        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.test.tier=1 "$@" test
 }
 
 name_larger_tiers() {

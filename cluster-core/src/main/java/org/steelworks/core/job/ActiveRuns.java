@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.steelworks.core.hub.HubReference;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -141,7 +142,8 @@ final class ActiveRuns {
     }
 
     private Recipe read(Job job, List<String> options) throws IOException {
-        return launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
+        Recipe recipe = launcher.read(new RecipeSource(job.recipe(), RECIPE_FILE, job.dir(), options), recipes);
+        return job.hasAutoKeys() ? recipe : AutoKeys.ofEarlierJob(recipe, Path.of(job.dir()));
     }
 
     /** Reads the job's recipe, and lowers {@code cluster.workers.min} if the job was scaled below it. */
@@ -154,14 +156,16 @@ final class ActiveRuns {
 
     /**
      * Changes a job's data, through its run if it has one. The request is refused if the recipe is no longer readable.
+     *
+     * @return the actor that will answer
      */
-    void changeData(Job job, long fence, RunCommand.ChangeData request) {
+    ActorRef<?> changeData(Job job, long fence, RunCommand.ChangeData request) {
         RunSlot slot = slots.get(job.id());
         if (slot != null && slot.isAlive()) {
             slot.actor().tell(request);
-            return;
+            return slot.actor();
         }
-        context.spawnAnonymous(
+        return context.spawnAnonymous(
                 RecipeReadResult.<Void>readThen(launcher.recipeThreads(), () -> storedRecipe(job), reading -> {
                     if (reading.errorMessage() != null) {
                         refuse(request, reading.errorMessage());
