@@ -12,6 +12,7 @@ import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -132,23 +133,24 @@ public final class MediaDriverOwner implements AutoCloseable {
     }
 
     /**
-     * Calls the listener once, on another thread, if something deletes the driver's files. No new client can connect after
-     * that, and a deleted file that clients have mapped cannot be put back.
-     *
-     * @param listener receives the reason, for the user
+     * Returns the cause and its prevention, for the user, if something has deleted the driver's files. No new client can
+     * connect after that, and a deleted file that clients have mapped cannot be put back.
      */
+    public Optional<String> folderLoss() {
+        return Files.notExists(driverFolder().resolve(CncFileDescriptor.CNC_FILE)) && !closed
+                ? Optional.of(
+                        "its shared memory in " + folder + " was deleted, so no worker can start. systemd deletes"
+                                + " such files at their owner's last logout: set RemoveIPC=no in logind.conf, or use a system user")
+                : Optional.empty();
+    }
+
+    /** Calls the listener once, on another thread, with the {@link #folderLoss} of a node. */
     public void whenFolderIsLost(Consumer<String> listener) {
-        Path counters = driverFolder().resolve(CncFileDescriptor.CNC_FILE);
         Daemons.start("steel-driver-folder", () -> {
-            while (!closed && !Files.notExists(counters)) {
+            while (!closed && folderLoss().isEmpty()) {
                 LockSupport.parkNanos(FOLDER_CHECK_NS);
             }
-            if (!closed) {
-                listener.accept(
-                        "its shared memory in " + folder + " was deleted, so no worker can start. Start the node"
-                                + " again. systemd deletes such files at their owner's last logout: set RemoveIPC=no in logind.conf,"
-                                + " or run the node as a system user");
-            }
+            folderLoss().ifPresent(loss -> listener.accept(loss + ". Then start the node again"));
         });
     }
 

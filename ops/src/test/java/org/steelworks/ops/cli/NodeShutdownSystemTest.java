@@ -69,6 +69,29 @@ class NodeShutdownSystemTest {
         }
     }
 
+    @Test
+    void shouldSaveALocalRunAfterLosingSharedMemory() throws Exception {
+        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), TinyRun.ENDLESS);
+        Path run = dir.resolve("run");
+        Path log = dir.resolve("train.log");
+        Process train =
+                SteelProcess.start(log, LabRun.SMALL_JVM_FLAGS, List.of("train", recipe, "--dir", run, "--workers", 1));
+        try {
+            awaitMoreSteps(run);
+
+            deleteSharedMemory(train);
+
+            assertThat(train.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
+                    .as("the command has ended")
+                    .isTrue();
+            assertThat(train.exitValue()).isEqualTo(CommandFailure.FAILED);
+            assertThat(log).content().contains("RemoveIPC", "--resume").doesNotContain("Exception");
+            assertSaved(run);
+        } finally {
+            SteelProcess.kill(train);
+        }
+    }
+
     private static void awaitMoreSteps(Path run) throws IOException {
         TrainedRun trained = new TrainedRun(run);
         long before = trained.steps();
@@ -89,7 +112,7 @@ class NodeShutdownSystemTest {
     private static void deleteSharedMemory(Process node) throws IOException {
         List<Path> folders = Disk.list(
                 AeronSettings.from(ConfigFactory.load()).folder(),
-                folder -> folder.getFileName().toString().matches("steel-\\d+-[a-z]+-" + node.pid() + "-\\d+"));
+                folder -> folder.getFileName().toString().matches("steel-\\d+-[a-z0-9-]+-" + node.pid() + "-\\d+"));
         assertThat(folders).hasSize(1);
         Disk.delete(folders.get(0));
     }

@@ -225,6 +225,11 @@ public final class LocalNode implements AutoCloseable {
         feed.driver().whenFolderIsLost(listener);
     }
 
+    /** Returns the reason if the node can no longer start workers, and has to stop. */
+    Optional<String> breakdown() {
+        return feed.driver().folderLoss();
+    }
+
     private static NodeFailure closeAfterFailure(Deque<AutoCloseable> openResources, NodeFailure failure) {
         for (AutoCloseable resource : openResources) {
             try {

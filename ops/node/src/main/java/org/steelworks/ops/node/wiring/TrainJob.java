@@ -55,24 +55,37 @@ public final class TrainJob {
     }
 
     /**
-     * Like {@link #run}, but on SIGINT or SIGTERM the run saves its last decided step, so that it can be resumed.
+     * Like {@link #run}, but on SIGINT or SIGTERM the run saves its last decided step, so that it can be resumed. It
+     * does the same if the node can no longer start workers.
      *
      * @param console receives progress messages
      * @throws ShutdownSignals.ShutdownRequested after a signal
+     * @throws NodeFailure if the node can no longer start workers
      */
     public JobView runUntilSignal(JobFollower.Listener listener, Consumer<String> console) throws InterruptedException {
         try (ShutdownSignals signals = ShutdownSignals.install()) {
             try {
-                return run(new UntilSignal(listener, signals));
+                return run(new UntilStop(listener, signals, node));
             } catch (ShutdownSignals.ShutdownRequested shutdown) {
                 node.suspend(console);
                 throw shutdown;
+            } catch (NodeBroken broken) {
+                node.suspend(console);
+                throw new NodeFailure(
+                        "the run stopped: " + broken.getMessage() + ". Then resume with --resume", broken);
             }
         }
     }
 
-    /** Delegates to a listener, and throws once a signal has arrived. */
-    private record UntilSignal(JobFollower.Listener listener, ShutdownSignals signals) implements JobFollower.Listener {
+    private static final class NodeBroken extends RuntimeException {
+        NodeBroken(String reason) {
+            super(reason);
+        }
+    }
+
+    /** Delegates to a listener, and throws once a signal has arrived or the node is broken. */
+    private record UntilStop(JobFollower.Listener listener, ShutdownSignals signals, LocalNode node)
+            implements JobFollower.Listener {
         @Override
         public void replayHistory(JsonNode metrics) {
             listener.replayHistory(metrics);
@@ -93,6 +106,9 @@ public final class TrainJob {
             listener.state(job);
             if (!job.state().ended()) {
                 signals.throwIfSignalled();
+                node.breakdown().ifPresent(reason -> {
+                    throw new NodeBroken(reason);
+                });
             }
         }
     }
