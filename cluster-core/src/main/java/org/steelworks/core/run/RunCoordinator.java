@@ -331,7 +331,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
      * Handles messages after the run has ended: releases slots that accept a claim late or have missed their release, and repeats the final result.
      */
     private Effect<RunEvent, RunState> onAfterEnd(Command command) {
-        if (command instanceof SlotMessage slotMessage
+        if (command instanceof SlotMessage && !life.releasesWorkers()) {
+            return Effect().none();
+        } else if (command instanceof SlotMessage slotMessage
                 && slotMessage.message() instanceof SlotProtocol.Claimed claimed) {
             claimed.slot().tell(new SlotProtocol.Release(run(), "the run has ended"));
         } else if (command instanceof SlotMessage slotMessage

@@ -214,7 +214,17 @@ final class RunDriver implements CoordinatorPort {
 
     private void requestEnd(RunLife.Request request) {
         life.onRequest(request);
-        stops.stopWhenDue(nowNs());
+        stopWhenDue();
+    }
+
+    private void stopWhenDue() {
+        if (stops.leavesWorkers(nowNs())) {
+            long step = stateMachine.lastCheckpointStep();
+            life.onWorkersLeft();
+            end(step, false, new RunUpdate.Stopped(step), Reason.NONE);
+        } else {
+            stops.stopWhenDue(nowNs());
+        }
     }
 
     void onSlotMessage(SlotProtocol.FromSlot message) {
@@ -273,7 +283,10 @@ final class RunDriver implements CoordinatorPort {
         roster.admitJoiners();
         roster.claim();
         exclusions.resend(nowNs());
-        stops.stopWhenDue(nowNs());
+        stopWhenDue();
+        if (life.hasResult()) {
+            return;
+        }
         if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && life.admitsWorkers()) {
             switchFingerprintIfAllowed();
         }
@@ -506,6 +519,11 @@ final class RunDriver implements CoordinatorPort {
     }
 
     @Override
+    public void confirm(long step) {
+        ports.confirm(step);
+    }
+
+    @Override
     public void recordValidation(long step, double loss) {
         ports.recordValidation(step, loss);
     }
@@ -668,6 +686,8 @@ final class RunDriver implements CoordinatorPort {
         life.onResult(update);
         pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
-        roster.releaseAll(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
+        if (life.releasesWorkers()) {
+            roster.releaseAll(failure.isEmpty() ? "the run has ended" : "the run failed: " + failure.english());
+        }
     }
 }

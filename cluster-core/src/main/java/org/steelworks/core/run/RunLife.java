@@ -58,6 +58,7 @@ final class RunLife {
     private State state = State.STARTING;
     private Request request = Request.NONE;
     private RunUpdate result;
+    private boolean releasesWorkers = true;
 
     RunLife(RunId run) {
         this.run = run;
@@ -127,6 +128,15 @@ final class RunLife {
         }
         enter(State.MIRRORING);
         result = decided;
+    }
+
+    /** Leaves the workers claimed, so that they keep their state for the next coordinator. */
+    void onWorkersLeft() {
+        releasesWorkers = false;
+    }
+
+    boolean releasesWorkers() {
+        return releasesWorkers;
     }
 
     void onClosed() {

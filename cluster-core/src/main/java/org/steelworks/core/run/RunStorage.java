@@ -110,6 +110,9 @@ public interface RunStorage {
     /** Writes steps, in order; completes once they are durable. */
     CompletionStage<Outcome> record(List<StableStep> steps);
 
+    /** Notes that an earlier coordinator has recorded or compared the members' step, so that its checkpoint need not wait. */
+    void confirm(long step);
+
     /** Adds the validation loss to the last recorded step, before any later step is written. */
     void recordValidation(long step, double loss);
 

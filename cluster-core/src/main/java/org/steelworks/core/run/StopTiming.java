@@ -28,6 +28,14 @@ final class StopTiming {
         this.hadStateNs = startNs;
     }
 
+    /** Whether a shutdown ends the run without releasing its workers, because only the next coordinator can save their state. */
+    boolean leavesWorkers(long nowNs) {
+        return life.is(RunLife.State.STOPPING)
+                && life.request() == RunLife.Request.SUSPEND
+                && !isInGracePeriod(SUSPEND_GRACE_NS, nowNs)
+                && machine.isLookingForState();
+    }
+
     void stopWhenDue(long nowNs) {
         if (!life.is(RunLife.State.STOPPING)) {
             return;

@@ -245,6 +245,9 @@ final class InMemoryRunStorage implements RunStorage {
     }
 
     @Override
+    public void confirm(long step) {}
+
+    @Override
     public void recordValidation(long step, double loss) {
         throw new IllegalStateException("scripted workers validate nothing");
     }

@@ -157,6 +157,11 @@ final class SimJobChecks {
 
     // ---- a step is lost only if every copy of it was
 
+    void onLaunched() {
+        training = false;
+        shutdownNs = -1;
+    }
+
     void onShutdown() {
         shutdownNs = training && job.files.isOpen() && !job.files.isAbandoned() ? world.now() - RESPONSIVE_NS : -1;
     }
@@ -220,8 +225,9 @@ final class SimJobChecks {
         List<StepMachine> responsive = job.workers.values().stream()
                 .filter(worker ->
                         worker.isAlive() && worker.slot.isResponsiveFor(durationNs) && !worker.hasHungDevice())
-                .filter(worker -> worker.slot.isClaimedBy(job.files)
-                        || (job.plan != null && job.plan.generation().indexOf(worker.member) >= 0))
+                .filter(worker ->
+                        (worker.slot.isClaimedBy(job.files) && worker.machine().decided() >= job.ledger.size())
+                                || (job.plan != null && job.plan.generation().indexOf(worker.member) >= 0))
                 .map(SimWorker::machine)
                 .filter(member -> member.generation() > job.devices.record.supersededGeneration())
                 .filter(member -> member.decided() <= job.dataChangePoint.step()

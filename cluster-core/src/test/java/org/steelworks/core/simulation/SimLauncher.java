@@ -1,42 +1,44 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.testkit.TestModels;
-import org.steelworks.core.job.RunUpdate;
-import org.steelworks.core.run.RunStart;
-import org.steelworks.core.job.RunRequest;
-import org.steelworks.core.job.RunLauncher;
-import org.steelworks.core.id.RunId;
-import org.steelworks.core.run.RunFeed;
-import org.steelworks.core.run.RunCoordinator;
-import org.steelworks.core.job.RunCommand;
-import org.steelworks.core.job.RecipeSource;
-import org.steelworks.core.recipe.RecipeReader;
-import org.apache.pekko.actor.typed.javadsl.Receive;
-import org.steelworks.core.reason.Reason;
-import org.apache.pekko.actor.typed.PostStop;
-import java.util.Map;
-import java.util.List;
-import org.steelworks.core.job.JobAnswer;
+
 import java.io.IOException;
-import java.util.HashMap;
-import org.steelworks.core.generation.GenerationPlan;
-import java.util.concurrent.Executor;
-import org.steelworks.core.job.DataRequest;
-import java.util.function.Consumer;
-import org.apache.pekko.actor.typed.ChildFailed;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.Behavior;
 import java.util.ArrayList;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
-import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.aeron.Endpoint;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.job.DataRequest;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.RecipeSource;
+import org.steelworks.core.job.RunCommand;
+import org.steelworks.core.job.RunLauncher;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.run.RunCoordinator;
+import org.steelworks.core.run.RunFeed;
+import org.steelworks.core.run.RunStart;
+import org.steelworks.core.testkit.TestModels;
 
 /** Starts runs as a node does. Timers replace the child processes, and the production {@link RunStart} decides. */
 final class SimLauncher implements RunLauncher {
-    static final RecipeReader RECIPES = new RecipeReader(path -> TestModels.small().build());
+    static final RecipeReader RECIPES =
+            new RecipeReader(path -> TestModels.small().build());
 
     /** Reading a recipe takes as long as many steps of the simulation. */
     private static final Map<List<Object>, Recipe> READ = new HashMap<>();
@@ -58,7 +60,9 @@ final class SimLauncher implements RunLauncher {
     }
 
     @Override
-    public Executor recipeThreads() { return task -> later(20, task); }
+    public Executor recipeThreads() {
+        return task -> later(20, task);
+    }
 
     @Override
     public Recipe read(RecipeSource source, RecipeReader recipes) {
@@ -72,7 +76,7 @@ final class SimLauncher implements RunLauncher {
 
     @Override
     public Behavior<Void> changeData(DataRequest request) {
-        later(20, () -> storeDataChange(world.jobIn(request.dir()), request.change()));
+        storeDataChange(world.jobIn(request.dir()), request.change());
         return Behaviors.stopped();
     }
 
@@ -87,7 +91,8 @@ final class SimLauncher implements RunLauncher {
     }
 
     private static void refuse(RunCommand.ChangeData change) {
-        change.replyTo().tell(new JobAnswer.Refused(JobAnswer.Cause.DATA_REFUSED, "the change was not stored", "Repeat it"));
+        change.replyTo()
+                .tell(new JobAnswer.Refused(JobAnswer.Cause.DATA_REFUSED, "the change was not stored", "Repeat it"));
     }
 
     /** The parent of one coordinator. Its messages are commands from the scheduler, and its own tasks. */
@@ -106,6 +111,7 @@ final class SimLauncher implements RunLauncher {
             this.job = world.jobIn(request.dir());
             job.id = request.job();
             job.launch = this;
+            job.checks.onLaunched();
             job.feedPort += world.random.nextInt(3) == 0 ? 1 : 0;
             world.note(() -> job.id + " is launched with " + request.workers() + " workers");
             world.user.onLaunched(job, request.workers());
@@ -143,8 +149,11 @@ final class SimLauncher implements RunLauncher {
         private void startCoordinator() {
             files = new SimRunFiles(world, job);
             ActorRef<RunUpdate> updates = SimRef.on("control", "updates", this::report);
-            coordinator = getContext().spawn(
-                    RunCoordinator.create(job.assignment(request), files, this, updates, world.control.clock, world::now), "coordinator");
+            coordinator = getContext()
+                    .spawn(
+                            RunCoordinator.create(
+                                    job.assignment(request), files, this, updates, world.control.clock, world::now),
+                            "coordinator");
             getContext().watch(coordinator);
             start.onCoordinator(command -> coordinator.tell(new RunCoordinator.SchedulerCommand(command)));
             storeDataChanges();
@@ -229,10 +238,14 @@ final class SimLauncher implements RunLauncher {
         }
 
         @Override
-        public void cancelTasks() { cancelled = true; }
+        public void cancelTasks() {
+            cancelled = true;
+        }
 
         @Override
-        public long newestCheckpoint() { return job.newestCheckpoint(); }
+        public long newestCheckpoint() {
+            return job.newestCheckpoint();
+        }
 
         @Override
         public void report(RunUpdate update) {
@@ -243,10 +256,14 @@ final class SimLauncher implements RunLauncher {
         }
 
         @Override
-        public Endpoint endpoint() { return new Endpoint("feed", job.feedPort, ""); }
+        public Endpoint endpoint() {
+            return new Endpoint("feed", job.feedPort, "");
+        }
 
         @Override
-        public Reason placementReason() { return Reason.NONE; }
+        public Reason placementReason() {
+            return Reason.NONE;
+        }
 
         /** The workers make up their own blocks. */
         @Override

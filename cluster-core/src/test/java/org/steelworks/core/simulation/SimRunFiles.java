@@ -242,6 +242,14 @@ final class SimRunFiles implements RunStorage {
     }
 
     @Override
+    public void confirm(long step) {
+        inOrder(0, () -> {
+            hasWritten = true;
+            rewindTo(Math.min(step, job.ledger.size()));
+        });
+    }
+
+    @Override
     public void recordValidation(long step, double loss) {
         inOrder(0, () -> {
             job.checks.onLateValidation(step, loss, queued.stream().anyMatch(decision -> decision.step() == step));

@@ -397,6 +397,9 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
+    public void confirm(long step) {}
+
+    @Override
     public void recordValidation(long step, double loss) {
         throw new IllegalStateException("nobody stops a validation here");
     }

@@ -96,6 +96,10 @@ public final class CoordinatorMachine {
         return run.history.lastAcceptedStep();
     }
 
+    public long lastCheckpointStep() {
+        return run.history.lastCheckpointStep();
+    }
+
     /** Whether a worker has registered and has not been lost since. */
     public boolean isRegistered(Member member) {
         return run.workers.contains(member);
@@ -208,6 +212,7 @@ public final class CoordinatorMachine {
     /** Handles a worker process that exited without crashing, for example because it was killed. */
     public void onExited(Member member, Reason reason, long nowNs) {
         run.workers.missing().resolve(member);
+        run.workers.earlierIncarnations(member).forEach(older -> onWorkerLost(older, reason, nowNs));
         onWorkerLost(member, reason, nowNs);
     }
 

@@ -66,6 +66,9 @@ public interface CoordinatorPort {
      */
     void record(List<StableStep> steps);
 
+    /** See {@link org.steelworks.core.run.RunStorage#confirm}. */
+    void confirm(long step);
+
     /** Adds the missing validation loss to the last recorded step. */
     void recordValidation(long step, double loss);
 

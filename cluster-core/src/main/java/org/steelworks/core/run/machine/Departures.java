@@ -33,10 +33,7 @@ public final class Departures {
         if (!run.workers.contains(member) || run.phase() == Phase.ENDED) {
             return;
         }
-        if (run.machine.isLookingForState()
-                && run.generations.includes(member)
-                && !run.workers.remainingWorkersHoldAllBuckets()) {
-            // Its state may complete that of the missing members. The request is repeated.
+        if (mayCompleteMissingState(member)) { // The request is repeated.
             return;
         }
         run.workers.drain(member, reason);
@@ -54,6 +51,13 @@ public final class Departures {
         } else {
             saveAndEnd(ReasonCode.DRAIN_SAVE.of(), nowNs);
         }
+    }
+
+    private boolean mayCompleteMissingState(Member member) {
+        return run.generations.includes(member)
+                && run.rollbacks.due() == null
+                && run.machine.isLookingForState()
+                && (run.phase() == Phase.WAITING || !run.workers.remainingWorkersHoldAllBuckets());
     }
 
     /** Keeps the surplus workers that have not left yet, because the run's grant has grown again. */

@@ -132,6 +132,13 @@ final class RunHistory {
         return updateHighestAccepted(newSteps);
     }
 
+    /** Notes that members have no decision left to compare. Returns false if this coordinator has compared the step itself. */
+    boolean confirm(long step) {
+        boolean isNew = step > comparedStep;
+        comparedStep = Math.max(comparedStep, step);
+        return isNew;
+    }
+
     private boolean acceptIfNext(long step) {
         if (step <= comparedStep || step > lastAcceptedStep + 1) {
             return false;

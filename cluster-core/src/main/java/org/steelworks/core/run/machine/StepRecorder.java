@@ -51,6 +51,8 @@ final class StepRecorder {
             record(newSteps);
         } else if (!history.contains(step)) {
             return false;
+        } else if (history.confirm(step)) {
+            port.confirm(step);
         }
         if (unvalidatedStep == step && plan.validation() != BaseValidation.SKIP) {
             unvalidatedStep = -1;

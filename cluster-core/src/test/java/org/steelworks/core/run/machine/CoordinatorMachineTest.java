@@ -115,6 +115,9 @@ class CoordinatorMachineTest {
         }
 
         @Override
+        public void confirm(long step) {}
+
+        @Override
         public void recordValidation(long step, double loss) {
             calls.add("validation of " + step + ": " + loss);
         }

@@ -197,6 +197,12 @@ final class RecordFiles implements Closeable {
         return hasWritten && lastDurableStep() >= step;
     }
 
+    /** See {@link RunStorage#confirm}. */
+    void confirm(long step) {
+        hasWritten = true;
+        rewindTo(Math.min(step, lastRecordedStep()));
+    }
+
     /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
     void rewindTo(long step) {
         lastDurableStep = step;

@@ -419,6 +419,14 @@ public final class RunFiles implements RunStorage {
     }
 
     @Override
+    public void confirm(long step) {
+        run(() -> {
+            files.confirm(step);
+            flushNow();
+        });
+    }
+
+    @Override
     public void recordValidation(long step, double loss) {
         boolean isGrpo = folder.objective() != null && folder.objective().kind() == RunKind.GRPO;
         Reason result = isGrpo
