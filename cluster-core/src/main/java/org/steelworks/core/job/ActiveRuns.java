@@ -18,6 +18,7 @@ import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.MissingFolderRule;
 
 /**
  * Manages the runs of active jobs. It spawns them as children of the scheduler, forwards commands, and keeps their

@@ -25,6 +25,7 @@ import org.steelworks.core.job.JobScheduler.Internal;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
+import org.steelworks.core.schedule.RestartRule;
 
 /**
  * The job scheduler's actor. It holds the journalled state of all jobs and the live runs. Whenever the journal can

@@ -1,4 +1,4 @@
-package org.steelworks.core.job;
+package org.steelworks.core.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,10 @@
-package org.steelworks.core.job;
+package org.steelworks.core.schedule;
 
 /**
  * Decides whether a training run may resume although its folder is missing. If another control node started the run,
  * the files are on that node, and the run would restart from scratch in an empty folder.
  */
-final class MissingFolderRule {
+public final class MissingFolderRule {
     private MissingFolderRule() {}
 
     /**
@@ -14,7 +14,7 @@ final class MissingFolderRule {
      * @param step the last step in the journal
      * @param sharedJournal whether the run may have been on another node
      */
-    static String refusal(String folder, long step, boolean sharedJournal) {
+    public static String refusal(String folder, long step, boolean sharedJournal) {
         return sharedJournal && step > 0
                 ? "its folder " + folder
                         + " is not on the control node that resumes it. Keep runs on storage that all control nodes"
