@@ -57,7 +57,9 @@ final class ActiveRuns {
      * @param resume whether the folder may contain earlier progress
      * @param restarts the number of restarts without progress beyond {@code stepAtRestart}
      */
-    void launch(Job job, long fence, boolean resume, int restarts, long stepAtRestart) {
+    void launch(JobTable table, Job job, boolean resume, int restarts, long stepAtRestart) {
+        long fence = table.fence();
+        boolean repair = table.isRepair(job.id());
         ActorRef<JobScheduler.Command> self = context.getSelf();
         JobId id = job.id();
         long number = ++lastRunNumber;
@@ -94,7 +96,8 @@ final class ActiveRuns {
                                 job.newChapter(),
                                 confined,
                                 job.inputs(),
-                                job.owner())));
+                                job.owner(),
+                                repair)));
         // Download hub models before reading the recipe. After a failover, this node may not even have a model's
         // configuration.
         List<HubReference> models = recipes.hubNames(job.recipe(), RECIPE_FILE, Path.of(job.dir()));
@@ -113,6 +116,9 @@ final class ActiveRuns {
         jobByActor.put(actor, id);
         slots.put(id, new RunSlot(number, restarts, stepAtRestart, job.minWorkers(), actor, updates));
         slots.get(id).launchedWith(job.workers());
+        if (job.isTraining()) {
+            slots.get(id).inform(table.devices().report().withoutDisputes());
+        }
         if (job.state() == JobState.STOPPING) {
             actor.tell(new RunCommand.Stop());
         }

@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import java.util.Optional;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Cause;
 import org.steelworks.core.schedule.Policy;
@@ -47,8 +48,15 @@ final class ChangeRule {
         if (job == null) {
             return unknown(resume.job());
         }
-        if (job.state() != JobState.STOPPED && job.state() != JobState.FAILED) {
-            return wrongState(job, "Only a stopped or failed job can be resumed");
+        Trust trust = table.trust(job.id());
+        if (job.state() == JobState.SUCCEEDED && trust.inherited()) {
+            return refuse(
+                    Cause.WRONG_STATE,
+                    "job " + job.id() + " cannot repair its own start: " + trust.reason(),
+                    "Resume the job of that run, and then fork or continue it again");
+        }
+        if (!job.state().ended() || (job.state() == JobState.SUCCEEDED && !trust.isRepairable())) {
+            return wrongState(job, "Only a stopped, failed or doubtful job can be resumed");
         }
         Job other = table.findUnfinishedByFolder(job.dir());
         if (other != null) {

@@ -26,7 +26,7 @@ public sealed interface JobAnswer extends JobMessage {
      */
     record Accepted(JobView job, boolean created) implements JobAnswer {}
 
-    /** A trial submission passed all checks. */
+    /** A trial submission passed all checks, or a device was readmitted. */
     record Acceptable() implements JobAnswer {}
 
     /** The usage by owner. The name of an unknown owner is empty. Disk space is that of the present. */

@@ -1,6 +1,8 @@
 package org.steelworks.core.job;
 
 import java.util.List;
+import org.steelworks.core.device.DeviceEvent;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -172,6 +174,12 @@ public sealed interface JobEvent {
     record Overtook(long fence, long atMs, String job, List<String> others) implements JobEvent {}
 
     record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {}
+
+    /** The cluster's record of devices has changed. */
+    record DevicesChanged(long fence, long atMs, DeviceEvent change) implements JobEvent {}
+
+    /** A copy of what the job's folder says about its newest step. */
+    record Assessed(long fence, long atMs, String job, Trust trust) implements JobEvent {}
 
     /** The figures with which a run ended. */
     record Measured(long fence, long atMs, String job, JobView.Results results) implements JobEvent {}

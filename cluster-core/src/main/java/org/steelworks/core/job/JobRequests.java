@@ -306,6 +306,6 @@ final class JobRequests {
     }
 
     JobView view(JobId id) {
-        return watch.view(table.find(id), table.latestGeneration(id), runs.find(id));
+        return watch.view(table.find(id), table.latestGeneration(id), table.trust(id), runs.find(id));
     }
 }

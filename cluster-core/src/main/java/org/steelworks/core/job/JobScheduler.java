@@ -213,6 +213,12 @@ public final class JobScheduler {
         }
     }
 
+    /**
+     * Lift the findings and the exclusion of a worker's device, whether or not the worker is in the cluster. Answered with
+     * {@link JobAnswer.Acceptable}, or refused with {@code NOT_FOUND} if there was nothing to lift.
+     */
+    public record Readmit(String worker, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
+
     /** Get one job. */
     public record Get(JobId job, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 

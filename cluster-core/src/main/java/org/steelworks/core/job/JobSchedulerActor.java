@@ -18,6 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler.Change;
 import org.steelworks.core.job.JobScheduler.Command;
@@ -60,6 +61,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private final Allocator allocator;
     private final JournalLink journal;
     private final JobRequests requests;
+    private final DeviceKeeper devices;
+    private final JobReviews reviews;
     private final ActorRef<NoticePublisher.Message> notices;
     private final JobWatch watch = new JobWatch();
     /** Jobs that this scheduler has granted their first attempt, but whose run has not been spawned yet. */
@@ -104,6 +107,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 () -> queueChanged = true,
                 context);
+        this.devices = new DeviceKeeper(context, runs, clock);
+        this.reviews = new JobReviews(launcher, runs, clock, context.getSelf());
         this.notices = context.spawnAnonymous(NoticePublisher.create());
         context.getSystem()
                 .eventStream()
@@ -134,6 +139,19 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 .onMessage(JobScheduler.AddData.class, this::onRead)
                 .onMessage(JobScheduler.MixData.class, this::onRead)
                 .onMessage(JobScheduler.WorkersCounted.class, this::onWorkersCounted)
+                .onMessage(JobScheduler.Readmit.class, this::onReadmit)
+                .onMessage(DeviceKeeper.SlotsListed.class, listed -> {
+                    devices.onListed(listed);
+                    return this;
+                })
+                .onMessage(DeviceKeeper.SlotInspected.class, inspected -> {
+                    devices.onInspected(inspected.answer());
+                    return reconcile();
+                })
+                .onMessage(JobReviews.Reviewed.class, reviewed -> {
+                    reviews.onReviewed(table, reviewed);
+                    return reconcile();
+                })
                 .onMessage(JobScheduler.Suspend.class, this::onSuspend)
                 .onMessage(JobScheduler.ShuttingDown.class, shutdown -> {
                     startTracker.shuttingDown();
@@ -233,7 +251,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 && !runs.jobs().isEmpty()) {
             write(List.of(new JobEvent.Alive(table.fence(), clock.millis())), () -> {});
         }
-        return queueChanged ? reconcile() : this;
+        boolean devicesDue = devices.onTick();
+        return reviews.onTick() || devicesDue || queueChanged ? reconcile() : this;
     }
 
     private void publishNotice() {
@@ -242,7 +261,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                     getContext().getSystem().address().toString(),
                     journal.accepting(),
                     journal.outageReason(),
-                    journal.sinceMs())));
+                    journal.sinceMs(),
+                    table == null ? null : table.devices().report())));
         }
     }
 
@@ -259,8 +279,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     private Behavior<Command> reconcile() {
         while (journal.ready()
                 && !requests.deleteWithdrawnJobs()
+                && !startWrite(devices.nextWrite(table))
+                && !startWrite(reviews.nextWrite(table, watch::changed))
                 && !recordStarts()
-                && !recordRegrouping()
+                && !startWrite(records.nextRegroupWrite(table, watch::changed))
                 && !recordEnds()
                 && !recordFirstSteps()
                 && !restart()) {
@@ -289,8 +311,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return true;
     }
 
-    private boolean recordRegrouping() {
-        JournalLink.Write write = records.nextRegroupWrite(table, watch::changed);
+    /** @param write null if there is nothing to write */
+    private boolean startWrite(JournalLink.Write write) {
         if (write != null) {
             journal.write(write);
         }
@@ -314,6 +336,10 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             } else {
                 endedJobs.add(id);
                 events.add(event);
+                Trust trust = runs.find(id).trust();
+                if (trust != null && !trust.equals(table.trust(id))) {
+                    events.add(new JobEvent.Assessed(table.fence(), clock.millis(), id.value(), trust));
+                }
                 if (runs.find(id).results() != null) {
                     events.add(new JobEvent.Measured(
                             table.fence(),
@@ -332,6 +358,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
 
     private void ended(JobId job) {
         runs.remove(job);
+        reviews.onRunEnded(job);
         watch.changed(job);
         queueChanged = true;
     }
@@ -373,7 +400,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                                 table.fence(), clock.millis(), id.value(), job.attempt() + 1, job.workers())),
                         () -> {
                             watch.changed(id);
-                            runs.launch(table.find(id), table.fence(), true, decision.restarts(), step);
+                            runs.launch(table, table.find(id), true, decision.restarts(), step);
                             queueChanged = true;
                         });
                 return true;
@@ -400,7 +427,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         for (Job job : table.active()) {
             if (runs.find(job.id()) == null && !runs.hasActor(job.id())) {
-                runs.launch(job, table.fence(), !firstLaunches.remove(job.id()), 0, job.step());
+                runs.launch(table, job, !firstLaunches.remove(job.id()), 0, job.step());
                 queueChanged = true;
             }
         }
@@ -439,6 +466,15 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         return this;
     }
 
+    private Behavior<Command> onReadmit(JobScheduler.Readmit request) {
+        if (journal.accepting()) {
+            devices.onReadmit(request);
+        } else {
+            request.replyTo().tell(journal.refusal());
+        }
+        return reconcile();
+    }
+
     private Behavior<Command> onWorkersCounted(JobScheduler.WorkersCounted counted) {
         allocator.onCounted(counted);
         queueChanged = true;
@@ -474,8 +510,12 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
     // ---- runs
 
     private Behavior<Command> onUpdated(ActiveRuns.Updated updated) {
+        devices.onUpdate(updated.update());
         RunSlot slot = runs.updated(updated);
         if (slot != null) {
+            if (updated.update() instanceof RunUpdate.Assessed assessed) {
+                reviews.onAssessed(table, updated.job(), assessed.trust());
+            }
             watch.changed(updated.job());
             if (updated.update() instanceof RunUpdate.Progress progress) {
                 slot.hold().onProgress(progress.step(), progress.generation(), progress.workers(), clock.millis());

@@ -13,6 +13,8 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -35,6 +37,11 @@ final class JobTable {
     private final Map<String, String> ownersOfDeletedJobs = new HashMap<>();
     private final Set<JobId> overtakers = new HashSet<>();
     private final WorkerHours workerHours = new WorkerHours();
+    private final DeviceRecord devices = new DeviceRecord();
+    private final Map<JobId, Trust> trust = new HashMap<>();
+    /** The jobs that had succeeded and were resumed, until their first step. */
+    private final Set<JobId> repairs = new HashSet<>();
+
     private long placeCount;
     private long lastEventMs;
     private boolean expectsAlive;
@@ -58,6 +65,18 @@ final class JobTable {
 
     long lastEventMs() {
         return lastEventMs;
+    }
+
+    DeviceRecord devices() {
+        return devices;
+    }
+
+    Trust trust(JobId id) {
+        return trust.getOrDefault(id, Trust.UNKNOWN);
+    }
+
+    boolean isRepair(JobId id) {
+        return repairs.contains(id);
     }
 
     WorkerHours workerHours() {
@@ -143,6 +162,7 @@ final class JobTable {
             schedulerAddress = started.node() == null ? "" : started.node();
             return this;
         }
+        applyDeviceEvent(event);
         if (event instanceof JobEvent.Submitted accepted) {
             lastOrder = Math.max(lastOrder + 1, order(new JobId(accepted.job())));
             Job job = Job.of(accepted, lastOrder);
@@ -155,6 +175,9 @@ final class JobTable {
             Optional.ofNullable(jobs.remove(deletedId))
                     .ifPresent(job -> ownersOfDeletedJobs.put(job.dir(), job.ownerName()));
             overtakers.remove(deletedId);
+            trust.remove(deletedId);
+            repairs.remove(deletedId);
+            devices.forgetJob(deleted.job());
             latestGenerations.remove(deletedId);
             unfinishedStarts.remove(deletedId);
             submissions.values().removeIf(submission -> submission.job().equals(deletedId));
@@ -192,6 +215,20 @@ final class JobTable {
             applySharingEvent(event);
         }
         return this;
+    }
+
+    private void applyDeviceEvent(JobEvent event) {
+        if (event instanceof JobEvent.DevicesChanged changed) {
+            devices.apply(changed.change());
+        } else if (event instanceof JobEvent.Assessed assessed && find(new JobId(assessed.job())) != null) {
+            trust.put(new JobId(assessed.job()), assessed.trust());
+        } else if (event instanceof JobEvent.Resumed resumed) {
+            Optional.ofNullable(find(new JobId(resumed.job())))
+                    .filter(job -> job.state() == JobState.SUCCEEDED)
+                    .ifPresent(job -> repairs.add(job.id()));
+        } else if (event instanceof JobEvent.Running running) {
+            repairs.remove(new JobId(running.job()));
+        }
     }
 
     private void applySharingEvent(JobEvent event) {

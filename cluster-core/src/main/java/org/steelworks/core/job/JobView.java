@@ -1,6 +1,8 @@
 package org.steelworks.core.job;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.List;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.RunKind;
@@ -27,6 +29,7 @@ import org.steelworks.core.spec.RunKind;
  * @param training the members of a running training job, otherwise null
  * @param group the name of the sweep or other group that the job belongs to, or null
  * @param exempt whether the scheduler never pauses the job
+ * @param trust the state of the newest step, or null if the job does not train
  */
 public record JobView(
         JobId id,
@@ -50,12 +53,18 @@ public record JobView(
         Training training,
         String group,
         boolean exempt,
-        Results results)
+        Results results,
+        Trust trust)
         implements JobMessage {
 
     /** The cause in English. */
     public String reason() {
         return cause.english();
+    }
+
+    @JsonIgnore
+    public boolean isDoubtful() {
+        return trust != null && trust.isDoubtful();
     }
 
     /** The figure to show instead of the loss, or null. */

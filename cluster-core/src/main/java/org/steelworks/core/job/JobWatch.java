@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -70,7 +71,8 @@ final class JobWatch {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     /** Sends a deleted job's final view to all watchers. */
@@ -123,7 +125,7 @@ final class JobWatch {
      * @param journalled its newest generation in the journal, or null
      * @param slot its run, or null
      */
-    JobView view(Job job, JobEvent.Regrouped journalled, RunSlot slot) {
+    JobView view(Job job, JobEvent.Regrouped journalled, Trust assessed, RunSlot slot) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.UnitProgress unitProgress = slot == null ? null : slot.unitProgress();
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
@@ -143,6 +145,16 @@ final class JobWatch {
             reason = unitProgress.message();
         } else if (job.state() == JobState.RUNNING) {
             reason = waitReasons.getOrDefault(job.id(), reason);
+        }
+        Trust trust = slot == null || slot.trust() == null ? assessed : slot.trust();
+        if (job.state() == JobState.SUCCEEDED && trust.isDoubtful()) {
+            // The caveat of a job that ended with a dispute says the same, unless a finding has explained the dispute
+            // since.
+            List<Reason> caveats = reason.is(ReasonCode.LIST) ? reason.arguments() : List.of(reason);
+            reason = trust.reason()
+                    .and(Reason.combine(caveats.stream()
+                            .filter(caveat -> !caveat.is(ReasonCode.AUDIT_DISPUTED))
+                            .toList()));
         }
         JobView.Results results = slot == null || slot.results() == null ? job.results() : slot.results();
         // An evaluation that follows a run may discover more questions after its first progress report.
@@ -186,6 +198,7 @@ final class JobWatch {
                                 progress == null ? null : progress.leading()),
                 job.group(),
                 job.exempt(),
-                results);
+                results,
+                job.isTraining() ? trust : null);
     }
 }

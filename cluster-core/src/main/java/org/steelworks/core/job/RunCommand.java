@@ -3,6 +3,7 @@ package org.steelworks.core.job;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.DeviceReport;
 
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
@@ -26,12 +27,18 @@ public sealed interface RunCommand {
      */
     record Pause() implements RunCommand {}
 
+    /** A command that replaces the previous one of its class. Whoever starts a run later must repeat the latest ones. */
+    sealed interface Setting extends RunCommand {}
+
+    /** The cluster's record of devices, without its disputes. It is sent to a training run unless it is empty. */
+    record Devices(DeviceReport report) implements Setting {}
+
     /**
      * Use this many workers from the next generation on.
      *
      * @param gpus exactly how many of them have a GPU, or {@link #ANY}
      */
-    record Scale(int workers, int gpus) implements RunCommand {
+    record Scale(int workers, int gpus) implements Setting {
         public static final int ANY = -1;
 
         public Scale(int workers) {

@@ -3,9 +3,12 @@ package org.steelworks.core.job;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
@@ -41,6 +44,22 @@ public interface RunLauncher {
     default List<Path> addedData(Path dir) throws IOException {
         return List.of();
     }
+
+    /**
+     * Applies findings to the folder of a training run that is not active. Blocks on disk I/O.
+     *
+     * @return empty if the folder has no record of its devices
+     */
+    default Optional<Review> review(Path dir, List<Finding> findings) throws IOException {
+        return Optional.empty();
+    }
+
+    /**
+     * The state of a run's newest step.
+     *
+     * @param stored false if the folder could not be written, so that the review must be repeated
+     */
+    record Review(Trust trust, boolean stored) {}
 
     /** Notes in the folder of a paused training run that it will not resume by itself. */
     default void stoppedWhilePaused(JobId job, Path dir, long fence) {}

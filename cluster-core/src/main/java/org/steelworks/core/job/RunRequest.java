@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.Recipe;
  * @param confined see {@link JobOwner#confined}
  * @param inputs the inputs that the job may use, or null for no restriction
  * @param owner the token that submitted the job, or null for a local command
+ * @param repair whether the job had succeeded, and was resumed to compute its doubtful steps again
  */
 public record RunRequest(
         JobId job,
@@ -33,7 +34,8 @@ public record RunRequest(
         boolean newChapter,
         boolean confined,
         JobInputs inputs,
-        JobOwner owner) {
+        JobOwner owner,
+        boolean repair) {
     /** Creates a request with no restriction on inputs. */
     public RunRequest(
             JobId job,
@@ -46,11 +48,23 @@ public record RunRequest(
             ActorRef<JobScheduler.Command> scheduler,
             boolean newChapter,
             boolean confined) {
-        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null, null);
+        this(job, recipe, dir, resume, workers, fence, replyTo, scheduler, newChapter, confined, null, null, false);
     }
 
     public RunRequest withReplyTo(ActorRef<RunUpdate> newReplyTo) {
         return new RunRequest(
-                job, recipe, dir, resume, workers, fence, newReplyTo, scheduler, newChapter, confined, inputs, owner);
+                job,
+                recipe,
+                dir,
+                resume,
+                workers,
+                fence,
+                newReplyTo,
+                scheduler,
+                newChapter,
+                confined,
+                inputs,
+                owner,
+                repair);
     }
 }

@@ -1,6 +1,8 @@
 package org.steelworks.core.job;
 
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.DeviceReport;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.schedule.GrantHold;
@@ -30,6 +32,8 @@ final class RunSlot {
     private Reason pauseReason = Reason.NONE;
     private boolean pausing;
     private boolean released;
+    private Trust trust;
+    private DeviceReport devices = DeviceReport.EMPTY;
 
     /**
      * Describes a run that terminated without a result.
@@ -100,9 +104,11 @@ final class RunSlot {
             pausing &= next.canSave();
         } else if (update instanceof RunUpdate.Released) {
             released = true;
+        } else if (update instanceof RunUpdate.Assessed next) {
+            trust = next.trust();
         } else if (update instanceof RunUpdate.Measured next) {
             results = next.results();
-        } else {
+        } else if (!(update instanceof RunUpdate.AboutDevices)) {
             result = update;
         }
     }
@@ -135,6 +141,19 @@ final class RunSlot {
             scale = next;
             actor.tell(next);
         }
+    }
+
+    /** Tells the run the cluster's record of devices, unless it knows it. */
+    void inform(DeviceReport next) {
+        if (isAlive() && !next.equals(devices)) {
+            devices = next;
+            actor.tell(new RunCommand.Devices(next));
+        }
+    }
+
+    /** Null if the run has reported none. */
+    Trust trust() {
+        return trust;
     }
 
     void pause(Reason reason) {

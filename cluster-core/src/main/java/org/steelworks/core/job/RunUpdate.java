@@ -1,6 +1,10 @@
 package org.steelworks.core.job;
 
 import java.util.List;
+import java.util.Map;
+import org.steelworks.core.device.Dispute;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -54,6 +58,20 @@ public sealed interface RunUpdate {
 
     /** The run has released its workers for good, but its result has to wait for its files or their mirror. */
     record Released() implements RunUpdate {}
+
+    /** An observation for the cluster's record of devices. */
+    sealed interface AboutDevices extends RunUpdate {}
+
+    /** @param cleanMs the time of each device's clean audit */
+    record Audited(Map<String, Long> cleanMs) implements AboutDevices {}
+
+    record Disputed(Dispute dispute) implements AboutDevices {}
+
+    /** @param mayExclude whether the settings allow an automatic exclusion */
+    record Found(Finding finding, boolean mayExclude) implements AboutDevices {}
+
+    /** The state of the run's newest step. Sent on each change. */
+    record Assessed(Trust trust) implements RunUpdate {}
 
     /** The run's latest figures. */
     record Measured(JobView.Results results) implements RunUpdate {}

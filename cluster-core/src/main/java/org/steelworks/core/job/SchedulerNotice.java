@@ -1,5 +1,6 @@
 package org.steelworks.core.job;
 
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.reason.Reason;
 
 /**
@@ -10,5 +11,7 @@ import org.steelworks.core.reason.Reason;
  * @param accepting whether submissions, stops and other changes are accepted. Jobs can be read either way
  * @param reason why changes are refused, or empty
  * @param sinceMs the wall-clock time at which this state began
+ * @param devices the cluster's record of devices, or null until the journal has been read
  */
-public record SchedulerNotice(String node, boolean accepting, Reason reason, long sinceMs) implements JobMessage {}
+public record SchedulerNotice(String node, boolean accepting, Reason reason, long sinceMs, DeviceReport devices)
+        implements JobMessage {}

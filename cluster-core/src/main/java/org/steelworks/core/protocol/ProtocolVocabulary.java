@@ -2,6 +2,8 @@ package org.steelworks.core.protocol;
 
 import java.util.List;
 import org.steelworks.core.bucket.SavedBucket;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.AuditPlan;
@@ -151,6 +153,10 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 WorkerProtocol.OpenLinks.class,
                 TrainSpec.ValidationRule.class,
                 TrainSpec.Kernels.class,
-                ValidationLosses.Batch.class);
+                ValidationLosses.Batch.class,
+                SlotProtocol.Inspect.class,
+                SlotProtocol.Inspected.class,
+                DeviceRecord.Present.class,
+                Exclusion.class);
     }
 }

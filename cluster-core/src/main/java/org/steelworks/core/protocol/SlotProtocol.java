@@ -2,6 +2,8 @@ package org.steelworks.core.protocol;
 
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -13,11 +15,11 @@ import org.steelworks.core.reason.Reason;
  * run at a time. It stays claimed while its process restarts and while the coordinator moves.
  */
 public final class SlotProtocol {
-    /** The receptionist key under which all slots register. */
+    /** The receptionist key of the slots that runs may claim. */
     public static final ServiceKey<ToSlot> KEY = ServiceKey.create(ToSlot.class, "worker-slots");
 
-    /** The receptionist key of the slots that runs have excluded as faulty. */
-    public static final ServiceKey<ToSlot> FAULTY_KEY = ServiceKey.create(ToSlot.class, "faulty-worker-slots");
+    /** The receptionist key of every slot, whether or not it is in service. */
+    public static final ServiceKey<ToSlot> ALL_KEY = ServiceKey.create(ToSlot.class, "all-worker-slots");
 
     private static final String GPU_SLOT = "gpu-slot";
 
@@ -61,14 +63,28 @@ public final class SlotProtocol {
     /** Releases the slot from the run. */
     public record Release(RunId run, String reason) implements ToSlot {}
 
-    /** Takes a faulty worker out of all runs, until an operator lifts the mark. Idempotent. */
-    public record Exclude(Reason reason) implements ToSlot {}
+    /** The scheduler asks for a slot's device. The slot answers now, and after each change of its exclusion. */
+    public record Inspect(ActorRef<Inspected> replyTo) implements ToSlot {}
+
+    /**
+     * Replaces the slot's copy of its exclusion, unless an operator has changed it meanwhile. Null stands for none.
+     *
+     * @param expected the exclusion that the slot last reported
+     */
+    public record Exclude(Exclusion expected, Exclusion next) implements ToSlot {}
+
+    /** The answer to {@link Inspect}. */
+    public record Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device) implements WireMessage {}
 
     /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}
 
-    /** The claim succeeded. */
-    public record Claimed(WorkerId worker, ActorRef<ToSlot> slot) implements FromSlot {}
+    /**
+     * The claim succeeded.
+     *
+     * @param gpu the UUID of a GPU that only this worker has, or empty
+     */
+    public record Claimed(WorkerId worker, String gpu, ActorRef<ToSlot> slot) implements FromSlot {}
 
     /** The claim failed because the slot is assigned to another run. */
     public record Busy(WorkerId worker, ActorRef<ToSlot> slot, RunId run) implements FromSlot {}

@@ -1,5 +1,6 @@
 package org.steelworks.core.run;
 
+import java.time.Clock;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -16,10 +17,16 @@ final class CoordinatorHost implements RunEnvironment, RunStorage.Host {
     private final ActorContext<RunCoordinator.Command> context;
     private final ActorRef<RunCoordinator.Command> self;
     private final ActorRef<RunUpdate> parent;
+    private final Clock clock;
     private final LongSupplier nanoTime;
     private final ActorRef<SlotProtocol.FromSlot> inbox;
 
-    CoordinatorHost(ActorContext<RunCoordinator.Command> context, ActorRef<RunUpdate> parent, LongSupplier nanoTime) {
+    CoordinatorHost(
+            ActorContext<RunCoordinator.Command> context,
+            ActorRef<RunUpdate> parent,
+            Clock clock,
+            LongSupplier nanoTime) {
+        this.clock = clock;
         this.context = context;
         this.nanoTime = nanoTime;
         this.self = context.getSelf();
@@ -30,6 +37,11 @@ final class CoordinatorHost implements RunEnvironment, RunStorage.Host {
     @Override
     public long nowNs() {
         return nanoTime.getAsLong();
+    }
+
+    @Override
+    public long nowMs() {
+        return clock.millis();
     }
 
     @Override

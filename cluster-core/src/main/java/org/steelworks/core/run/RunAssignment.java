@@ -33,13 +33,26 @@ public record RunAssignment(
         long fence,
         ClusterSpec.FingerprintMismatchPolicy otherMachines,
         boolean newChapter,
-        boolean excludesFaulty) {
+        boolean excludesFaulty,
+        Purpose purpose) {
+    public enum Purpose {
+        TRAIN,
+        /** A finished run computes its doubtful steps again. */
+        REPAIR,
+        /** A fork's workers compute steps of its parent again. */
+        REPLAY
+    }
+
+    public RunAssignment withPurpose(Purpose next) {
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, excludesFaulty, next);
+    }
+
     public RunAssignment withExclusions(boolean enabled) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, enabled);
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, newChapter, enabled, purpose);
     }
 
     public RunAssignment withNewChapter(boolean requested) {
-        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested, excludesFaulty);
+        return new RunAssignment(setup, plan, workers, fence, otherMachines, requested, excludesFaulty, purpose);
     }
 
     /** Returns a copy that keeps its fingerprint and has no audits, because the ledger checks every step. */
@@ -51,13 +64,21 @@ public record RunAssignment(
                 fence,
                 ClusterSpec.FingerprintMismatchPolicy.WAIT,
                 false,
-                excludesFaulty);
+                excludesFaulty,
+                Purpose.REPLAY);
     }
 
     /** Returns a copy for a run that began with this numerics version. */
     public RunAssignment withInitialArithmetic(Arithmetic arithmetic) {
         return new RunAssignment(
-                setup.withArithmetic(arithmetic), plan, workers, fence, otherMachines, newChapter, excludesFaulty);
+                setup.withArithmetic(arithmetic),
+                plan,
+                workers,
+                fence,
+                otherMachines,
+                newChapter,
+                excludesFaulty,
+                purpose);
     }
 
     /**
@@ -106,6 +127,7 @@ public record RunAssignment(
                 spec.checkpoint().everyNs(),
                 parts -> Digest128.combine(List.of(parts)),
                 AuditSettings.of(spec));
-        return new RunAssignment(setup, plan, workers, fence, spec.cluster().otherMachines(), false, false);
+        return new RunAssignment(
+                setup, plan, workers, fence, spec.cluster().otherMachines(), false, false, Purpose.TRAIN);
     }
 }

@@ -215,8 +215,9 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         RunEvent.Ended ended = state.ended();
         if (ended != null
                 && ended.completed()
-                && ended.step() < assignment.plan().lastStep()) {
-            // Only one stage of a fork's replay was completed, so the run resumes as it would after a stop.
+                && (ended.step() < assignment.plan().lastStep()
+                        || assignment.purpose() == RunAssignment.Purpose.REPAIR)) {
+            // After a stage of a fork's replay, and for a repair, the run resumes as it would after a stop.
             events.add(new RunEvent.Ended(assignment.fence(), ended.step(), false, ""));
         }
         events.add(new RunEvent.Started(assignment.fence(), clock.millis()));
@@ -241,12 +242,13 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         }
         long lastStep = assignment.plan().lastStep();
         if (state.ended() != null && state.ended().completed() && state.ended().step() >= lastStep) {
+            state.findings().forEach(finding -> parent.tell(new RunUpdate.Found(finding, assignment.excludesFaulty())));
             life.onResult(new RunUpdate.Finished(
                     state.ended().step(),
                     RunCaveat.of(state.plan(), opened.history().audits(), lastStep)));
             return Effect().none().thenRun(newState -> close()).thenUnstashAll();
         }
-        CoordinatorHost host = new CoordinatorHost(context, parent, nanoTime);
+        CoordinatorHost host = new CoordinatorHost(context, parent, clock, nanoTime);
         ports.start(host);
         RunStorage.History history = state.complete(opened.history());
         if (!history.equals(opened.history())) {
@@ -255,12 +257,8 @@ public final class RunCoordinator extends EventSourcedBehavior<RunCoordinator.Co
         driver = new RunDriver(assignment, state, history, ports, feed, life, host);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class,
-                listing -> listing.isForKey(SlotProtocol.KEY)
-                        ? new Input(target -> target.onSlots(listing.getAllServiceInstances(SlotProtocol.KEY)))
-                        : new Input(target ->
-                                target.onFaultySlots(listing.getAllServiceInstances(SlotProtocol.FAULTY_KEY))));
+                listing -> new Input(target -> target.onSlots(listing.getAllServiceInstances(SlotProtocol.KEY))));
         context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
-        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.FAULTY_KEY, listings));
         timers.startTimerWithFixedDelay(new Input(RunDriver::onTick), TICK);
         return Effect().none().thenUnstashAll();
     }

@@ -17,6 +17,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -57,12 +58,11 @@ final class RunDriver implements CoordinatorPort {
     private final DataStallMonitor dataStalls = new DataStallMonitor(this::publishEvent);
 
     private final Chapters chapters;
-    private final AutomaticExclusions exclusions;
+    private final RunDevices devices;
     private final WorkerRoster roster;
     private final RunReports reports;
     private final StopTiming stops;
 
-    private AuditRecord audits = AuditRecord.EMPTY;
     private GenerationPlan pendingPlan;
     private int pendingDataChanges;
     private long durableStep;
@@ -90,9 +90,9 @@ final class RunDriver implements CoordinatorPort {
         this.durableStep = history.lastRecordedStep();
         this.stateMachine =
                 new CoordinatorMachine(assignment.plan(), this, history.lastRecordedStep(), history.published());
-        this.exclusions = new AutomaticExclusions(assignment.setup().objective(), assignment.excludesFaulty());
+        this.devices = new RunDevices(assignment, state, history, ports, environment, pendingJournalWrites::add);
         this.roster = new WorkerRoster(
-                assignment, slots, exclusions, stateMachine, chapters, life, environment, this::publishEvent);
+                assignment, slots, devices, stateMachine, chapters, life, environment, this::publishEvent);
         this.reports = new RunReports(assignment, stateMachine, slots, life, environment);
         this.stops = new StopTiming(life, stateMachine, nowNs());
         stateMachine.takeover().rollback(history.requiredRollback());
@@ -142,6 +142,7 @@ final class RunDriver implements CoordinatorPort {
      * constant time if nothing has changed.
      */
     void publishChanges() {
+        rollBackIfDoubted();
         if (stateMachine.verdicts().pendingRollback() != null && life.admitsWorkers()) {
             pendingPlan = null;
             rollBack(stateMachine.verdicts().pendingRollback());
@@ -154,6 +155,7 @@ final class RunDriver implements CoordinatorPort {
             servedGeneration = plan.generation().number();
             slots.forgetEndpoints(Set.copyOf(plan.generation().members()));
             dataStalls.generation(servedGeneration);
+            devices.onGeneration(plan);
             ports.onNewGeneration(plan, chapters.current().fingerprint(), slots.peakFlops());
 
             feed.serve(run, plan, endpoints(plan), reason -> environment.post(() -> onFeedFailed(reason)));
@@ -161,15 +163,27 @@ final class RunDriver implements CoordinatorPort {
         if (stateMachine.phase() == CoordinatorMachine.Phase.RUNNING) {
             life.onGenerationRuns();
         }
+        roster.afterInput();
         reports.afterInput();
+    }
+
+    /** A new chapter needs the fingerprint, which a copied folder may lack until its first worker registers. */
+    private void rollBackIfDoubted() {
+        if (life.admitsWorkers()
+                && stateMachine.verdicts().pendingRollback() == null
+                && chapters.current().fingerprint() != null) {
+            devices.takeDoubt()
+                    .ifPresent(doubt -> stateMachine.verdicts().onDoubt(doubt.rollback(), doubt.refused(), nowNs()));
+        }
     }
 
     /** The new chapter may have to wait for disk space or for the mirror. A wrong device is excluded before that. */
     private void journalVerdict() {
-        if (assignment.plan().audit().enabled() && audits.rollback() != null) {
+        if (assignment.purpose() != RunAssignment.Purpose.REPLAY
+                && devices.record().rollback() != null) {
             pendingJournalWrites.add(new JournalWrite(
                     new RunEvent.RollbackDecided(
-                            assignment.fence(), chapters.current().number(), audits),
+                            assignment.fence(), chapters.current().number(), devices.record()),
                     stateMachine.verdicts()::excludeBlamedWorkers));
         }
     }
@@ -191,18 +205,17 @@ final class RunDriver implements CoordinatorPort {
     // ---- inputs
 
     void onSlots(Set<ActorRef<ToSlot>> present) {
-        exclusions.onAvailable(present);
-        roster.onSlots(present);
-    }
 
-    void onFaultySlots(Set<ActorRef<ToSlot>> faulty) {
-        exclusions.onExcluded(faulty).forEach(stateMachine.verdicts()::onExcluded);
+        roster.onSlots(present);
     }
 
     /** No request is journalled here. The scheduler repeats a stop or a pause to the next coordinator. */
     void onSchedulerCommand(RunCommand command) {
         if (command instanceof RunCommand.Scale scale) {
             roster.onScale(scale);
+        } else if (command instanceof RunCommand.Devices news && !life.hasResult()) {
+            devices.onReport(news.report()).forEach(stateMachine.verdicts()::admit);
+            roster.clearRefusals();
         } else if (command instanceof RunCommand.Pause) {
             life.onRequest(RunLife.Request.PAUSE);
         } else if (command instanceof RunCommand.Suspend) {
@@ -282,7 +295,7 @@ final class RunDriver implements CoordinatorPort {
     void onTick() {
         roster.admitJoiners();
         roster.claim();
-        exclusions.resend(nowNs());
+
         stopWhenDue();
         if (life.hasResult()) {
             return;
@@ -355,6 +368,7 @@ final class RunDriver implements CoordinatorPort {
         }
         chapters.onBegun(next, () -> {
             life.onChapterBegun();
+            devices.onChapter(next.step());
             reportRollback(next.step());
             durableStep = next.step();
             roster.clearRefusals();
@@ -616,8 +630,17 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void storeAudits(AuditRecord record) {
-        audits = record;
-        ports.storeAudits(record);
+        devices.onAudits(record);
+    }
+
+    @Override
+    public void onFinding(WorkerId worker, Reason reason) {
+        devices.onFinding(worker, reason);
+    }
+
+    @Override
+    public void onCleanAudit(long step) {
+        devices.onCleanAudit(stateMachine.plan().generation().members(), step);
     }
 
     @Override
@@ -644,6 +667,9 @@ final class RunDriver implements CoordinatorPort {
                 notice.worker(),
                 notice.reason());
         ports.event(notice);
+        if (notice.type() == RunNotice.Type.DISPUTED) {
+            devices.onDispute(notice.cause());
+        }
     }
 
     @Override
@@ -684,6 +710,9 @@ final class RunDriver implements CoordinatorPort {
             return;
         }
         life.onResult(update);
+        if (life.releasesWorkers()) {
+            devices.onEnd(Math.max(step, durableStep));
+        }
         pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));
         if (life.releasesWorkers()) {

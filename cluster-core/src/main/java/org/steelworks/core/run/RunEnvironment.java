@@ -11,6 +11,9 @@ interface RunEnvironment {
     /** A monotonic clock. */
     long nowNs();
 
+    /** The wall clock, in epoch milliseconds. */
+    long nowMs();
+
     /** Sends an update to the job scheduler. */
     void report(RunUpdate update);
 

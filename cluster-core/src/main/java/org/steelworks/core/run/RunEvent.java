@@ -1,6 +1,7 @@
 package org.steelworks.core.run;
 
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.GenerationPlan;
@@ -31,6 +32,9 @@ public sealed interface RunEvent {
      * folder cannot be written.
      */
     record RollbackDecided(long fence, long chapter, AuditRecord audits) implements RunEvent {}
+
+    /** The run found a device faulty. Each later coordinator repeats that to the scheduler, which may have missed it. */
+    record DeviceFound(long fence, Finding finding) implements RunEvent {}
 
     /**
      * A generation was formed and may now be announced to its members.

@@ -1,7 +1,9 @@
 package org.steelworks.core.run;
 
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -44,10 +46,11 @@ public final class RunStart {
 
     private final Port port;
     private final Set<RunCommand> endRequests = new LinkedHashSet<>();
+    private final Map<Class<?>, RunCommand> settings = new LinkedHashMap<>();
     private Stage stage = Stage.PREPARING;
     private Steps steps = Steps.UNKNOWN;
     private Consumer<RunCommand> coordinator;
-    private RunCommand.Scale grant;
+
     private boolean feedMissing;
     private boolean feedGraceOver;
 
@@ -64,8 +67,8 @@ public final class RunStart {
     public void onCommand(RunCommand command) {
         if (stage == Stage.COORDINATED) {
             coordinator.accept(command);
-        } else if (command instanceof RunCommand.Scale scale) {
-            grant = scale;
+        } else if (command instanceof RunCommand.Setting) {
+            settings.put(command.getClass(), command);
         } else {
             endRequests.add(command);
             decide();
@@ -111,9 +114,7 @@ public final class RunStart {
         }
         stage = Stage.COORDINATED;
         coordinator = started;
-        if (grant != null) {
-            started.accept(grant);
-        }
+        settings.values().forEach(started);
         endRequests.forEach(started);
     }
 

@@ -1,6 +1,9 @@
 package org.steelworks.core.run;
 
+import java.util.List;
+import java.util.stream.Stream;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.run.machine.PendingRollback;
@@ -21,10 +24,11 @@ record RunState(
         Endpoint feed,
         Chapter chapter,
         RunEvent.RollbackDecided rollback,
-        RunEvent.Ended ended) {
+        RunEvent.Ended ended,
+        List<Finding> findings) {
 
     static RunState empty() {
-        return new RunState(0, null, null, Chapter.first(null), null, null);
+        return new RunState(0, null, null, Chapter.first(null), null, null, List.of());
     }
 
     RunState apply(RunEvent event) {
@@ -33,22 +37,32 @@ record RunState(
         }
         if (event instanceof RunEvent.Started started) {
             boolean resumed = ended != null && !ended.completed();
-            return new RunState(started.fence(), plan, feed, chapter, rollback, resumed ? null : ended);
+            return new RunState(started.fence(), plan, feed, chapter, rollback, resumed ? null : ended, findings);
         }
         if (event instanceof RunEvent.FingerprintTaken taken) {
             Chapter updated = new Chapter(chapter.number(), chapter.step(), taken.fingerprint(), chapter.differs());
-            return new RunState(fence, plan, feed, updated, rollback, ended);
+            return new RunState(fence, plan, feed, updated, rollback, ended, findings);
         }
         if (event instanceof RunEvent.ChapterBegun begun) {
-            return new RunState(fence, plan, feed, begun.chapter(), null, ended);
+            return new RunState(fence, plan, feed, begun.chapter(), null, ended, findings);
         }
         if (event instanceof RunEvent.GenerationFormed formed) {
-            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, ended);
+            return new RunState(fence, formed.plan(), formed.feed(), chapter, rollback, ended, findings);
+        }
+        if (event instanceof RunEvent.DeviceFound found) {
+            return new RunState(
+                    fence,
+                    plan,
+                    feed,
+                    chapter,
+                    rollback,
+                    ended,
+                    Stream.concat(findings.stream(), Stream.of(found.finding())).toList());
         }
         if (event instanceof RunEvent.RollbackDecided decided) {
-            return new RunState(fence, plan, feed, chapter, decided, ended);
+            return new RunState(fence, plan, feed, chapter, decided, ended, findings);
         }
-        return new RunState(fence, plan, feed, chapter, rollback, (RunEvent.Ended) event);
+        return new RunState(fence, plan, feed, chapter, rollback, (RunEvent.Ended) event, findings);
     }
 
     /** Returns what the run folder holds, together with a journalled verdict that may not have reached it. */

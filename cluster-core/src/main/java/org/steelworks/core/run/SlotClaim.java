@@ -22,6 +22,7 @@ public final class SlotClaim {
     }
 
     private final WorkerId worker;
+    private final String gpu;
     private final ActorRef<SlotProtocol.ToSlot> slot;
     private final boolean runsMayMove;
     private RunSetup setup;
@@ -30,9 +31,12 @@ public final class SlotClaim {
     private boolean orphaned;
     private long orphanedAtNs;
 
-    /** @param runsMayMove whether a run may move from this node to one that does not share its folders */
-    public SlotClaim(WorkerId worker, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
+    /**
+     * @param gpu see {@link SlotProtocol.Claimed#gpu}
+     * @param runsMayMove whether a run may move from this node to one that does not share its folders */
+    public SlotClaim(WorkerId worker, String gpu, ActorRef<SlotProtocol.ToSlot> slot, boolean runsMayMove) {
         this.worker = worker;
+        this.gpu = gpu;
         this.slot = slot;
         this.runsMayMove = runsMayMove;
     }
@@ -57,7 +61,7 @@ public final class SlotClaim {
         setup = requested.setup();
         coordinator = requested.coordinator();
         orphaned = false;
-        coordinator.tell(new SlotProtocol.Claimed(worker, slot));
+        coordinator.tell(new SlotProtocol.Claimed(worker, gpu, slot));
     }
 
     /** Takes over the claim of the slot's previous actor. No coordinator is known until the run claims the slot again. */

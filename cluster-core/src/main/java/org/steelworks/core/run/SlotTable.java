@@ -308,12 +308,19 @@ final class SlotTable {
     }
 
     /** Makes refused slots claimable again, because the run now accepts different workers. */
-    void clearRefusalsExcept(Set<ActorRef<ToSlot>> kept) {
+    void clearRefusalsExcept(Predicate<WorkerId> kept) {
         slots.forEach((ref, slot) -> {
-            if (slot.claim == ClaimState.REFUSED && !kept.contains(ref)) {
+            if (slot.claim == ClaimState.REFUSED && !kept.test(slot.worker)) {
                 slot.transitionTo(ClaimState.FREE, slot.stateSinceNs);
             }
         });
+    }
+
+    /** Whether a slot that no other run is known to use has been claimed, and its worker has yet to register. */
+    boolean expectsMember() {
+        return slots.values().stream()
+                .anyMatch(slot -> (slot.claim == ClaimState.REQUESTED && slot.busyCount == 0)
+                        || (slot.claim == ClaimState.HELD && slot.member == null));
     }
 
     /** Returns the number of slots that have a member. */

@@ -2,7 +2,6 @@ package org.steelworks.core.run;
 
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +35,7 @@ final class WorkerRoster {
 
     private final RunAssignment assignment;
     private final SlotTable slots;
-    private final AutomaticExclusions exclusions;
+    private final RunDevices devices;
     private final CoordinatorMachine machine;
     private final Chapters chapters;
     private final RunLife life;
@@ -48,9 +47,7 @@ final class WorkerRoster {
     /** Whether each slot's worker failed the test of the fused kernels. Filled only until the run has a fingerprint. */
     private final Map<ActorRef<ToSlot>, Boolean> fellBack = new HashMap<>();
 
-    /** The slots that were found faulty for the rollback in progress. */
-    private final Set<ActorRef<ToSlot>> blamed = new HashSet<>();
-
+    private boolean borrowsVoter;
     private int maxWorkers;
     private int gpus = RunCommand.Scale.ANY;
     private long allRefusedSinceNs = -1;
@@ -58,7 +55,7 @@ final class WorkerRoster {
     WorkerRoster(
             RunAssignment assignment,
             SlotTable slots,
-            AutomaticExclusions exclusions,
+            RunDevices devices,
             CoordinatorMachine machine,
             Chapters chapters,
             RunLife life,
@@ -66,7 +63,7 @@ final class WorkerRoster {
             Consumer<RunNotice> events) {
         this.assignment = assignment;
         this.slots = slots;
-        this.exclusions = exclusions;
+        this.devices = devices;
         this.machine = machine;
         this.chapters = chapters;
         this.life = life;
@@ -102,6 +99,17 @@ final class WorkerRoster {
         return Math.max(1, Math.min(workers, assignment.plan().leaves()));
     }
 
+    private boolean wantsVoter() {
+        return maxWorkers == 2 && machine.verdicts().wantsVoter();
+    }
+
+    /** Claims a voter before the disputants' next generation forms. Takes constant time if nothing has changed. */
+    void afterInput() {
+        if (wantsVoter() != borrowsVoter) {
+            claim();
+        }
+    }
+
     void claim() {
         if (!life.admitsWorkers()) {
             return;
@@ -110,7 +118,8 @@ final class WorkerRoster {
         Set<WorkerId> holders = machine.possibleHolders();
         boolean onGpus = assignment.setup().train().device() == TrainSpec.Device.CUDA;
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
-        int slotLimit = straggler.isPresent() ? maxWorkers + 1 : maxWorkers;
+        borrowsVoter = wantsVoter();
+        int slotLimit = straggler.isPresent() || borrowsVoter ? maxWorkers + 1 : maxWorkers;
         machine.limitMembers(straggler.isPresent() ? maxWorkers : Integer.MAX_VALUE);
         if (straggler.isPresent() && slots.memberCount() > maxWorkers && joins.isEmpty()) {
             machine.departures().onLeaving(straggler.get(), ReasonCode.STRAGGLER_REPLACED.of(), now);
@@ -128,6 +137,7 @@ final class WorkerRoster {
         for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), environment.inbox()));
         }
+        machine.verdicts().expectVoter(borrowsVoter && slots.expectsMember());
         for (ActorRef<ToSlot> slot : slots.surplus(slotLimit, holders, now)) {
             Member member = slots.memberOf(slot);
             if (member != null && machine.isRegistered(member)) {
@@ -160,6 +170,7 @@ final class WorkerRoster {
     /** Handles a slot's message about itself or its process. */
     void onSlotMessage(SlotProtocol.FromSlot message) {
         if (message instanceof SlotProtocol.Claimed claimed) {
+            devices.onClaimed(claimed.worker(), claimed.gpu());
             if (!slots.markClaimed(claimed.slot(), claimed.worker(), nowNs())) {
                 LOG.debug("slot {} answered but is not listed", claimed.worker());
             }
@@ -216,6 +227,13 @@ final class WorkerRoster {
 
     void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
         if (life.is(RunLife.State.ROLLING_BACK)) {
+            return;
+        }
+        Optional<Reason> exclusion = machine.isRegistered(offered.member())
+                ? Optional.empty()
+                : devices.exclusionOf(offered.member().worker());
+        if (exclusion.isPresent()) {
+            refuse(slot, offered.member(), exclusion.get());
             return;
         }
         boolean first = chapters.current().fingerprint() == null;
@@ -307,29 +325,20 @@ final class WorkerRoster {
         slot.tell(new SlotProtocol.Release(run, reason.english()));
     }
 
-    /** Keeps a faulty worker out of this run, and out of all others if {@link AutomaticExclusions} allows that. */
+    /** Keeps a faulty worker out of this run. The scheduler decides about the others. */
     void excludeFaulty(Member member, Reason reason) {
         ActorRef<ToSlot> slot = slots.slotOf(member);
         if (slot != null) {
             slots.markRefused(slot, reason, nowNs());
-            if (life.is(RunLife.State.ROLLING_BACK)) {
-                blamed.add(slot);
-            }
-            // The exclusion goes first, so that no other run can claim the released slot.
-            exclusions.request(
-                    slot,
-                    member.worker(),
-                    ReasonCode.NAMED.of(run, reason),
-                    reason.is(ReasonCode.AUDIT_FAULTY),
-                    nowNs());
+
             slot.tell(new SlotProtocol.Release(run, reason.english()));
         }
     }
 
-    /** Makes refused slots claimable in a new chapter, except those that caused it. */
+    /** Makes refused slots claimable after a new chapter or a readmission, except those whose workers the run has found faulty. */
     void clearRefusals() {
-        slots.clearRefusalsExcept(blamed);
-        blamed.clear();
+        slots.clearRefusalsExcept(worker -> devices.record().faulty().contains(worker.toString())
+                || devices.exclusionOf(worker).isPresent());
     }
 
     private void exclude(Member member, Reason reason) {

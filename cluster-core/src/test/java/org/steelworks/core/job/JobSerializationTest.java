@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -148,7 +149,8 @@ class JobSerializationTest {
                 new JobView.Training(List.of("n/w0"), "cpu", 1, null),
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
         kit.serializationTestKit()
                 .verifySerialization(
                         new JobScheduler.Submit(null, "kind: x", "r.yaml", "/f", null, null, 0, null, replyTo), true);
@@ -168,7 +170,8 @@ class JobSerializationTest {
         kit.serializationTestKit().verifySerialization(new JobAnswer.Acceptable(), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Usage(Map.of("", 1.5), Map.of("ada", 2L)), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Suspended(List.of(new JobId("j"))), true);
-        kit.serializationTestKit().verifySerialization(new SchedulerNotice("n", false, Reason.plain("why"), 7), true);
+        kit.serializationTestKit()
+                .verifySerialization(new SchedulerNotice("n", false, Reason.plain("why"), 7, DeviceReport.EMPTY), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.ListJobs(null, 3, replyTo), true);
         kit.serializationTestKit().verifySerialization(new JobAnswer.Accepted(view, true), true);
         kit.serializationTestKit().verifySerialization(new JobScheduler.GetRecipe(new JobId("j"), replyTo), true);

@@ -34,7 +34,8 @@ class JobWatchTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @Test

@@ -80,6 +80,11 @@ class HeartbeatCostTest {
         }
 
         @Override
+        public long nowMs() {
+            return 0;
+        }
+
+        @Override
         public void report(RunUpdate update) {}
 
         @Override
@@ -132,7 +137,7 @@ class HeartbeatCostTest {
         RunDriver driver = driver(count);
         driver.onSlots(Set.copyOf(workers.stream().map(Worker::slot).toList()));
         for (Worker worker : workers) {
-            send(driver, new SlotProtocol.Claimed(worker.member.worker(), worker.slot));
+            send(driver, new SlotProtocol.Claimed(worker.member.worker(), "", worker.slot));
             send(driver, worker.offers());
         }
         workers.forEach(worker ->

@@ -589,7 +589,7 @@ class RunCoordinatorActorTest {
         awaitEnd();
         kit.stop(coordinator, DEADLINE);
         List<AuditRecord.Span> disputed = List.of(new AuditRecord.Span("node/w1", 1, LAST_STEP));
-        disk.audits = new AuditRecord(0, List.of(), List.of(), disputed, List.of(), List.of(), null, 0, false);
+        disk.audits = new AuditRecord(0, List.of(), List.of(), disputed, List.of(), List.of(), null, 0, false, null);
 
         launch(2, 2);
 

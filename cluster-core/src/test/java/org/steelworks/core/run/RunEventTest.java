@@ -82,7 +82,8 @@ class RunEventTest {
                                 List.of("b/w3"),
                                 new AuditRecord.Rollback(5, "b/w3 is wrong"),
                                 3,
-                                true)),
+                                true,
+                                null)),
                 new RunEvent.StopRequested(1),
                 new RunEvent.Ended(1, 7, false, "no reason"));
     }

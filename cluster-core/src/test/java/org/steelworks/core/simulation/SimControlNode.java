@@ -1,31 +1,32 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import java.time.ZoneOffset;
-import org.apache.pekko.actor.typed.TypedActorContext;
-import org.steelworks.core.protocol.SlotProtocol;
-import java.util.Set;
-import org.apache.pekko.actor.typed.receptionist.ServiceKey;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import java.util.function.Predicate;
+
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.List;
-import org.steelworks.core.job.JobSettings;
-import org.steelworks.core.job.JobScheduler;
-import java.time.Instant;
-import java.util.HashMap;
-import java.util.stream.Collectors;
 import java.time.Clock;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.BehaviorInterceptor;
-import org.apache.pekko.actor.typed.Behavior;
-import java.util.ArrayList;
-import org.steelworks.core.schedule.Policy;
-import org.apache.pekko.actor.typed.internal.receptionist.ReceptionistMessages;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.TypedActorContext;
+import org.apache.pekko.actor.typed.internal.receptionist.ReceptionistMessages;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobSettings;
+import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.schedule.Policy;
 
 /** The process of the control node. It runs the production scheduler, and through it the launchers and coordinators. */
 final class SimControlNode {
@@ -54,19 +55,31 @@ final class SimControlNode {
         this.clock = ((InstantSource) () -> Instant.EPOCH.plusNanos(world.now())).withZone(ZoneOffset.UTC);
     }
 
-    boolean isUp() { return up; }
+    boolean isUp() {
+        return up;
+    }
 
-    boolean isShuttingDown() { return shuttingDown; }
+    boolean isShuttingDown() {
+        return shuttingDown;
+    }
 
     /** Counts the processes, so that a model can drop what an earlier one began. */
-    long process() { return process; }
+    long process() {
+        return process;
+    }
 
     void start() {
         up = true;
         world.note(() -> "the control node starts");
         JobSettings settings = new JobSettings(
                 new JobSettings.Database(JobSettings.Database.Kind.H2, "jdbc:h2:mem:simulated", "", "", 1),
-                JOBS_DIR, false, policy, 100, 16, MAX_RUN_RESTARTS, Duration.ofSeconds(1));
+                JOBS_DIR,
+                false,
+                policy,
+                100,
+                16,
+                MAX_RUN_RESTARTS,
+                Duration.ofSeconds(1));
         SimActors.SYSTEM.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
                 settings, SimLauncher.RECIPES, new SimLauncher(world), clock, () -> false, this::failingOnException)));
         SimActors.SYSTEM.run();
@@ -76,16 +89,21 @@ final class SimControlNode {
 
     /** The scheduler's supervisor would hide an exception. */
     private Behavior<JobScheduler.Command> failingOnException(Behavior<JobScheduler.Command> behavior) {
-        return Behaviors.intercept(() -> new BehaviorInterceptor<>(JobScheduler.Command.class) {
-            @Override
-            public Behavior<JobScheduler.Command> aroundReceive(TypedActorContext<JobScheduler.Command> context, JobScheduler.Command message, ReceiveTarget<JobScheduler.Command> target) {
-                try {
-                    return target.apply(context, message);
-                } catch (RuntimeException e) {
-                    throw world.fail("the scheduler threw " + e, e);
-                }
-            }
-        }, behavior);
+        return Behaviors.intercept(
+                () -> new BehaviorInterceptor<>(JobScheduler.Command.class) {
+                    @Override
+                    public Behavior<JobScheduler.Command> aroundReceive(
+                            TypedActorContext<JobScheduler.Command> context,
+                            JobScheduler.Command message,
+                            ReceiveTarget<JobScheduler.Command> target) {
+                        try {
+                            return target.apply(context, message);
+                        } catch (RuntimeException e) {
+                            throw world.fail("the scheduler threw " + e, e);
+                        }
+                    }
+                },
+                behavior);
     }
 
     void runActors() {
@@ -105,7 +123,7 @@ final class SimControlNode {
 
     void onSubscription(Receptionist.Command command) {
         if (command instanceof ReceptionistMessages.Subscribe<?> subscribe
-                && List.of(SlotProtocol.KEY, SlotProtocol.FAULTY_KEY).contains(subscribe.key())) {
+                && List.of(SlotProtocol.KEY, SlotProtocol.ALL_KEY).contains(subscribe.key())) {
             Subscription subscription = new Subscription(subscribe.key(), subscribe.subscriber());
             subscriptions.add(subscription);
             sendListing(subscription);
@@ -117,10 +135,13 @@ final class SimControlNode {
     }
 
     private void sendListing(Subscription subscription) {
-        boolean faulty = subscription.key().equals(SlotProtocol.FAULTY_KEY);
-        subscription.subscriber().tell(faulty
-                ? Receptionist.listing(SlotProtocol.FAULTY_KEY, slots(SimSlot::isListedAsFaulty))
-                : Receptionist.listing(SlotProtocol.KEY, slots(SimSlot::isListed)));
+        boolean all = subscription.key().equals(SlotProtocol.ALL_KEY);
+        subscription
+                .subscriber()
+                .tell(
+                        all
+                                ? Receptionist.listing(SlotProtocol.ALL_KEY, slots(SimSlot::isInCluster))
+                                : Receptionist.listing(SlotProtocol.KEY, slots(SimSlot::isListed)));
     }
 
     void onListingChanged() {
@@ -130,7 +151,8 @@ final class SimControlNode {
         listingDue = true;
         world.schedule(world.random.nextInt(20) * MS, () -> {
             listingDue = false;
-            List<Set<ActorRef<SlotProtocol.ToSlot>>> current = List.of(slots(SimSlot::isListed), slots(SimSlot::isListedAsFaulty));
+            List<Set<ActorRef<SlotProtocol.ToSlot>>> current =
+                    List.of(slots(SimSlot::isListed), slots(SimSlot::isInCluster));
             if (!current.equals(listings)) {
                 listings = current;
                 subscriptions.forEach(this::sendListing);
@@ -155,14 +177,17 @@ final class SimControlNode {
         shuttingDown = true;
         world.jobs.forEach(job -> job.checks.onShutdown());
         long ending = process;
-        tell(new JobScheduler.Suspend(SimRef.on("control", "shutdown", answer -> world.schedule(0, () -> {
-            if (process == ending) {
-                kill();
-                if (world.random.nextBoolean()) {
-                    world.slots.forEach(SimSlot::kill);
-                }
-            }
-        }))));
+        tell(new JobScheduler.Suspend(SimRef.on(
+                "control",
+                "shutdown",
+                answer -> world.schedule(0, () -> {
+                    if (process == ending) {
+                        kill();
+                        if (world.random.nextBoolean()) {
+                            world.slots.forEach(SimSlot::kill);
+                        }
+                    }
+                }))));
     }
 
     void kill() {
@@ -174,7 +199,8 @@ final class SimControlNode {
         world.schedule(downNs, this::start);
         Map<String, Long> awayNs = new HashMap<>();
         for (SimSlot slot : world.slots) {
-            slot.leaveClusterFor(awayNs.computeIfAbsent(slot.id.node(), host -> downNs + world.random.nextInt(rejoinMs) * MS));
+            slot.leaveClusterFor(
+                    awayNs.computeIfAbsent(slot.id.node(), host -> downNs + world.random.nextInt(rejoinMs) * MS));
         }
     }
 

@@ -74,7 +74,8 @@ final class SimDeviceFaults {
         world.schedule(
                 EXCLUSION_NS,
                 () -> world.check(
-                        world.slots.get(Math.max(slot, nanSlot)).isListedAsFaulty() || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
+                        world.slots.get(Math.max(slot, nanSlot)).isExcluded()
+                                || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
                         "a wrong device is not excluded"));
     }
 

@@ -1,42 +1,43 @@
 package org.steelworks.core.simulation;
 
-import java.io.UncheckedIOException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import org.steelworks.core.protocol.WorkerProtocol;
-import org.steelworks.core.id.WorkerId;
-import java.util.TreeMap;
-import java.util.Set;
-import org.steelworks.core.spec.RunSpec;
-import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.job.RunRequest;
-import org.steelworks.core.run.machine.RunPlanSettings;
-import org.steelworks.core.run.machine.RunNotice;
-import org.steelworks.core.id.RunId;
-import org.steelworks.core.run.RunAssignment;
 import java.nio.file.Path;
-import java.util.NavigableMap;
-import java.util.Map;
-import java.util.List;
-import org.steelworks.core.id.JobId;
-import java.util.IdentityHashMap;
-import java.util.HashSet;
-import org.steelworks.core.generation.GenerationPlan;
-import org.steelworks.core.generation.Fingerprint;
-import org.steelworks.core.generation.DataPlace;
-import java.util.function.Consumer;
-import org.steelworks.core.spec.ClusterSpec;
-import org.steelworks.core.generation.Base;
-import org.steelworks.core.run.machine.AuditRecord;
-import java.util.Arrays;
 import java.util.ArrayList;
-import org.steelworks.core.run.RunStorage;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
+import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
+import org.steelworks.core.generation.Fingerprint;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.RunId;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.job.RunRequest;
+import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.run.RunAssignment;
+import org.steelworks.core.run.RunStorage;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.RunNotice;
+import org.steelworks.core.run.machine.RunPlanSettings;
+import org.steelworks.core.spec.ClusterSpec;
+import org.steelworks.core.spec.RunSpec;
 
 /** A job's recipe and its folder, which survives the processes. */
 final class SimJob {
-    private static final String RECIPE = """
+    private static final String RECIPE =
+            """
             kind: pretrain
             model: {config: "%s"}
             data: {train: [{path: shards}], sequence_length: 64}
@@ -45,9 +46,9 @@ final class SimJob {
             """;
 
     /** A recipe must name a file that exists. Nothing reads it. */
-private static final Path MODEL_CONFIG = emptyFile();
+    private static final Path MODEL_CONFIG = emptyFile();
 
-final Path dir;
+    final Path dir;
     final SimJobChecks checks;
     final SimDeviceFaults devices;
     final ReplicationChecker copies;
@@ -123,9 +124,17 @@ final Path dir;
         world.jobs.add(this);
     }
 
-    private static Path emptyFile() { try { Path file = Files.createTempFile("simulated-model", ".json"); file.toFile().deleteOnExit(); return file; } catch (IOException e) { throw new UncheckedIOException(e); } }
+    private static Path emptyFile() {
+        try {
+            Path file = Files.createTempFile("simulated-model", ".json");
+            file.toFile().deleteOnExit();
+            return file;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
-/** Creates a job that continues from this job's newest checkpoint. */
+    /** Creates a job that continues from this job's newest checkpoint. */
     SimJob fork() {
         long step = newestCheckpoint();
         SimJob fork = new SimJob(world, reference.forkAfter(step));
@@ -141,7 +150,9 @@ final Path dir;
         return fork;
     }
 
-    String recipe() { return RECIPE.formatted(MODEL_CONFIG, reference.leaves, minWorkers, maxWorkers); }
+    String recipe() {
+        return RECIPE.formatted(MODEL_CONFIG, reference.leaves, minWorkers, maxWorkers);
+    }
 
     RunAssignment assignment(RunRequest request) {
         RunSpec.Training spec = request.recipe().training();
@@ -149,10 +160,26 @@ final Path dir;
         Arrays.fill(elements, 10);
         return new RunAssignment(
                 new RunSetup(new RunId(id.value()), spec.model().spec(), spec.train(), 64, "", "", 0, 0),
-                new RunPlanSettings(reference.leaves, elements, reference.spec.units(), spec.cluster().minWorkers(), Integer.MAX_VALUE, replicas,
-                        reference.steps, reference.spec.weightsDigestEvery(), skipNonFinite, reference.spec.snapshotDue(), saveEveryNs,
-                        SimValues::combineDigests, devices.settings),
-                request.workers(), request.fence(), ClusterSpec.FingerprintMismatchPolicy.CHAPTER, request.newChapter(), true);
+                new RunPlanSettings(
+                        reference.leaves,
+                        elements,
+                        reference.spec.units(),
+                        spec.cluster().minWorkers(),
+                        Integer.MAX_VALUE,
+                        replicas,
+                        reference.steps,
+                        reference.spec.weightsDigestEvery(),
+                        skipNonFinite,
+                        reference.spec.snapshotDue(),
+                        saveEveryNs,
+                        SimValues::combineDigests,
+                        devices.settings),
+                request.workers(),
+                request.fence(),
+                ClusterSpec.FingerprintMismatchPolicy.CHAPTER,
+                request.newChapter(),
+                true,
+                request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
     }
 
     /** Returns the undisturbed run with the data of a generation. */
@@ -165,14 +192,22 @@ final Path dir;
         return decision.validationLoss() != null && decision.validationLoss().isNaN();
     }
 
-    long newestCheckpoint() { return checkpoints.isEmpty() ? 0 : checkpoints.lastKey(); }
+    long newestCheckpoint() {
+        return checkpoints.isEmpty() ? 0 : checkpoints.lastKey();
+    }
 
     RunStorage.History history() {
         return new RunStorage.History(
-                ledger.size(), newestCheckpoint(), dataChangePoint, pendingDataChanges > 0,
-                chapter.fingerprint() == null && !checkpoints.isEmpty() ? Chapter.first(checkpointFingerprint) : chapter,
+                ledger.size(),
+                newestCheckpoint(),
+                dataChangePoint,
+                pendingDataChanges > 0,
+                chapter.fingerprint() == null && !checkpoints.isEmpty()
+                        ? Chapter.first(checkpointFingerprint)
+                        : chapter,
                 !ledger.isEmpty() && lacksValidation(ledger.get(ledger.size() - 1)),
-                audits.rollback() == null ? null : audits.rollback().toPending(), audits);
+                audits.rollback() == null ? null : audits.rollback().toPending(),
+                audits);
     }
 
     Base base() {
@@ -181,7 +216,9 @@ final Path dir;
         if (newest < ledger.size()) {
             world.count(Situation.CHECKPOINT_FALLBACK);
         }
-        return newest == 0 ? Base.initial() : Base.checkpoint(newest, reference.decision(newest).appliedSteps(), Long.toString(newest));
+        return newest == 0
+                ? Base.initial()
+                : Base.checkpoint(newest, reference.decision(newest).appliedSteps(), Long.toString(newest));
     }
 
     /** Appends a step to the ledger, or compares it. Returns false if it differs. */
@@ -256,7 +293,9 @@ final Path dir;
         long kept = Math.min(ledger.size(), minStep + world.random.nextLong(Math.max(1, ledger.size() + 1 - minStep)));
         if (!checks.hasCompleted()) {
             truncateLedger(kept);
-            checkpoints.keySet().removeIf(step -> step > kept || (step > chapter.step() && world.random.nextInt(3) == 0));
+            checkpoints
+                    .keySet()
+                    .removeIf(step -> step > kept || (step > chapter.step() && world.random.nextInt(3) == 0));
         }
     }
 
@@ -272,7 +311,8 @@ final Path dir;
             generations++;
         }
         checks.onEvent(notice);
-        world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step() + " " + notice.worker() + ": " + notice.reason());
+        world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step()
+                + " " + notice.worker() + ": " + notice.reason());
     }
 
     void ifLaunched(Consumer<SimLauncher.Launch> action) {
@@ -282,7 +322,8 @@ final Path dir;
     }
 
     String describe() {
-        return id + ": " + reference.leaves + " leaves, " + reference.buckets + " buckets, " + replicas + " replicas, " + minWorkers + " to " + maxWorkers
-                + " workers, step " + ledger.size() + " of " + reference.steps + ", checkpoint " + newestCheckpoint();
+        return id + ": " + reference.leaves + " leaves, " + reference.buckets + " buckets, " + replicas + " replicas, "
+                + minWorkers + " to " + maxWorkers + " workers, step " + ledger.size() + " of " + reference.steps
+                + ", checkpoint " + newestCheckpoint();
     }
 }

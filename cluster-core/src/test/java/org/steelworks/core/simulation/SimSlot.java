@@ -6,8 +6,11 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.RunSetup;
@@ -33,7 +36,8 @@ final class SimSlot {
     private boolean inCluster;
     private boolean listed;
     private boolean drained;
-    private boolean excluded;
+    /** The node's copy of the exclusion, or null. */
+    private Exclusion exclusion;
 
     /** Null while no process runs. */
     private Member member;
@@ -64,12 +68,16 @@ final class SimSlot {
         return inCluster && listed;
     }
 
-    boolean isListedAsFaulty() {
-        return inCluster && excluded;
+    boolean isInCluster() {
+        return inCluster;
+    }
+
+    boolean isExcluded() {
+        return exclusion != null;
     }
 
     boolean isInService() {
-        return inCluster && !drained && !excluded;
+        return inCluster && !drained && !isExcluded();
     }
 
     boolean isClaimedBy(SimRunFiles coordinator) {
@@ -120,7 +128,7 @@ final class SimSlot {
         ref = SimRef.on(
                 id.node(), "slot-" + (10_000 + id.slot()) + "-" + membership, message -> onSent(message, membership));
         RunSetup setup = claim == null ? null : claim.setup();
-        claim = new SlotClaim(id, ref, false);
+        claim = new SlotClaim(id, "", ref, false);
         claim.resume(setup, false);
         coordinators.clear();
         plan = null;
@@ -131,13 +139,15 @@ final class SimSlot {
         applyServiceState();
     }
 
-    void readmit() {
-        excluded = false;
-        applyServiceState();
+    /** The machine is replaced by one with the same name and device, whose node folder is empty. */
+    void loseNodeFolder() {
+        exclusion = null;
+        kill();
+        leaveClusterFor(world.random.nextInt(3000) * MS);
     }
 
     private void applyServiceState() {
-        if (!drained && !excluded) {
+        if (!drained && !isExcluded()) {
             listed = true;
         } else if (claim.askToLeave()) {
             world.schedule(250 * MS, this::applyServiceState);
@@ -224,9 +234,17 @@ final class SimSlot {
             });
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
             leaveRun(release.reason());
-        } else if (message instanceof SlotProtocol.Exclude && !excluded) {
-            excluded = true;
-            world.user.onExcluded(this);
+        } else if (message instanceof SlotProtocol.Inspect inspect) {
+            SlotProtocol.Inspected answer =
+                    new SlotProtocol.Inspected(ref, new DeviceRecord.Present(id.toString(), "", exclusion));
+            world.network.message(
+                    id.slot(), SimNetwork.CONTROL, () -> inspect.replyTo().tell(answer));
+        } else if (message instanceof SlotProtocol.Exclude recorded && Objects.equals(exclusion, recorded.expected())) {
+            exclusion = recorded.next();
+            world.disturbFor(0);
+            if (isExcluded()) {
+                world.user.onExcluded(this);
+            }
             applyServiceState();
         }
     }

@@ -1,20 +1,21 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.reason.ReasonCode;
-import java.util.Map;
-import java.util.List;
-import java.util.LinkedHashMap;
-import org.steelworks.core.job.JobView;
-import org.steelworks.core.job.JobScheduler;
-import org.steelworks.core.job.JobAnswer;
-import java.util.function.Function;
-import java.util.Deque;
-import java.util.function.Consumer;
-import java.util.ArrayList;
+
 import java.util.ArrayDeque;
-import org.steelworks.core.job.JobState;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * Sends requests to the scheduler, and checks that none is lost once it is acknowledged. Like the command line, it repeats
@@ -40,16 +41,22 @@ final class SimUser {
     private final Map<SimJob, Acknowledged> jobs = new LinkedHashMap<>();
     private final List<Runnable> unanswered = new ArrayList<>();
 
-    SimUser(SimWorld world) { this.world = world; }
+    SimUser(SimWorld world) {
+        this.world = world;
+    }
 
     boolean isDone() {
         return jobs.size() == world.jobs.size() && jobs.values().stream().allMatch(job -> job.finished && !job.asking);
     }
 
     /** The job's latest view, or null. */
-    JobView view(SimJob job) { return jobs.containsKey(job) ? jobs.get(job).view : null; }
+    JobView view(SimJob job) {
+        return jobs.containsKey(job) ? jobs.get(job).view : null;
+    }
 
-    int maxWorkers(SimJob job) { return jobs.get(job).maxWorkers; }
+    int maxWorkers(SimJob job) {
+        return jobs.get(job).maxWorkers;
+    }
 
     // ---- requests
 
@@ -59,11 +66,24 @@ final class SimUser {
         known.maxWorkers = job.maxWorkers;
         jobs.put(job, known);
         String name = job.dir.getFileName().toString();
-        ask(job, "submit", replyTo -> new JobScheduler.Submit(name, job.recipe(), "recipe.yaml", "/simulated", job.dir.toString(), name, job.priority, null, replyTo), answer -> {
-            world.check(answer instanceof JobAnswer.Accepted, "a submission is answered with " + answer);
-            job.id = ((JobAnswer.Accepted) answer).job().id();
-            known.exists = true;
-        });
+        ask(
+                job,
+                "submit",
+                replyTo -> new JobScheduler.Submit(
+                        name,
+                        job.recipe(),
+                        "recipe.yaml",
+                        "/simulated",
+                        job.dir.toString(),
+                        name,
+                        job.priority,
+                        null,
+                        replyTo),
+                answer -> {
+                    world.check(answer instanceof JobAnswer.Accepted, "a submission is answered with " + answer);
+                    job.id = ((JobAnswer.Accepted) answer).job().id();
+                    known.exists = true;
+                });
     }
 
     /** The job is resumed or deleted some time after it has stopped. */
@@ -72,11 +92,19 @@ final class SimUser {
     }
 
     private void resume(SimJob job) {
-        ask(job, "resume", replyTo -> new JobScheduler.Resume(job.id, replyTo), answer -> jobs.get(job).stopped = false);
+        ask(
+                job,
+                "resume",
+                replyTo -> new JobScheduler.Resume(job.id, replyTo),
+                answer -> jobs.get(job).stopped = false);
     }
 
     void setPriority(SimJob job, int priority) {
-        ask(job, "priority " + priority, replyTo -> new JobScheduler.SetPriority(job.id, priority, replyTo), answer -> jobs.get(job).priority = priority);
+        ask(
+                job,
+                "priority " + priority,
+                replyTo -> new JobScheduler.SetPriority(job.id, priority, replyTo),
+                answer -> jobs.get(job).priority = priority);
     }
 
     void scale(SimJob job, int workers) {
@@ -87,7 +115,11 @@ final class SimUser {
     }
 
     void addData(SimJob job) {
-        ask(job, "add data", replyTo -> new JobScheduler.AddData(job.id, List.of("/simulated/more"), null, replyTo), answer -> {});
+        ask(
+                job,
+                "add data",
+                replyTo -> new JobScheduler.AddData(job.id, List.of("/simulated/more"), null, replyTo),
+                answer -> {});
     }
 
     void delete(SimJob job) {
@@ -102,7 +134,11 @@ final class SimUser {
         });
     }
 
-    private void ask(SimJob job, String name, Function<ActorRef<JobAnswer>, JobScheduler.Command> request, Consumer<JobAnswer> onAnswer) {
+    private void ask(
+            SimJob job,
+            String name,
+            Function<ActorRef<JobAnswer>, JobScheduler.Command> request,
+            Consumer<JobAnswer> onAnswer) {
         Acknowledged known = jobs.get(job);
         if (known == null || (known.finished && !known.exists)) {
             return;
@@ -130,7 +166,8 @@ final class SimUser {
                     return;
                 }
                 onAnswer.accept(answer);
-                world.note(() -> "request for " + job.id + ": " + name + (answer instanceof JobAnswer.Refused refused ? " is refused: " + refused.reason() : ""));
+                world.note(() -> "request for " + job.id + ": " + name
+                        + (answer instanceof JobAnswer.Refused refused ? " is refused: " + refused.reason() : ""));
                 known.asking = false;
                 askNext(known);
             }
@@ -152,14 +189,16 @@ final class SimUser {
 
     /** An operator repairs the device, and readmits it. */
     void onExcluded(SimSlot slot) {
-        world.check(world.jobs.stream().anyMatch(job -> job.devices.isFaulty(slot.id.slot())), "the healthy " + slot.id + " is excluded");
+        world.check(
+                world.jobs.stream().anyMatch(job -> job.devices.isFaulty(slot.id.slot())),
+                "the healthy " + slot.id + " is excluded");
         world.note(() -> slot.id + " is excluded");
         world.count(Situation.EXCLUSION);
         world.schedule(REPAIR_NS, () -> {
             world.note(() -> slot.id + " is repaired");
             world.jobs.forEach(job -> job.devices.repair(slot.id.slot()));
             world.disturbFor(0);
-            slot.readmit();
+            readmit(slot);
         });
     }
 
@@ -174,7 +213,13 @@ final class SimUser {
         long process = world.control.process();
         world.control.tell(new JobScheduler.ListJobs(null, 200, SimRef.on("user", "list", answer -> {
             if (answer instanceof JobAnswer.Listed listed && world.control.process() == process) {
-                jobs.forEach((job, known) -> onView(job, known, listed.jobs().stream().filter(view -> view.dir().equals(job.dir.toString())).findFirst().orElse(null)));
+                jobs.forEach((job, known) -> onView(
+                        job,
+                        known,
+                        listed.jobs().stream()
+                                .filter(view -> view.dir().equals(job.dir.toString()))
+                                .findFirst()
+                                .orElse(null)));
             }
         })));
         world.schedule(world.now() > 60_000 * MS ? 4 * POLL_NS : POLL_NS, this::poll);
@@ -186,7 +231,9 @@ final class SimUser {
         if (known.asking) {
             return;
         }
-        world.check(known.exists == (view != null), job.id + (known.exists ? " was accepted, and is gone" : " was deleted, and is back"));
+        world.check(
+                known.exists == (view != null),
+                job.id + (known.exists ? " was accepted, and is gone" : " was deleted, and is back"));
         if (view == null) {
             return;
         }
@@ -196,7 +243,9 @@ final class SimUser {
         world.check(view.id().equals(job.id), job.id + " has become " + view.id());
         world.check(view.priority() == known.priority, job.id + " has lost its priority");
         world.check(!known.finished || view.state().ended(), job.id + " had ended, and is " + view.state());
-        world.check(!known.stopped || view.state().ended() || view.state() == JobState.STOPPING, job.id + " was stopped, and is " + view.state());
+        world.check(
+                !known.stopped || view.state().ended() || view.state() == JobState.STOPPING,
+                job.id + " was stopped, and is " + view.state());
         world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
         if (view.state().ended() && !known.finished) {
             onEnded(job, known, view);
@@ -216,17 +265,42 @@ final class SimUser {
 
     /** Checks that a failure has a cause in the schedule, and returns whether resuming the job is pointless. */
     private boolean isPermanent(SimJob job, JobView view) {
-        if (job.reference.nonFiniteStep > 0 && !job.skipNonFinite && view.reason().contains("not finite")) {
+        if (job.reference.nonFiniteStep > 0
+                && !job.skipNonFinite
+                && view.reason().contains("not finite")) {
             world.check(job.ledger.size() < job.reference.nonFiniteStep, "a step that is not finite was recorded");
             world.count(Situation.FAILURE_AT_A_NON_FINITE_STEP);
             return true;
-        } else if (view.reason().contains("a replayed step differs") && job.devices.fault != SimDeviceFaults.Fault.NONE) {
+        } else if (view.reason().contains("a replayed step differs")
+                && job.devices.fault != SimDeviceFaults.Fault.NONE) {
             job.devices.replayFailed = true;
             return true;
         }
         world.check(
-                view.cause().is(ReasonCode.STARTS_INTERRUPTED) || (view.cause().is(ReasonCode.RESTARTS_EXHAUSTED) && job.crashes > 1),
+                view.cause().is(ReasonCode.STARTS_INTERRUPTED)
+                        || (view.cause().is(ReasonCode.RESTARTS_EXHAUSTED) && job.crashes > 1),
                 job.id + " has failed: " + view.reason());
         return false;
+    }
+
+    private void readmit(SimSlot slot) {
+        Runnable request = new Runnable() {
+            @Override
+            public void run() {
+                if (!world.control.isUp()) {
+                    world.schedule(POLL_NS, this);
+                    return;
+                }
+                unanswered.add(this);
+                world.control.tell(new JobScheduler.Readmit(slot.id.toString(), SimRef.on("user", "answers", answer -> {
+                    if (unanswered.remove(this)
+                            && answer instanceof JobAnswer.Refused refused
+                            && refused.cause() == JobAnswer.Cause.UNAVAILABLE) {
+                        world.schedule(POLL_NS, this);
+                    }
+                })));
+            }
+        };
+        request.run();
     }
 }

@@ -397,6 +397,12 @@ final class LocalRun implements CoordinatorPort, AutoCloseable {
     }
 
     @Override
+    public void onFinding(WorkerId worker, Reason reason) {}
+
+    @Override
+    public void onCleanAudit(long step) {}
+
+    @Override
     public void confirm(long step) {}
 
     @Override

@@ -165,8 +165,17 @@ public enum ReasonCode {
     AUDIT_MISSED("steps {0} to {1} are unverified, because no clean audit covers the work of {2}"),
     AUDIT_WEIGHTS_DIFFER("an audit found that the weights of {0} differ from the others after step {1}"),
     AUDIT_REPLAY_DIFFERS("{0}; no audit covers the steps after {1}, so they are superseded"),
-    FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, stop the run and remove the"
-            + " worker from the faulty list in audits.json"),
+    FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, run steel drain {0} --undo"),
+    DEVICE_EXCLUDED("its device is excluded: {0}"),
+    TRUST_AUDITED("clean audits cover every step"),
+    TRUST_UNCHECKED("no clean audit covers the steps after {0}"),
+    TRUST_START_UNCHECKED("the run starts from step {0} of {1}, which no clean audit covers"),
+    TRUST_DEVICE_WRONG(
+            "the steps after {0} may be wrong, because {1} took part in them, and job {2} has found it faulty"),
+    TRUST_START_DOUBTFUL("the run starts from step {0} of {1}, which is doubtful: {2}"),
+    TRUST_ROLLBACK_PENDING("the steps after {0} may be wrong, and the run has not computed them again yet: {1}"),
+    WEIGHTS_CHANGED("the doubtful steps were computed again, and the weights of step {0} have changed"),
+    WEIGHTS_UNCHANGED("the doubtful steps were computed again, and the weights of step {0} are the same as before"),
 
     // What workers are doing
     ACTIVITY_IDLE("waiting for other workers"),

@@ -9,10 +9,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.run.machine.AuditRecord.Span;
 
-/** Tracks which steps of which workers audits have checked. It is the changeable form of {@link AuditRecord}. */
+/** Tracks which steps of which workers audits have checked. It is the changeable form of {@link AuditRecord}, without the devices. */
 final class AuditCoverage {
     /** Bounds the lists of past steps. Older entries remain in the run's events. */
     private static final int MAX_SPANS = 1000;
@@ -50,7 +51,8 @@ final class AuditCoverage {
                 List.copyOf(faulty),
                 rollback,
                 supersededGeneration,
-                hadQuorum);
+                hadQuorum,
+                DeviceHistory.EMPTY);
     }
 
     /**

@@ -4,7 +4,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.steelworks.core.device.DeviceHistory;
+import org.steelworks.core.device.Names;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.device.Work;
 import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 
 /**
  * What a run's audits have established. It is stored in the run folder.
@@ -18,6 +24,8 @@ import org.steelworks.core.reason.Reason;
  * @param rollback a rollback that has not finished, or null
  * @param supersededGeneration workers' state from generations up to this one must not be used
  * @param hadQuorum whether the run has ever had enough workers to outvote one
+ * @param devices which devices computed which steps. Absent in the files of earlier releases, and then derived from the
+ *     other fields
  */
 public record AuditRecord(
         long lastCleanStep,
@@ -28,9 +36,10 @@ public record AuditRecord(
         List<String> faulty,
         Rollback rollback,
         long supersededGeneration,
-        boolean hadQuorum) {
+        boolean hadQuorum,
+        DeviceHistory devices) {
     public static final AuditRecord EMPTY =
-            new AuditRecord(0, List.of(), List.of(), List.of(), List.of(), List.of(), null, 0, false);
+            new AuditRecord(0, List.of(), List.of(), List.of(), List.of(), List.of(), null, 0, false, null);
 
     public AuditRecord {
         unchecked = List.copyOf(unchecked);
@@ -38,6 +47,63 @@ public record AuditRecord(
         disputed = List.copyOf(disputed);
         superseded = List.copyOf(superseded);
         faulty = List.copyOf(faulty);
+        devices = devices == null ? derivedHistory(lastCleanStep, unchecked, unverified) : devices;
+    }
+
+    private static DeviceHistory derivedHistory(long lastCleanStep, List<Span> unchecked, List<Span> unverified) {
+        return DeviceHistory.EMPTY
+                .plus(
+                        lastCleanStep == 0
+                                ? Stream.empty()
+                                : Stream.of(Work.undated("", 1, lastCleanStep, Trust.State.AUDITED)))
+                .plus(work(unverified, Trust.State.UNCHECKED))
+                .plus(work(unchecked, Trust.State.UNCHECKED));
+    }
+
+    private static Stream<Work> work(List<Span> spans, Trust.State state) {
+        return spans.stream().map(span -> Work.undated(span.worker(), span.from(), span.to(), state));
+    }
+
+    public AuditRecord withDevices(DeviceHistory next) {
+        return new AuditRecord(
+                lastCleanStep,
+                unchecked,
+                unverified,
+                disputed,
+                superseded,
+                faulty,
+                rollback,
+                supersededGeneration,
+                hadQuorum,
+                next);
+    }
+
+    /**
+     * Returns the state of the weights after a step. This is the only rule for it.
+     *
+     * @param step {@link Long#MAX_VALUE} for the newest
+     */
+    public Trust trustAt(long step) {
+        Trust trust = devicesAndDisputes().trustAt(step);
+        if (rollback == null
+                || step <= rollback.lastGoodStep()
+                || !trust.devices().isEmpty()
+                || trust.inherited()) {
+            return trust;
+        }
+        Reason reason = ReasonCode.TRUST_ROLLBACK_PENDING.of(rollback.lastGoodStep(), rollback.reason());
+        return new Trust(Trust.State.DOUBTFUL, reason, rollback.lastGoodStep(), false, List.of());
+    }
+
+    private DeviceHistory devicesAndDisputes() {
+        return devices.plus(work(disputed, Trust.State.DOUBTFUL));
+    }
+
+    /** Returns the record of a new run that starts from a step of this one, whose folder is {@code run}. */
+    public AuditRecord asStartOf(String run, long step, long nowMs) {
+        Stream<Work> superseded = Stream.ofNullable(rollback)
+                .map(pending -> Work.undated(Names.of(faulty), pending.lastGoodStep() + 1, null, Trust.State.DOUBTFUL));
+        return EMPTY.withDevices(devicesAndDisputes().plus(superseded).asStartOf(run, step, nowMs));
     }
 
     /**
@@ -75,7 +141,9 @@ public record AuditRecord(
         stepBefore(disputed).ifPresent(steps::add);
         if (!finished) {
             stepBefore(unchecked).ifPresent(steps::add);
+            steps.addAll(devices.stepsBeforeDepartures());
         }
+        devices.ownDoubt().ifPresent(doubt -> steps.add(doubt.lastGoodStep()));
         if (rollback != null) {
             steps.add(rollback.lastGoodStep());
         }

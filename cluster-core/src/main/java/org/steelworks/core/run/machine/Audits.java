@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import org.steelworks.core.device.DeviceHistory;
+import org.steelworks.core.device.Names;
 import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.AuditPlan.Mode;
 import org.steelworks.core.generation.AuditResult;
@@ -28,8 +29,6 @@ final class Audits {
     record Regroup(Reason reason, Map<Member, Reason> leaving) implements Action {}
 
     record RollBack(PendingRollback rollback) implements Action {}
-
-    private static final int MAX_NAMES = 8;
 
     private final RunPlanSettings run;
     private final AuditSettings settings;
@@ -68,7 +67,7 @@ final class Audits {
     }
 
     void recover(AuditRecord record, long lastRecordedStep) {
-        stored = record;
+        stored = record.withDevices(DeviceHistory.EMPTY);
         coverage = new AuditCoverage(record, generations.number());
         generations.closeChapterAt(coverage.toRecord().supersededGeneration());
         dueStep = firstDueAfter(record.lastCleanStep());
@@ -172,6 +171,11 @@ final class Audits {
         store();
     }
 
+    /** Whether a dispute waits for a vote, for which the run may borrow a worker. Every member needs a leaf. */
+    boolean wantsVoter() {
+        return voteDue && settings.enabled() && !stored.disputed().isEmpty() && run.leaves() >= AuditRule.QUORUM;
+    }
+
     // ---- workers that leave
 
     /** Whether the current members can still audit a step. */
@@ -232,6 +236,7 @@ final class Audits {
 
     private void vouch(long auditStep, long vouchedStep) {
         reportUnverified(coverage.onClean(workers(), auditStep, vouchedStep));
+        port.onCleanAudit(vouchedStep);
         store();
         notices.emit(Type.AUDITED, auditStep, ReasonCode.AUDIT_CLEAN.of(generations.size(), auditStep));
     }
@@ -273,7 +278,7 @@ final class Audits {
     private PendingRollback differingWeights(long step, List<Integer> members) {
         List<Member> suspects = members.stream().map(generations.members()::get).toList();
         Reason reason = ReasonCode.AUDIT_WEIGHTS_DIFFER.of(
-                names(suspects.stream().map(Member::worker).toList()), step);
+                Names.of(suspects.stream().map(Member::worker).toList()), step);
         notices.emitForMember(Type.DIFFERS, suspects.get(0), reason);
         return new PendingRollback(Math.max(0, step - run.weightsDigestEvery() - 1), reason, suspects);
     }
@@ -284,11 +289,12 @@ final class Audits {
                 rollbacks.deferred() == null ? step : rollbacks.deferred().lastGoodStep());
         PendingRollback rollback =
                 new PendingRollback(lastGoodStep, ReasonCode.AUDIT_FAULTY.of(worker, step, lastGoodStep), List.of());
+        port.onFinding(worker, rollback.reason());
         coverage.blame(worker, lastGoodStep, step - 1);
         return storeRollback(rollback);
     }
 
-    private PendingRollback storeRollback(PendingRollback rollback) {
+    PendingRollback storeRollback(PendingRollback rollback) {
         coverage.beginRollback(rollback);
         store();
         return rollback;
@@ -333,7 +339,7 @@ final class Audits {
         return record.disputed().isEmpty()
                 ? Reason.NONE
                 : ReasonCode.AUDIT_DISPUTED.of(
-                        names(record.disputed().stream()
+                        Names.of(record.disputed().stream()
                                 .map(AuditRecord.Span::worker)
                                 .toList()),
                         AuditRecord.stepBefore(record.disputed()).orElseThrow());
@@ -347,12 +353,5 @@ final class Audits {
                     span.to(),
                     ReasonCode.AUDIT_MISSED.of(span.from(), span.to(), span.worker()));
         }
-    }
-
-    private static String names(List<?> workers) {
-        return workers.stream()
-                .limit(MAX_NAMES)
-                .map(Object::toString)
-                .collect(Collectors.joining(", ", "", workers.size() > MAX_NAMES ? ", …" : ""));
     }
 }

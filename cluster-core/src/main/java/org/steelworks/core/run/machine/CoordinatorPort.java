@@ -5,6 +5,7 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 
@@ -42,6 +43,12 @@ public interface CoordinatorPort {
 
     /** Releases a worker whose device computes wrong results, and keeps it out of the run. */
     void excludeFaulty(Member member, Reason reason);
+
+    /** Reports that a worker computes wrong results. It precedes the stored record of that verdict. */
+    void onFinding(WorkerId worker, Reason reason);
+
+    /** Reports that all members have passed an audit, which vouches for their steps through {@code step}. */
+    void onCleanAudit(long step);
 
     /** Stores the record before any step that is recorded later, and before a later rollback. There is no reply. */
     void storeAudits(AuditRecord record);

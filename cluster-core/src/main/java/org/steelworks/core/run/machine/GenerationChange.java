@@ -80,13 +80,15 @@ public final class GenerationChange {
         if (nowNs - run.phaseStartNs >= STOP_REPLY_TIMEOUT_NS && run.workers.expelSilent(run.phaseStartNs, nowNs)) {
             run.progressWatch.dropBlame();
             tryFinishStopping(nowNs);
+        } else if (run.stopRound.isComplete()) {
+            tryFinishStopping(nowNs);
         }
     }
 
     void tryFinishStopping(long nowNs) {
         if (run.workers.isEmpty()) {
             begin(run.planner.reason(), nowNs);
-        } else if (run.stopRound.isComplete()) {
+        } else if (run.stopRound.isComplete() && !run.verdicts.awaitsVoter()) {
             chooseStart(nowNs);
         }
     }

@@ -53,7 +53,9 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         DISPUTED,
         UNVERIFIED,
         /** A new run uses the stock kernels, because the fused ones failed. */
-        KERNELS;
+        KERNELS,
+        /** A finished run has computed its doubtful steps again. */
+        REPAIRED;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

@@ -1,5 +1,6 @@
 package org.steelworks.core.run.machine;
 
+import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
@@ -13,6 +14,7 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 public final class Verdicts {
 
     private final CoordinatorParts run;
+    private boolean voterExpected;
 
     Verdicts(CoordinatorParts run) {
         this.run = run;
@@ -25,6 +27,7 @@ public final class Verdicts {
         if (diagnosis instanceof NonFiniteRule.FaultyDevice faulty) {
             Reason reason = ReasonCode.NON_FINITE_DEVICE.of(faulty.worker(), notice.step());
             run.planner.nonFinite().reset();
+            run.port.onFinding(faulty.worker(), reason);
             run.workers.removeFaulty(faulty.worker(), reason);
             run.progressWatch.recordFault(nowNs);
             run.changes.begin(reason, nowNs);
@@ -124,9 +127,40 @@ public final class Verdicts {
         }
     }
 
-    /** Called when the cluster has excluded a faulty worker. The run accepts it again once an operator lifts that. */
-    public void onExcluded(WorkerId worker) {
+    /** Stops refusing a faulty worker, because the cluster has excluded it or an operator has readmitted it. */
+    public void admit(WorkerId worker) {
         run.audits.admit(worker);
+    }
+
+    /**
+     * Rolls back steps that a device has spoiled, whichever job found that.
+     *
+     * @param refused the faulty workers that the cluster has not excluded
+     */
+    public void onDoubt(PendingRollback rollback, List<WorkerId> refused, long nowNs) {
+        refused.forEach(run.audits::refuse);
+        PendingRollback deferred = run.rollbacks.deferred();
+        rollBack(
+                run.audits.storeRollback(
+                        deferred != null && deferred.lastGoodStep() < rollback.lastGoodStep() ? deferred : rollback),
+                nowNs);
+    }
+
+    /** Whether the run would use a third worker to settle a dispute between two. */
+    public boolean wantsVoter() {
+        return run.audits.wantsVoter();
+    }
+
+    /** While a third worker is expected, the next generation waits for it. Otherwise a dispute at the last step would stay. */
+    public void expectVoter(boolean expected) {
+        voterExpected = expected;
+    }
+
+    boolean awaitsVoter() {
+        return voterExpected
+                && wantsVoter()
+                && run.workers.count() == AuditRule.QUORUM - 1
+                && !run.stopIntent.isEnding();
     }
 
     /**

@@ -115,6 +115,12 @@ class CoordinatorMachineTest {
         }
 
         @Override
+        public void onFinding(WorkerId worker, Reason reason) {}
+
+        @Override
+        public void onCleanAudit(long step) {}
+
+        @Override
         public void confirm(long step) {}
 
         @Override

@@ -60,6 +60,7 @@ class ConsoleProgressTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 }

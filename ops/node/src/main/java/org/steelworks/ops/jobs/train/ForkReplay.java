@@ -2,7 +2,9 @@ package org.steelworks.ops.jobs.train;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -33,8 +35,8 @@ final class ForkReplay extends AbstractBehavior<Object> {
     private final long totalSteps;
     private final ActorRef<RunUpdate> scheduler;
     private ActorRef<RunCoordinator.Command> current;
-    /** The latest scaling request, which is repeated to each new coordinator, or null. */
-    private RunCoordinator.SchedulerCommand latestScaleRequest;
+    /** The latest settings, which are repeated to each new coordinator. */
+    private final Map<Class<?>, RunCoordinator.Command> settings = new LinkedHashMap<>();
 
     private boolean stopRequested;
     private Reason waitReason = Reason.NONE;
@@ -82,9 +84,7 @@ final class ForkReplay extends AbstractBehavior<Object> {
                                         getContext().getSelf().narrow()),
                         ActorHealth.props());
         getContext().watch(current);
-        if (latestScaleRequest != null) {
-            current.tell(latestScaleRequest);
-        }
+        settings.values().forEach(current::tell);
     }
 
     @Override
@@ -99,7 +99,9 @@ final class ForkReplay extends AbstractBehavior<Object> {
     private Behavior<Object> onCommand(RunCoordinator.Command command) {
         if (command instanceof RunCoordinator.SchedulerCommand request) {
             stopRequested |= RunCommand.isStopOrSuspend(request.command());
-            latestScaleRequest = request.command() instanceof RunCommand.Scale ? request : latestScaleRequest;
+            if (request.command() instanceof RunCommand.Setting) {
+                settings.put(request.command().getClass(), request);
+            }
         }
         current.tell(command);
         return this;

@@ -570,7 +570,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 dataState.folder(run, request.dir(), opened.identity().recipe(), request.fence());
         RunAssignment assignment = assignment(spec, folder, dataState.validationSamples())
                 .withNewChapter(newChapter)
-                .withExclusions(excludesFaulty);
+                .withExclusions(excludesFaulty)
+                .withPurpose(request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
         RunLog log = new RunLog(request.dir(), node.clock());
         Consumer<RunObservation> listeners = log.andThen(node.watcher()).andThen(mirror);
         opened.identity()

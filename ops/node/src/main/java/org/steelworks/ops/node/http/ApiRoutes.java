@@ -74,7 +74,7 @@ public final class ApiRoutes {
         endpoints.addAll(new RunRoutes(jobs, system).endpoints());
         endpoints.addAll(new ResultRoutes(jobs, curves, blocking).endpoints());
         endpoints.add(new UsageRoute(jobs, Clock.systemUTC()).endpoint());
-        endpoints.addAll(new WorkerRoutes(system, state).endpoints());
+        endpoints.addAll(new WorkerRoutes(system, state, scheduler).endpoints());
         endpoints.addAll(new TokenRoutes(tokens, blocking).endpoints());
         endpoints.add(Endpoint.get("/api/v1/status", Role.VIEWER, call -> status()));
         endpoints.add(Endpoint.get("/api/v1/actors", Role.VIEWER, call -> actors()));

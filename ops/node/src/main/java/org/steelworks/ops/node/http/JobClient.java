@@ -3,6 +3,7 @@ package org.steelworks.ops.node.http;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -75,6 +76,16 @@ record JobClient(ActorRef<JobScheduler.Command> scheduler, ActorSystem<?> system
                         .findFirst()
                         .map(JobAnswer.Found::new))
                 .thenApply(answer -> ((JobAnswer.Found) answer).job());
+    }
+
+    /** Returns whether the worker's device had a finding or an exclusion. */
+    CompletionStage<Boolean> readmit(String worker) {
+        return throwOnError(send(replyTo -> new JobScheduler.Readmit(worker, replyTo), TIMEOUT)
+                        .thenApply(answer -> answer instanceof JobAnswer.Refused refused
+                                        && refused.cause() == JobAnswer.Cause.NOT_FOUND
+                                ? null
+                                : answer))
+                .thenApply(Objects::nonNull);
     }
 
     CompletionStage<String> recipe(JobId id) {

@@ -5,8 +5,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.process.WorkerControl;
@@ -14,7 +16,7 @@ import org.steelworks.ops.node.status.ClusterStateSource;
 import org.steelworks.ops.node.status.WorkerView;
 
 /** Routes that restart or drain a worker, read its log, drain a node, and dismiss a lost node. */
-record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
+record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state, ActorRef<JobScheduler.Command> scheduler) {
     /** The maximum number of names to list in a hint. */
     private static final int MAX_HINT_NAMES = 20;
 
@@ -52,8 +54,17 @@ record WorkerRoutes(ActorSystem<?> system, ClusterStateSource state) {
         String worker = call.params().get("worker");
         JsonBody body = JsonBody.of(call);
         Reason reason = body.flag("drained", null) ? reason(body.text("reason")) : null;
-        return WorkerControl.exclude(system, worker, reason)
+        return (reason == null ? readmit(worker) : WorkerControl.exclude(system, worker, reason))
                 .thenCompose(answer -> respond(answer, "worker", worker, WorkerView::id));
+    }
+
+    /** The cluster's record comes first, because it would restore the node's copy. The worker's machine may be gone. */
+    private CompletionStage<WorkerControl.Answer> readmit(String worker) {
+        return new JobClient(scheduler, system, state).readmit(worker).thenCompose(lifted -> WorkerControl.exclude(
+                        system, worker, null)
+                .thenApply(answer -> lifted && !answer.done()
+                        ? new WorkerControl.Answer(true, "the cluster has readmitted the device of " + worker)
+                        : answer));
     }
 
     private static Reason reason(String text) {

@@ -8,6 +8,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.WorkerProtocol;
@@ -16,7 +17,6 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.ops.node.process.WorkerActor.Command;
-import org.steelworks.ops.platform.health.Exclusion;
 
 /**
  * Keeps the process of one slot running. Used on the thread of the slot's actor.

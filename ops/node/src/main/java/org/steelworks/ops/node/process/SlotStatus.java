@@ -1,10 +1,10 @@
 package org.steelworks.ops.node.process;
 
 import java.time.Instant;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.platform.health.Exclusion;
 
 /**
  * The current status of a worker slot.

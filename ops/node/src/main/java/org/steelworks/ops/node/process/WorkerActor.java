@@ -3,6 +3,7 @@ package org.steelworks.ops.node.process;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -14,6 +15,8 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.device.DeviceRecord;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.SlotProtocol;
@@ -21,7 +24,6 @@ import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.ExclusionMark;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.transfer.copy.RunCopies;
@@ -87,8 +89,11 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     private final SlotClaim claim;
     private final SlotProcess process;
     private final SlotRun run;
-    private final Clock clock;
     private final ExclusionMark exclusionMark;
+    private final String gpu;
+    /** The scheduler, or null until it has asked for the slot's device. */
+    private ActorRef<SlotProtocol.Inspected> inspector;
+
     private boolean drained;
     /** Null unless the worker is excluded. */
     private Exclusion exclusion;
@@ -133,7 +138,6 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.retainedWorkers = retainedWorkers;
         this.worker = new WorkerId(settings.node(), slot);
         this.drained = drained;
-        this.clock = clock;
         this.exclusionMark = new ExclusionMark(settings.dir(), slot);
         this.exclusion = exclusionMark.read(clock.millis());
         this.listener = listener;
@@ -144,12 +148,13 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.listings = new SlotListings(context.getSystem().receptionist(), this.slot);
-        this.claim = new SlotClaim(worker, this.slot, settings.runsMayMove());
+        this.gpu = CudaDevices.detect().uuidOf(slot, settings.slots());
+        this.claim = new SlotClaim(worker, gpu, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
         this.run = new SlotRun(context, timers, worker, process, claim, copies, this::report);
         register();
-        listIfFaulty();
+        listings.add(SlotProtocol.ALL_KEY);
         RetainedWorkers.RetainedWorker keptProcess = retainedWorkers.take(slot);
         if (keptProcess == null) {
             process.start();
@@ -195,8 +200,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     }
 
     private void onToSlot(SlotProtocol.ToSlot message) {
-        if (message instanceof SlotProtocol.Exclude faulty) {
-            onFaulty(faulty.reason());
+        if (message instanceof SlotProtocol.Exclude recorded) {
+            onExclusionRecorded(recorded);
+            return;
+        } else if (message instanceof SlotProtocol.Inspect inspect) {
+            inspector = inspect.replyTo();
+            reportDevice();
             return;
         }
         boolean available = isInService() && !process.hasFailed();
@@ -258,32 +267,39 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         request.replyTo().tell(new WorkerControl.Answer(true, "worker " + worker + " " + effect));
     }
 
-    private void onFaulty(Reason reason) {
-        if (exclusion != null) {
+    private void onExclusionRecorded(SlotProtocol.Exclude recorded) {
+        if (!Objects.equals(exclusion, recorded.expected())) {
+            reportDevice();
             return;
         }
-        Exclusion finding = new Exclusion(reason, true, clock.millis());
-        getContext().getLog().warn("worker {} is excluded from all runs: {}", worker, reason);
-        try {
-            exclusionMark.write(finding);
-        } catch (IOException e) {
-            getContext().getLog().error("worker {} stays excluded only until its node restarts", worker, e);
+        if (exclusion == null && recorded.next() != null) {
+            getContext()
+                    .getLog()
+                    .warn(
+                            "worker {} is excluded from all runs: {}",
+                            worker,
+                            recorded.next().reason());
         }
-        setExclusion(finding);
+        try {
+            exclusionMark.write(recorded.next());
+        } catch (IOException e) {
+            getContext()
+                    .getLog()
+                    .warn("the node cannot store the exclusion of worker {}; the cluster keeps it", worker, e);
+        }
+        setExclusion(recorded.next());
     }
 
-    /** Lets runs count the automatic exclusions of the whole cluster. */
-    private void listIfFaulty() {
-        if (exclusion != null && exclusion.automatic()) {
-            listings.add(SlotProtocol.FAULTY_KEY);
-        } else {
-            listings.remove(SlotProtocol.FAULTY_KEY);
+    private void reportDevice() {
+        if (inspector != null) {
+            inspector.tell(
+                    new SlotProtocol.Inspected(slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion)));
         }
     }
 
     private void setExclusion(Exclusion next) {
         exclusion = next;
-        listIfFaulty();
+        reportDevice();
         report();
         applyServiceState();
     }

@@ -21,10 +21,10 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalHost;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.transfer.copy.RunCopies;
 
 /**

@@ -5,13 +5,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.Alert.Kind;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.NodeFigures;
 

@@ -1,7 +1,7 @@
 package org.steelworks.ops.node.status;
 
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.StatusMessage;
 
 /**

@@ -1,6 +1,8 @@
 package org.steelworks.ops.node.wiring;
 
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -46,7 +48,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
     private final DownloadRequest request;
     private final Thread download;
     private ActorRef<RunCommand> run;
-    private RunCommand.Scale pendingScale;
+    private final Map<Class<?>, RunCommand> settings = new LinkedHashMap<>();
     private boolean ended;
 
     static Behavior<RunCommand> launch(DownloadRequest request, HubSettings settings) {
@@ -121,8 +123,8 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         RunCommand command = wrapped.command();
         if (run != null) {
             run.tell(command);
-        } else if (command instanceof RunCommand.Scale workers) {
-            pendingScale = workers;
+        } else if (command instanceof RunCommand.Setting) {
+            settings.put(command.getClass(), command);
         } else if (command instanceof RunCommand.ChangeData change) {
             change.replyTo()
                     .tell(DataChangeReplies.refused(
@@ -151,9 +153,7 @@ final class DownloadingRun extends AbstractBehavior<DownloadingRun.Message> {
         request.replyTo().tell(new RunUpdate.Waiting(""));
         run = getContext().spawn(request.runFactory().get(), "run", DispatcherSelector.blocking());
         getContext().watch(run);
-        if (pendingScale != null) {
-            run.tell(pendingScale);
-        }
+        settings.values().forEach(run::tell);
         return this;
     }
 

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Daemons;
@@ -29,6 +31,7 @@ import org.steelworks.ops.node.access.AccessControl;
 import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.remote.hub.HubSettings;
 import org.steelworks.ops.run.data.StoppedRunData;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.JobEventWriter;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunLog;
@@ -77,6 +80,11 @@ record RunDirector(TrainingLauncher.NodeServices services, AccessControl access,
     @Override
     public List<Path> addedData(Path dir) throws IOException {
         return RunDataFile.addedPaths(dir);
+    }
+
+    @Override
+    public Optional<Review> review(Path dir, List<Finding> findings) throws IOException {
+        return AuditFile.review(dir, findings);
     }
 
     @Override

@@ -35,7 +35,8 @@ class StageRuleTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @ParameterizedTest

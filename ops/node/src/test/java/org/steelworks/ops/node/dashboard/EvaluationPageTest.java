@@ -41,7 +41,8 @@ class EvaluationPageTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @ParameterizedTest

@@ -35,7 +35,8 @@ class JobListSectionTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     private static List<String> ids(List<JobView> all, Map<String, String> query) {

@@ -252,6 +252,7 @@ final class LargeCluster {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 }

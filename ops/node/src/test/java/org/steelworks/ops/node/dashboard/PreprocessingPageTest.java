@@ -43,7 +43,8 @@ class PreprocessingPageTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @Test

@@ -52,7 +52,8 @@ class StatusJsonTest {
             new JobView.Training(List.of(), "cpu", 14, null),
             null,
             false,
-            JobView.Results.NONE);
+            JobView.Results.NONE,
+            null);
     private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",
@@ -75,7 +76,8 @@ class StatusJsonTest {
             null,
             null,
             false,
-            JobView.Results.NONE);
+            JobView.Results.NONE,
+            null);
     private static final ClusterSnapshot CLUSTER = new ClusterSnapshot(
             9,
             0,

@@ -81,7 +81,8 @@ class JobMetersActorTest {
                         null,
                         null,
                         false,
-                        JobView.Results.NONE));
+                        JobView.Results.NONE,
+                        null));
     }
 
     private void awaitMetric(String line) {

@@ -60,7 +60,8 @@ class MetersTest {
                         null,
                         null,
                         false,
-                        JobView.Results.NONE)),
+                        JobView.Results.NONE,
+                        null)),
                 List.of(
                         new ActorView(
                                 "/user/a",

@@ -73,7 +73,8 @@ class MonitoringKitTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
         RunFacts saved = new RunFacts(
                 1, 7, 1, 0.5, 0, 1, 5, 5, 0, Reason.NONE, new ProgressSignals(0, 0, Reason.NONE), List.of());
         NodeFigures node = new NodeFigures(

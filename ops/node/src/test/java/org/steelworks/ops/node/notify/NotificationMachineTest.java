@@ -47,7 +47,8 @@ class NotificationMachineTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @Test

@@ -20,12 +20,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.job.JournalSchema;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.admin.join.CertificateAuthority;
 import org.steelworks.ops.node.http.Tokens;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.ExclusionMark;
 
 /** Checks with strace that a node's changes, and the folder entries that lead to them, are flushed when a call returns. */

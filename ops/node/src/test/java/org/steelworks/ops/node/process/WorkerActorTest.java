@@ -29,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Generation;
@@ -48,7 +49,6 @@ import org.steelworks.core.run.SlotClaim;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
-import org.steelworks.ops.platform.health.Exclusion;
 import org.steelworks.ops.platform.health.ExclusionMark;
 
 class WorkerActorTest {
@@ -567,8 +567,8 @@ class WorkerActorTest {
 
     @Test
     void shouldReassignAnOrphanedSlotAfterTheTimeout() {
-        SlotClaim claim =
-                new SlotClaim(WORKER, kit.<SlotProtocol.ToSlot>createTestProbe().getRef(), false);
+        SlotClaim claim = new SlotClaim(
+                WORKER, "", kit.<SlotProtocol.ToSlot>createTestProbe().getRef(), false);
         SlotProtocol.Claim firstClaim = new SlotProtocol.Claim(setup("run-1"), coordinator.getRef());
         SlotProtocol.Claim other = new SlotProtocol.Claim(
                 setup("run-2"), kit.<SlotProtocol.FromSlot>createTestProbe().getRef());

@@ -189,7 +189,8 @@ class AlertRuleTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
         history.job(jobs.put("pretrain-0001", view), view, START_MS + elapsedMs);
     }
 
@@ -312,7 +313,8 @@ class AlertRuleTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
         history.job(jobs.put("prepare-0001", view), view, START_MS + elapsedMs);
     }
 

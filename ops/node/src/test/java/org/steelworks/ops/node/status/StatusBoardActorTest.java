@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
@@ -99,7 +100,8 @@ class StatusBoardActorTest {
                 null,
                 null,
                 false,
-                JobView.Results.NONE);
+                JobView.Results.NONE,
+                null);
     }
 
     @Test
@@ -233,7 +235,8 @@ class StatusBoardActorTest {
                 new JobView.Training(List.of("gpu-0/w0", "gpu-1/w0"), "cuda", 2, null),
                 null,
                 false,
-                JobView.Results.NONE)));
+                JobView.Results.NONE,
+                null)));
 
         assertThat(snapshot().workers())
                 .map(worker -> worker.state() + " " + worker.generation() + " " + worker.step() + " " + worker.device())
@@ -297,8 +300,8 @@ class StatusBoardActorTest {
             kit.system().receptionist().tell(Receptionist.find(JobScheduler.NOTICES, listings.getRef()));
             var found = listings.receiveMessage(DEADLINE).getServiceInstances(JobScheduler.NOTICES);
             assertThat(found).hasSize(2);
-            found.forEach(
-                    board -> board.tell(new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START_MS)));
+            found.forEach(board -> board.tell(
+                    new SchedulerNotice("pekko://a", false, Reason.plain("no room"), START_MS, DeviceReport.EMPTY)));
             return found;
         });
         assertThat(next(queue).value())

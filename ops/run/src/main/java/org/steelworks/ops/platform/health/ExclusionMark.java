@@ -5,10 +5,11 @@ import static org.steelworks.core.json.Mappers.JSON;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.reason.Reason;
 
-/** The file in a node's folder that keeps a worker excluded across restarts. Blocking. */
+/** A node's copy of a worker's exclusion. It applies until the cluster's record of devices says otherwise. Blocking. */
 public record ExclusionMark(Path nodeDir, int slot) {
     private Path file() {
         return nodeDir.resolve("excluded-w" + slot + ".json");

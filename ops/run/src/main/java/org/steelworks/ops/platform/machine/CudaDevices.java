@@ -107,6 +107,12 @@ public record CudaDevices(List<String> names) {
         }
     }
 
+    /** Returns the UUID of a GPU that only this slot of the node has, or an empty string. Blocks on the driver. */
+    public String uuidOf(int slot, int slots) {
+        List<String> uuids = names.isEmpty() || slotsOnDeviceOf(slot, slots) > 1 ? List.of() : uuids();
+        return uuids.size() == names.size() && !uuids.isEmpty() ? uuids.get(slot % uuids.size()) : "";
+    }
+
     /** Whether workers have a GPU. WSL has one device file for all its GPUs. */
     public boolean anyUsable() {
         return names.isEmpty()

@@ -2,30 +2,40 @@ package org.steelworks.ops.run.files;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.cfg.EnumFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.io.Disk;
+import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.run.machine.AuditRecord;
 
-/** A run's {@code audits.json}. Only the thread of {@link RunFiles} changes it. */
+/** A run's {@code audits.json}. While the run is active, only the thread of {@link RunFiles} changes it. */
 public final class AuditFile {
     public static final String FILE = "audits.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(AuditFile.class);
-    private static final ObjectMapper MAPPER = new ObjectMapper()
-            .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+    private static final ObjectMapper MAPPER = JsonMapper.builder()
+            .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+            .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
+            .enable(MapperFeature.ACCEPT_CASE_INSENSITIVE_ENUMS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build();
 
     private final Path dir;
     private final long lastStep;
@@ -55,6 +65,44 @@ public final class AuditFile {
         } catch (JsonProcessingException | CharConversionException e) {
             throw damaged(file, e);
         }
+    }
+
+    /**
+     * Applies findings to the folder of a run that is not active. Thread-safe.
+     *
+     * @return empty if the folder has no record
+     */
+    public static Optional<RunLauncher.Review> review(Path dir, List<Finding> findings) throws IOException {
+        if (!Files.exists(dir.resolve(FILE))) {
+            return Optional.empty();
+        }
+        AuditRecord before = read(dir);
+        AuditRecord marked = before.withDevices(before.devices().withFindings(findings));
+        return Optional.of(new RunLauncher.Review(
+                marked.trustAt(Long.MAX_VALUE), marked.equals(before) || tryReplace(dir, before, marked)));
+    }
+
+    private static boolean tryReplace(Path dir, AuditRecord expected, AuditRecord next) {
+        try (FolderLock lock = FolderLock.acquireUnfenced(dir)) {
+            boolean unchanged = read(dir).equals(expected);
+            if (unchanged) {
+                write(dir, next);
+            }
+            return unchanged;
+        } catch (IOException e) {
+            LOG.debug("{} cannot be replaced", dir.resolve(FILE), e);
+            return false;
+        }
+    }
+
+    /** Makes a run that has not started inherit the state of a step of the run in {@code parent}. */
+    public static void inherit(Path parent, long step, Path dir) throws IOException {
+        write(Disk.createFolders(dir), read(parent).asStartOf(parent.toString(), step, System.currentTimeMillis()));
+    }
+
+    private static void write(Path dir, AuditRecord record) throws IOException {
+        new AtomicPublish(new DirectoryStore(dir))
+                .file("", FILE, MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(record));
     }
 
     private static IOException damaged(Path file, IOException cause) {
@@ -98,8 +146,7 @@ public final class AuditFile {
     void write() throws IOException {
         if (dirty) {
             lock.checkNotFenced();
-            new AtomicPublish(new DirectoryStore(dir))
-                    .file("", FILE, MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(current));
+            write(dir, current);
             written = current;
             dirty = false;
             failing = false;

@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.files;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,10 +33,13 @@ import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointPublisher;
 import org.steelworks.checkpoint.catalog.VerificationCache;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
+import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.checkpoint.format.StatePart;
 import org.steelworks.checkpoint.policy.FlushSchedule;
 import org.steelworks.checkpoint.policy.RecoveryRule;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.DataPlace;
@@ -105,6 +109,7 @@ public final class RunFiles implements RunStorage {
     private final ReplicationBarrier gate;
     private final ShardIntegrityTracker shardIntegrity;
     private final AuditFile audits;
+    private final long lastStep;
     private boolean runFailed;
     private RecordFiles files;
     /** Events received before the files were open. */
@@ -165,6 +170,7 @@ public final class RunFiles implements RunStorage {
                 step -> folder.retention().isPermanent(step)
                         || chapterStarts.contains(step)
                         || shardIntegrity.protects(step));
+        this.lastStep = shardSetup.steps();
         this.audits = new AuditFile(folder.dir(), shardSetup.steps());
         publisher.keepForRollback(audits::rollbackSteps);
         this.catalog = publisher.catalog();
@@ -326,8 +332,32 @@ public final class RunFiles implements RunStorage {
     /** A rollback may have set the checkpoint aside while it was being replicated. */
     private void announce(CheckpointKeeper.Published published) {
         if (published.step() <= files.lastLedgerStep()) {
+            reportRepair(published);
             host.published(published.step());
         }
+    }
+
+    /** Compares the last checkpoint with the one that a rollback has set aside, if the run had already finished. */
+    private void reportRepair(CheckpointKeeper.Published published) {
+        String superseded = published.folder() + CheckpointCatalog.QUARANTINE_SUFFIX;
+        if (published.step() != lastStep
+                || !Files.isDirectory(folder.checkpoints().resolve(superseded))) {
+            return;
+        }
+        try {
+            ReasonCode result = weightChecksums(published.folder()).equals(weightChecksums(superseded))
+                    ? ReasonCode.WEIGHTS_UNCHANGED
+                    : ReasonCode.WEIGHTS_CHANGED;
+            add(RunNotice.of(RunNotice.Type.REPAIRED, generation, "", lastStep, result.of(lastStep)));
+        } catch (IOException | FormatException e) {
+            LOG.warn("run {} cannot compare its weights with {}: {}", folder.run(), superseded, e.getMessage());
+        }
+    }
+
+    private List<Digest128> weightChecksums(String checkpoint) throws IOException {
+        return CheckpointFolder.open(new DirectoryStore(folder.checkpoints()), checkpoint).manifest().buckets().stream()
+                .map(bucket -> bucket.checksum(StatePart.WEIGHTS))
+                .toList();
     }
 
     // ---- steps and events

@@ -26,6 +26,7 @@ import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.ForkSpec;
 import org.steelworks.core.spec.ModelSource;
 import org.steelworks.ops.run.data.RunData;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.FileCopies;
 import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.InitialModelCopy;
@@ -124,6 +125,7 @@ final class ForkFolder {
     private List<Path> files() {
         Stream<Path> runFiles = Stream.of(
                         METRICS,
+                        AuditFile.FILE,
                         RunInputCopies.CONFIG,
                         InitialModelOrigin.FILE,
                         FirstArithmetic.FILE,
@@ -196,6 +198,7 @@ final class ForkFolder {
             Path unfinished,
             Replay.Listener listener)
             throws IOException {
+        AuditFile.inherit(parent.dir(), fork.step(), dir);
         StepPrefix ledger = StepFiles.prefix(parent, StepLedgerFile.FILE, fork.step());
         StepPrefix metrics = StepFiles.prefix(parent, METRICS, fork.step());
         if (metrics.chapter() != ledger.chapter()) {

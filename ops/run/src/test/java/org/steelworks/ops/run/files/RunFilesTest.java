@@ -726,7 +726,8 @@ class RunFilesTest {
                     List.of("n/w0"),
                     new AuditRecord.Rollback(0, "wrong"),
                     0,
-                    true);
+                    true,
+                    null);
             files.storeAudits(verdict);
             CompletionStage<Chapter> chapter =
                     files.awaitSpace().thenCompose(space -> files.rollBack(Chapter.first(FINGERPRINT), 0, "wrong"));
@@ -746,7 +747,8 @@ class RunFilesTest {
     void shouldKeepTheAuditedCheckpointAndResumeAnUnfinishedRollback() throws Exception {
         RunFiles files = open(1);
         List<AuditRecord.Span> unchecked = List.of(new AuditRecord.Span("n/w0", 6, null));
-        files.storeAudits(new AuditRecord(5, unchecked, List.of(), List.of(), List.of(), List.of(), null, 0, true));
+        files.storeAudits(
+                new AuditRecord(5, unchecked, List.of(), List.of(), List.of(), List.of(), null, 0, true, null));
         for (int step = 2; step <= 10; step += 2) {
             get(files.record(List.of(step(step - 1), step(step))));
             publish(files, step);
@@ -762,7 +764,8 @@ class RunFilesTest {
                 List.of("n/w0"),
                 new AuditRecord.Rollback(5, "wrong"),
                 0,
-                true);
+                true,
+                null);
         files.storeAudits(blamed);
         get(files.close());
         RunStorage.History history = get(files(1, FlushSchedule.DEFAULT).open());

@@ -1,0 +1,179 @@
+package org.steelworks.core.device;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+
+/**
+ * A cluster's findings, disputes, exclusions, clean audits and readmissions. It is rebuilt from the job journal, and
+ * decides which events an observation adds to it.
+ */
+public final class DeviceRecord {
+    /** A limit on automatic exclusions keeps a wrong diagnosis from emptying the cluster. */
+    private static final int WORKERS_PER_EXCLUSION = 10;
+    /** Bounds the report, which travels in one message. */
+    private static final int MAX_DISPUTES = 200;
+
+    /**
+     * A worker that is in the cluster.
+     *
+     * @param gpu the UUID of a GPU that only this worker has, or empty
+     * @param mark the node's copy of the worker's exclusion
+     */
+    public record Present(String worker, String gpu, @Nullable Exclusion mark) {}
+
+    private final List<Finding> findings = new ArrayList<>();
+    private final Map<String, Exclusion> exclusions = new LinkedHashMap<>();
+    private final Map<String, Dispute> disputesByJob = new LinkedHashMap<>();
+    private final Map<String, Long> cleanMs = new HashMap<>();
+    private final Map<String, Long> readmittedMs = new HashMap<>();
+    /** The start of each device's last lifted exclusion. A late report of that exclusion must not renew it. */
+    private final Map<String, Long> liftedSinceMs = new HashMap<>();
+
+    private DeviceReport report = DeviceReport.EMPTY;
+
+    public DeviceReport report() {
+        return report;
+    }
+
+    public void apply(DeviceEvent event) {
+        if (event instanceof DeviceEvent.Audited audited) {
+            audited.cleanMs().forEach((device, atMs) -> cleanMs.merge(device, atMs, Math::max));
+            return;
+        } else if (event instanceof DeviceEvent.Found found) {
+            findings.add(found.finding());
+        } else if (event instanceof DeviceEvent.Disputed disputed) {
+            disputesByJob.remove(disputed.dispute().job());
+            disputesByJob.put(disputed.dispute().job(), disputed.dispute());
+        } else if (event instanceof DeviceEvent.Excluded excluded) {
+            exclusions.put(Objects.requireNonNull(excluded.exclusion().device()), excluded.exclusion());
+        } else if (event instanceof DeviceEvent.Readmitted readmitted) {
+            readmit(readmitted.device(), readmitted.atMs());
+        }
+        updateReport();
+    }
+
+    private void readmit(String device, long atMs) {
+        Optional.ofNullable(exclusions.remove(device)).ifPresent(lifted -> liftedSinceMs.put(device, lifted.sinceMs()));
+        findings.replaceAll(finding -> finding.isOpen() && finding.device().equals(device)
+                ? finding.withTimes(finding.cleanMs(), atMs)
+                : finding);
+        cleanMs.merge(device, atMs, Math::max);
+        readmittedMs.put(device, atMs);
+    }
+
+    public void forgetJob(String job) {
+        if (disputesByJob.remove(job) != null) {
+            updateReport();
+        }
+    }
+
+    private void updateReport() {
+        report = new DeviceReport(
+                findings,
+                List.copyOf(exclusions.values()),
+                disputesByJob.values().stream()
+                        .skip(Math.max(0, disputesByJob.size() - MAX_DISPUTES))
+                        .toList());
+    }
+
+    // ---- decisions
+
+    /**
+     * Returns the events for a run's finding. A run repeats its findings after each restart, so a known or lifted one adds
+     * nothing.
+     *
+     * @param mayExclude whether the settings allow an automatic exclusion
+     */
+    public List<DeviceEvent> onFinding(Finding finding, boolean mayExclude, Collection<Present> present) {
+        String device = finding.device();
+        if (finding.foundMs() <= readmittedMs.getOrDefault(device, -1L)) {
+            return List.of();
+        }
+        List<DeviceEvent> events = new ArrayList<>();
+        if (findings.stream()
+                .noneMatch(known ->
+                        known.isOpen() && known.device().equals(device) && (known.proven() || !finding.proven()))) {
+            // An audit that the device passed after the finding does not vouch for its work before it.
+            events.add(new DeviceEvent.Found(
+                    finding.withTimes(Math.min(cleanMs.getOrDefault(device, 0L), finding.foundMs()), 0)));
+        }
+        long excluded = present.stream()
+                .filter(worker -> report.exclusionOf(worker.worker(), worker.gpu())
+                        .filter(Exclusion::automatic)
+                        .isPresent())
+                .count();
+        if (mayExclude
+                && finding.proven()
+                && report.tolerates(finding)
+                && excluded < Math.max(1, present.size() / WORKERS_PER_EXCLUSION)) {
+            Reason reason = ReasonCode.NAMED.of(finding.job(), finding.reason());
+            events.add(
+                    new DeviceEvent.Excluded(new Exclusion(reason, true, finding.foundMs(), device, finding.worker())));
+        }
+        return events;
+    }
+
+    public List<DeviceEvent> onDispute(Dispute dispute) {
+        Dispute known = disputesByJob.get(dispute.job());
+        return known != null
+                        && known.reason().equals(dispute.reason())
+                        && known.devices().equals(dispute.devices())
+                ? List.of()
+                : List.of(new DeviceEvent.Disputed(dispute));
+    }
+
+    /**
+     * Returns the events for a worker's report. The record adopts an operator's new exclusion, and one from an earlier
+     * release or another journal. It also follows an excluded GPU to another worker.
+     */
+    public List<DeviceEvent> onPresent(Present present) {
+        Exclusion known = report.exclusionOf(present.worker(), present.gpu()).orElse(null);
+        Exclusion mark = present.mark();
+        String ownDevice = present.gpu().isEmpty() ? present.worker() : present.gpu();
+        String device = known == null ? ownDevice : Objects.requireNonNull(known.device());
+        if (mark != null && isNew(mark, known, device, present)) {
+            return List.of(new DeviceEvent.Excluded(mark.of(device, present.worker())));
+        }
+        return known == null || present.worker().equals(known.worker())
+                ? List.of()
+                : List.of(new DeviceEvent.Excluded(known.of(device, present.worker())));
+    }
+
+    private boolean isNew(Exclusion mark, @Nullable Exclusion known, String device, Present present) {
+        String marked = mark.device();
+        if (marked == null) {
+            return (known == null || known.sinceMs() != mark.sinceMs())
+                    && liftedSinceMs.getOrDefault(device, -1L) != mark.sinceMs();
+        }
+        boolean sameDevice = marked.equals(present.worker()) || marked.equals(present.gpu());
+        return known == null && sameDevice && !readmittedMs.containsKey(marked);
+    }
+
+    /** Returns the events that readmit the devices which a worker has or had. The worker need not be present. */
+    public List<DeviceEvent> onReadmission(String worker, String gpu, long nowMs) {
+        return Stream.concat(
+                        exclusions.values().stream()
+                                .filter(exclusion ->
+                                        worker.equals(exclusion.worker()) || gpu.equals(exclusion.device()))
+                                .map(exclusion -> Objects.requireNonNull(exclusion.device())),
+                        findings.stream()
+                                .filter(finding -> finding.isOpen()
+                                        && (finding.device().equals(gpu)
+                                                || (finding.worker().equals(worker)
+                                                        && !exclusions.containsKey(finding.device()))))
+                                .map(Finding::device))
+                .distinct()
+                .<DeviceEvent>map(device -> new DeviceEvent.Readmitted(device, nowMs))
+                .toList();
+    }
+}

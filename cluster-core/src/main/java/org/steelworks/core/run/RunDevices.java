@@ -1,0 +1,266 @@
+package org.steelworks.core.run;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.steelworks.core.device.DeviceHistory;
+import org.steelworks.core.device.DeviceReport;
+import org.steelworks.core.device.Dispute;
+import org.steelworks.core.device.Exclusion;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.device.Work;
+import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.GenerationPlan;
+import org.steelworks.core.generation.Member;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.job.RunUpdate;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.AuditRecord;
+import org.steelworks.core.run.machine.PendingRollback;
+import org.steelworks.core.spec.ObjectiveSpec;
+import org.steelworks.core.spec.TrainSpec;
+
+/**
+ * Connects a run to the cluster's record of devices. It keeps the run's {@link DeviceHistory}, reports audits and findings to
+ * the scheduler, and finds the run's steps that a finding concerns. Confined to the coordinator's thread.
+ *
+ * <p>A finding comes only from this run's audits or from its journal, never from its folder. A submitter may have written
+ * the folder.
+ */
+final class RunDevices {
+    /** The steps to compute again, and the workers that must not take part. */
+    record Doubt(PendingRollback rollback, List<WorkerId> refused) {}
+
+    private final RunAssignment assignment;
+    private final RunStorage storage;
+    private final RunEnvironment environment;
+    private final Consumer<RunDriver.JournalWrite> journal;
+    private final Map<WorkerId, String> gpus = new HashMap<>();
+    private final List<Finding> ownFindings;
+
+    private AuditRecord record;
+    private AuditRecord stored;
+    private DeviceReport cluster = DeviceReport.EMPTY;
+    private Trust reported;
+    private int unjournalledFindings;
+    private boolean reviewDue = true;
+    private boolean repairsDisputes;
+
+    RunDevices(
+            RunAssignment assignment,
+            RunState state,
+            RunStorage.History folder,
+            RunStorage storage,
+            RunEnvironment environment,
+            Consumer<RunDriver.JournalWrite> journal) {
+        this.assignment = assignment;
+        this.storage = storage;
+        this.environment = environment;
+        this.journal = journal;
+        this.ownFindings = new ArrayList<>(state.findings());
+        this.repairsDisputes = assignment.purpose() == RunAssignment.Purpose.REPAIR;
+        GenerationPlan plan = state.plan();
+        DeviceHistory history = folder.audits()
+                .devices()
+                .inJournalWith(plan == null ? 0 : plan.generation().number());
+        if (history.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0) {
+            history = history.plus(Stream.of(Work.undated("", 1, folder.lastRecordedStep(), Trust.State.UNCHECKED)));
+        }
+        stored = folder.audits();
+        record = stored.withDevices(history);
+        if (plan != null
+                && state.ended() == null
+                && plan.generation().number() > stored.supersededGeneration()
+                && history.lacks(plan.generation().number())) {
+            // The coordinator may have died after it journalled the plan, and before it stored the record.
+            onGeneration(plan);
+        }
+        ownFindings.forEach(this::report);
+    }
+
+    AuditRecord record() {
+        return record;
+    }
+
+    // ---- identities
+
+    /** @param gpu see {@link SlotProtocol.Claimed#gpu} */
+    void onClaimed(WorkerId worker, String gpu) {
+        gpus.put(worker, gpu);
+    }
+
+    /** Empty if the worker has not said which GPU it has. */
+    private String deviceOf(WorkerId worker) {
+        String gpu = assignment.setup().train().device() == TrainSpec.Device.CUDA ? gpus.get(worker) : "";
+        return gpu == null ? "" : gpu.isEmpty() ? worker.toString() : gpu;
+    }
+
+    private String identify(WorkerId worker) {
+        return deviceOf(worker).isEmpty() ? worker.toString() : deviceOf(worker);
+    }
+
+    /** A slot may offer its worker before its node has learnt of the exclusion. */
+    Optional<Reason> exclusionOf(WorkerId worker) {
+        return cluster.exclusionOf(worker.toString(), gpus.getOrDefault(worker, ""))
+                .filter(Exclusion::automatic)
+                .map(exclusion -> ReasonCode.DEVICE_EXCLUDED.of(exclusion.reason()));
+    }
+
+    // ---- the run's own events
+
+    /** Takes what the audits have established. */
+    void onAudits(AuditRecord audits) {
+        record = audits.withDevices(record.devices());
+        store();
+    }
+
+    void onGeneration(GenerationPlan plan) {
+        Map<String, String> members = new HashMap<>();
+        plan.generation()
+                .members()
+                .forEach(member -> members.put(member.worker().toString(), deviceOf(member.worker())));
+        long decidedIn = plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0;
+        DeviceHistory next = record.devices()
+                .onGeneration(plan.generation().number(), members, plan.base().step(), decidedIn, environment.nowMs())
+                .withFindings(cluster.findings());
+        // State that has returned may come from a device that was found faulty meanwhile. A tolerated one only marks
+        // its steps.
+        reviewDue |= next.ownDoubt()
+                .filter(doubt -> cluster.findings().stream()
+                        .noneMatch(finding -> doubt.devices().contains(finding.device()) && cluster.tolerates(finding)))
+                .isPresent();
+        update(next);
+    }
+
+    void onCleanAudit(List<Member> members, long step) {
+        long nowMs = environment.nowMs();
+        update(record.devices().onCleanAudit(step, nowMs));
+        Map<String, Long> cleanMs = new TreeMap<>();
+        members.forEach(member -> cleanMs.put(identify(member.worker()), nowMs));
+        environment.report(new RunUpdate.Audited(cleanMs));
+    }
+
+    void onDispute(Reason reason) {
+        List<String> devices = record.disputed().stream()
+                .map(span -> identify(WorkerId.parse(span.worker())))
+                .toList();
+        environment.report(new RunUpdate.Disputed(new Dispute(
+                job(), reason.is(ReasonCode.AUDIT_DISPUTED) ? devices : List.of(), reason, environment.nowMs())));
+    }
+
+    /** The folder learns of the verdict only after the journal, so that no crash leaves a rollback without its finding. */
+    void onFinding(WorkerId worker, Reason reason) {
+        ObjectiveSpec objective = assignment.setup().objective();
+        // Outside audits, a reward program can make any worker overflow.
+        boolean runsProgram = objective != null
+                && objective.method() instanceof ObjectiveSpec.Grpo grpo
+                && !grpo.command().isEmpty();
+        Finding finding = new Finding(
+                identify(worker),
+                worker.toString(),
+                job(),
+                reason,
+                reason.is(ReasonCode.AUDIT_FAULTY) || !runsProgram,
+                environment.nowMs(),
+                0,
+                0);
+        ownFindings.add(finding);
+        report(finding);
+        unjournalledFindings++;
+        journal.accept(new RunDriver.JournalWrite(new RunEvent.DeviceFound(assignment.fence(), finding), () -> {
+            unjournalledFindings--;
+            store();
+        }));
+    }
+
+    private void report(Finding finding) {
+        environment.report(new RunUpdate.Found(finding, assignment.excludesFaulty()));
+    }
+
+    private String job() {
+        return assignment.setup().run().toString();
+    }
+
+    void onChapter(long step) {
+        reviewDue = true;
+        update(record.devices().onChapter(step, environment.nowMs()));
+    }
+
+    void onEnd(long step) {
+        update(record.devices().onEnd(step, environment.nowMs()));
+    }
+
+    private void update(DeviceHistory next) {
+        record = record.withDevices(next);
+        store();
+    }
+
+    /** A replay is compared with the ledger step by step, so its devices do not matter. */
+    private void store() {
+        if (unjournalledFindings > 0 || assignment.purpose() == RunAssignment.Purpose.REPLAY) {
+            return;
+        }
+        if (!record.equals(stored)) {
+            stored = record;
+            storage.storeAudits(record);
+        }
+        Trust trust = record.trustAt(Long.MAX_VALUE);
+        if (!trust.equals(reported)) {
+            reported = trust;
+            environment.report(new RunUpdate.Assessed(trust));
+        }
+    }
+
+    // ---- the cluster's record
+
+    /** Takes the cluster's new record, and returns the refused workers that the run no longer has to refuse itself. */
+    List<WorkerId> onReport(DeviceReport report) {
+        cluster = report;
+        reviewDue = true;
+        update(record.devices().withFindings(report.findings()));
+        return record.faulty().stream()
+                .filter(this::isSettled)
+                .map(WorkerId::parse)
+                .toList();
+    }
+
+    private boolean isSettled(String worker) {
+        List<Finding> findings = cluster.findings().stream()
+                .filter(finding -> finding.worker().equals(worker))
+                .toList();
+        boolean allArrived = ownFindings.stream()
+                .filter(own -> own.worker().equals(worker))
+                .allMatch(own -> cluster.findings().stream()
+                        .anyMatch(known -> known.device().equals(own.device())
+                                && (known.isOpen() || known.liftedMs() >= own.foundMs())));
+        return allArrived
+                && (findings.isEmpty()
+                        ? cluster.excludes(worker)
+                        : findings.stream().noneMatch(cluster::tolerates));
+    }
+
+    /** Returns the doubt that has arisen since the last call. Takes constant time if nothing has changed. */
+    Optional<Doubt> takeDoubt() {
+        if (!reviewDue || assignment.purpose() == RunAssignment.Purpose.REPLAY) {
+            return Optional.empty();
+        }
+        reviewDue = false;
+        Optional<Trust> doubt = repairsDisputes
+                ? Optional.of(record.trustAt(Long.MAX_VALUE)).filter(Trust::isRepairable)
+                : record.devices().ownDoubt();
+        repairsDisputes = false;
+        return doubt.map(trust -> new Doubt(
+                new PendingRollback(trust.lastGoodStep(), trust.reason(), List.of()),
+                cluster.findings().stream()
+                        .filter(finding -> trust.devices().contains(finding.device()) && cluster.tolerates(finding))
+                        .map(finding -> WorkerId.parse(finding.worker()))
+                        .toList()));
+    }
+}
