@@ -32,6 +32,7 @@ import org.steelworks.ops.platform.machine.GpuHealth;
 import org.steelworks.ops.platform.machine.NodeFigures;
 import org.steelworks.ops.platform.machine.Processors;
 import org.steelworks.ops.run.files.ReasonJson;
+import org.steelworks.ops.run.files.TrustJson;
 
 /**
  * The API's status replies: snake-case fields, lowercase states and ISO 8601 times. Objects with a reason
@@ -166,7 +167,7 @@ public final class StatusJson {
                 .put("workers", job.workers())
                 .put("generation", job.generation())
                 .put("lost_steps", job.lostSteps());
-        return ReasonJson.put(summary, job.cause());
+        return ReasonJson.put(summary, job.cause()).set(TrustJson.FIELD, TrustJson.of(job.trust()));
     }
 
     private static Double secondsLeft(ClusterSnapshot snapshot, JobView job) {
@@ -284,7 +285,7 @@ public final class StatusJson {
         if (validation != null) {
             node.put(validation.name(), validation.value());
         }
-        ReasonJson.put(node, job.cause());
+        ReasonJson.put(node, job.cause()).set(TrustJson.FIELD, TrustJson.of(job.trust()));
         if (job.leading() != null) {
             node.putObject("leading_metric")
                     .put("name", job.leading().name())

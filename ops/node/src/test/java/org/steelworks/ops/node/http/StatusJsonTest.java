@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobState;
@@ -53,7 +54,12 @@ class StatusJsonTest {
             null,
             false,
             JobView.Results.NONE,
-            null);
+            new Trust(
+                    Trust.State.DOUBTFUL,
+                    ReasonCode.TRUST_DEVICE_WRONG.of(1, "a/w0", "sft-0000"),
+                    1,
+                    false,
+                    List.of("GPU-7")));
     private static final JobView MINIMAL_JOB = new JobView(
             new JobId("eval-0002"),
             "exam",
