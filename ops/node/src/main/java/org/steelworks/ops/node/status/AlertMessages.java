@@ -22,17 +22,19 @@ public final class AlertMessages {
 
     /** Describes the problem. */
     public String description(Alert alert) {
-        return format(alert.kind().key(), alert);
+        return format("", alert);
     }
 
     /** Describes how to fix the problem. */
     public String advice(Alert alert) {
-        return format(alert.kind().key() + ADVICE_SUFFIX, alert);
+        return format(ADVICE_SUFFIX, alert);
     }
 
-    private String format(String key, Alert alert) {
-        return new MessageFormat(templates.getProperty(key), Locale.ROOT)
-                .format(alert.arguments().toArray());
+    private String format(String suffix, Alert alert) {
+        String kind = alert.kind().key();
+        String template = templates.getProperty(
+                kind + "." + alert.variant().key() + suffix, templates.getProperty(kind + suffix));
+        return new MessageFormat(template, Locale.ROOT).format(alert.arguments().toArray());
     }
 
     Set<String> keys() {

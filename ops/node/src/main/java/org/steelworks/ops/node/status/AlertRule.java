@@ -2,10 +2,11 @@ package org.steelworks.ops.node.status;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
@@ -26,6 +27,8 @@ final class AlertRule {
     static final long MAX_WAIT_MS = 60_000;
     /** The window in which a worker's restarts are counted. */
     static final long RESTART_WINDOW_MS = 600_000;
+    /** How long an alert about a past event stays. */
+    static final long FAILURE_ALERT_DURATION_MS = 24 * 3_600_000L;
 
     /**
      * The tolerated clock skew. It allows for message latency, and for the age of a resource sample that is replayed to
@@ -33,26 +36,26 @@ final class AlertRule {
      */
     private static final long MAX_CLOCK_SKEW_MS = 10_000;
 
-    /** The time for a faulty worker's node to report its exclusion. */
-    private static final long EXCLUSION_DELAY_MS = 10_000;
-
     private static final int RESTART_ALERT_THRESHOLD = 5;
     private static final long UNREACHABLE_MS = 10_000;
     private static final long STARTUP_GRACE_MS = 30_000;
     private static final long MIN_STALL_TIMEOUT_MS = 120_000;
     private static final long FIRST_STEP_TIMEOUT_MS = 600_000;
     private static final int STALL_TIMEOUT_STEPS = 20;
-    private static final long FAILURE_ALERT_DURATION_MS = 24 * 3_600_000L;
     private static final long DEFAULT_MAX_CHECKPOINT_AGE_MS = 2 * 3_600_000L;
     private static final long GIGABYTE = 1_000_000_000L;
 
     private final List<Alert> alerts = new ArrayList<>();
     private final ClusterFacts facts;
     private final long now;
+    private final long idleWorkers;
 
     private AlertRule(ClusterFacts facts, long nowMs) {
         this.facts = facts;
         this.now = nowMs;
+        this.idleWorkers = facts.workers().stream()
+                .filter(worker -> worker.state() == WorkerView.State.IDLE && nowMs - worker.changedMs() >= MAX_WAIT_MS)
+                .count();
     }
 
     static List<Alert> decide(ClusterFacts facts, long nowMs) {
@@ -65,9 +68,8 @@ final class AlertRule {
         facts.nodes().forEach(rule::checkGpus);
         facts.nodes().forEach(rule::checkClockSkew);
         facts.workers().forEach(rule::worker);
-        facts.workers().forEach(rule::checkDevice);
+        rule.alerts.addAll(DeviceAlerts.decide(facts, nowMs));
         facts.skippingRuns().forEach(event -> rule.addIfRecent(Kind.STEPS_SKIPPED, event));
-        facts.disputedRuns().forEach(event -> rule.addIfRecent(Kind.AUDIT_DISPUTED, event));
         facts.refusedWorkers()
                 .forEach(refused -> rule.add(
                         Kind.WORKERS_REFUSED,
@@ -87,15 +89,12 @@ final class AlertRule {
      * Returns the alerts in {@code current}, keeping the earlier start time of those that were already in {@code before}.
      */
     static List<Alert> withOriginalStartTimes(List<Alert> before, List<Alert> current) {
+        Map<Map.Entry<Kind, String>, Long> sinceMs = new HashMap<>();
+        before.forEach(alert -> sinceMs.merge(Map.entry(alert.kind(), alert.subject()), alert.sinceMs(), Math::min));
         return current.stream()
-                .map(alert -> before.stream()
-                        .filter(previous -> previous.kind() == alert.kind()
-                                && previous.subject().equals(alert.subject())
-                                && previous.sinceMs() < alert.sinceMs())
-                        .findFirst()
-                        .map(first -> new Alert(
-                                alert.kind(), alert.subject(), first.sinceMs(), alert.arguments(), alert.detail()))
-                        .orElse(alert))
+                .map(alert -> alert.since(Math.min(
+                        alert.sinceMs(),
+                        sinceMs.getOrDefault(Map.entry(alert.kind(), alert.subject()), Long.MAX_VALUE))))
                 .toList();
     }
 
@@ -205,16 +204,6 @@ final class AlertRule {
         }
     }
 
-    private void checkDevice(WorkerView worker) {
-        Exclusion exclusion = worker.exclusion();
-        RunEvent finding = facts.faultyWorkers().get(worker.id());
-        if (exclusion != null && exclusion.automatic()) {
-            add(Kind.WORKER_EXCLUDED, worker.id(), exclusion.sinceMs(), exclusion.reason(), worker.id());
-        } else if (exclusion == null && finding != null && now - finding.timeMs() >= EXCLUSION_DELAY_MS) {
-            add(Kind.WORKER_FAULTY, worker.id(), finding.timeMs(), finding.reason(), worker.id(), finding.job());
-        }
-    }
-
     // ---- jobs
 
     private void addIfRecent(Kind kind, RunEvent event) {
@@ -260,6 +249,10 @@ final class AlertRule {
                         run.waitingSinceMs(),
                         reason.is(ReasonCode.TOO_FEW_GPUS) ? reason : Reason.NONE,
                         reason.arguments().toArray());
+            } else if ((reason.is(ReasonCode.JOB_STARTS) || reason.is(ReasonCode.ROOM_IS_MADE))
+                    && waitedMs >= MAX_WAIT_MS
+                    && idleWorkers > 0) {
+                add(Kind.WORKERS_IDLE, job, run.waitingSinceMs(), reason, idleWorkers);
             }
         } else if (!reason.isEmpty()) {
             if (waitedMs >= MAX_WAIT_MS) {
@@ -302,7 +295,16 @@ final class AlertRule {
     private void checkMirror(JobView job) {
         FailingMirrors.Failure failure = facts.mirrors().get(job.id().value());
         if (failure != null && (!job.state().ended() || now - job.changedMs() < FAILURE_ALERT_DURATION_MS)) {
-            add(Kind.MIRROR_BEHIND, job, failure.sinceMs(), failure.reason());
+            String id = job.id().value();
+            Alert.Variant variant = job.state().ended() ? Alert.Variant.ENDED : Alert.Variant.USUAL;
+            alerts.add(new Alert(
+                    Kind.MIRROR_BEHIND,
+                    id,
+                    failure.sinceMs(),
+                    List.of(id, job.dir()),
+                    failure.reason(),
+                    variant,
+                    List.of()));
         }
     }
 }

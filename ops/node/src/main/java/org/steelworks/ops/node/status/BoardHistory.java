@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
@@ -28,7 +29,8 @@ final class BoardHistory {
     private final RefusedWorkers refusedWorkers = new RefusedWorkers();
     private final SlowWorkers slowWorkers = new SlowWorkers();
     private final FailingMirrors mirrors = new FailingMirrors();
-    private final NumericalFaults numericalFaults = new NumericalFaults();
+    private final SkippingRuns skippingRuns = new SkippingRuns();
+    private DeviceReport devices = DeviceReport.EMPTY;
     private ClusterFacts.Scheduler scheduler;
 
     BoardHistory(long nowMs) {
@@ -37,6 +39,13 @@ final class BoardHistory {
 
     void scheduler(ClusterFacts.Scheduler report) {
         scheduler = report;
+    }
+
+    /** @param report null while a new scheduler reads its journal. The last record stays in force meanwhile */
+    void devices(DeviceReport report) {
+        if (report != null) {
+            devices = report;
+        }
     }
 
     /**
@@ -57,7 +66,7 @@ final class BoardHistory {
     }
 
     void forgetJob(String id) {
-        numericalFaults.forgetJob(id);
+        skippingRuns.forgetJob(id);
         mirrors.forgetJob(id);
         forgetRun(id);
     }
@@ -74,7 +83,7 @@ final class BoardHistory {
 
     void event(RunEvent event) {
         mirrors.onEvent(event);
-        numericalFaults.onEvent(event);
+        skippingRuns.onEvent(event);
         runs.computeIfPresent(event.job(), (job, facts) -> facts.withEvent(event));
         if (runs.containsKey(event.job())) {
             refusedWorkers.onEvent(event);
@@ -88,7 +97,6 @@ final class BoardHistory {
      * @param before the worker's previous view, or null
      */
     void worker(WorkerView before, WorkerView worker, long nowMs) {
-        numericalFaults.onWorker(before, worker);
         if (before == null || worker.restarts() <= before.restarts()) {
             return;
         }
@@ -158,9 +166,8 @@ final class BoardHistory {
                 refusedWorkers.current(),
                 slowWorkers.current(),
                 mirrors.current(),
-                numericalFaults.faultyWorkers(),
-                numericalFaults.skippingRuns(),
-                numericalFaults.disputedRuns(),
+                devices,
+                skippingRuns.current(),
                 jobs,
                 runs);
     }

@@ -3,6 +3,7 @@ package org.steelworks.ops.node.status;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.JoinRefusals;
@@ -21,7 +22,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param refusedWorkers the nodes whose workers a run has excluded
  * @param slowWorkers the workers and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job
- * @param faultyWorkers the event in which a run found each worker faulty
+ * @param devices the cluster's record of devices
  * @param skippingRuns the latest skipped step of each run that skips many
  * @param runs the observed history of each job, by id
  */
@@ -38,9 +39,8 @@ record ClusterFacts(
         List<RefusedWorkers.Refused> refusedWorkers,
         List<SlowWorkers.Straggler> slowWorkers,
         Map<String, FailingMirrors.Failure> mirrors,
-        Map<String, RunEvent> faultyWorkers,
+        DeviceReport devices,
         List<RunEvent> skippingRuns,
-        List<RunEvent> disputedRuns,
         Iterable<JobView> jobs,
         Map<String, RunFacts> runs) {
     /**

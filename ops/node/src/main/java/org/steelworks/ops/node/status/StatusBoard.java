@@ -336,6 +336,7 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
                 .map(ClusterView.Member::node)
                 .findFirst()
                 .orElse(notice.node());
+        history.devices(notice.devices());
         history.scheduler(new ClusterFacts.Scheduler(
                 clock.millis(), node, notice.accepting(), notice.reason(), notice.sinceMs()));
         return this;
@@ -357,7 +358,11 @@ public final class StatusBoard extends AbstractBehavior<StatusBoard.Command> {
 
     private static List<String> alertKeys(List<Alert> alerts) {
         return alerts.stream()
-                .map(alert -> alert.kind() + alert.subject() + alert.detail())
+                .map(alert -> alert.kind()
+                        + alert.subject()
+                        + alert.detail()
+                        + alert.variant()
+                        + alert.jobs().size())
                 .toList();
     }
 

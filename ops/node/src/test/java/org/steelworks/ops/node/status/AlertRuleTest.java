@@ -71,6 +71,7 @@ class AlertRuleTest {
         recordEvent(MINUTE, "mirror_failed", 5L, "no answer");
         updateJob(MINUTE, JobState.SUCCEEDED, "", 5);
         assertThat(alertsAt(60 * MINUTE)).extracting(Alert::kind).containsExactly(Kind.MIRROR_BEHIND);
+        assertThat(AlertMessages.ENGLISH.advice(alertsAt(MINUTE).get(0))).endsWith("steel checkpoint mirror /d");
         assertThat(alertsAt(25 * 60 * MINUTE)).isEmpty();
     }
 
@@ -535,16 +536,20 @@ class AlertRuleTest {
     @Test
     void shouldHaveAMessageAndAdviceForEveryKindInEachLanguage() {
         AlertMessages chinese = new AlertMessages("zh");
-        assertThat(chinese.keys()).isEqualTo(AlertMessages.ENGLISH.keys()).hasSize(2 * Kind.values().length);
-        for (Kind kind : Kind.values()) {
-            Alert alert = new Alert(kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE);
+        assertThat(chinese.keys()).isEqualTo(AlertMessages.ENGLISH.keys());
+        List<Alert> all = Stream.of(Kind.values())
+                .flatMap(kind -> Stream.of(Alert.Variant.values())
+                        .map(variant -> new Alert(
+                                kind, "a", 0, List.of("W0", "W1", "W2", "W3"), Reason.NONE, variant, List.of())))
+                .toList();
+        for (Alert alert : all) {
             String english = AlertMessages.ENGLISH.description(alert);
             String translated = chinese.description(alert);
             assertThat(AlertMessages.ENGLISH.advice(alert)).doesNotContain("{");
             assertThat(chinese.advice(alert)).containsPattern("\\p{IsHan}");
             for (String argument : alert.arguments()) {
                 assertThat(translated.contains(argument))
-                        .as(kind + " " + argument)
+                        .as(alert + " " + argument)
                         .isEqualTo(english.contains(argument));
             }
         }
@@ -563,19 +568,15 @@ class AlertRuleTest {
     }
 
     @Test
-    void shouldAlertOnADisputeUntilAnAuditBlamesADevice() {
-        recordEvent(0, "disputed", 5L, "results differ");
-        assertThat(kinds(alertsAt(MINUTE))).containsExactly(Kind.AUDIT_DISPUTED);
-        history.event(new RunEvent(
-                START_MS,
-                "pretrain-0001",
-                "faulty",
-                3L,
-                "gpu-2/w0",
-                9L,
-                ReasonCode.AUDIT_FAULTY.of("gpu-2/w0", 9, 0),
-                null));
-        assertThat(alertsAt(MINUTE)).isEmpty();
+    void shouldAlertOnAnAdmittedJobThatStaysQueuedBesideIdleWorkers() {
+        updateJob(0, JobState.QUEUED, ReasonCode.ROOM_IS_MADE.of("sft-0001"), 0);
+        worker(0, WorkerView.State.RUNNING, 0);
+        assertThat(alertsAt(2 * MINUTE)).isEmpty();
+        worker(2 * MINUTE, WorkerView.State.IDLE, 0);
+        assertThat(alertsAt(2 * MINUTE + 59 * SECOND)).isEmpty();
+        assertThat(kinds(alertsAt(3 * MINUTE))).containsExactly(Kind.WORKERS_IDLE);
+        updateJob(3 * MINUTE, JobState.QUEUED, ReasonCode.TOKEN_LIMIT.of("students", 8), 0);
+        assertThat(alertsAt(60 * MINUTE)).isEmpty();
     }
 
     @Test
