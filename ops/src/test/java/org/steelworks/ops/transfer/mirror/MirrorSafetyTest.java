@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.JobOwner;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.RunNotice;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.platform.child.ChildTask;
@@ -28,6 +31,9 @@ import org.steelworks.ops.platform.child.ChildTasks;
 import org.steelworks.ops.platform.child.TaskSettings;
 import org.steelworks.ops.remote.s3.FaultyProxy;
 import org.steelworks.ops.remote.s3.MemoryS3;
+import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.FolderLock;
+import org.steelworks.ops.run.files.RunFolder;
 
 /** Tests that a mirror keeps what only it has, and gives it back. {@link MirrorHistoryTest} combines the faults. */
 class MirrorSafetyTest {
@@ -276,5 +282,43 @@ class MirrorSafetyTest {
             writer.sync(step -> {});
         }
         assertThat(folder("copy", "local").restore(false).newestValidStep()).isEqualTo(2);
+    }
+
+    @Test
+    void aMarkAfterTheRunsEndReachesItsOwnMirrorOnly() throws IOException {
+        MirroredFolder run = folder("run", "ada").train("a", 1, 2);
+        Path runDir = run.mirror().dir();
+        Files.writeString(
+                runDir.resolve(RunFolder.RECIPE), "checkpoint: {mirror: '" + URL + "'}\n", StandardOpenOption.APPEND);
+        Files.writeString(
+                runDir.resolve(AuditFile.FILE),
+                """
+                {"unchecked": [{"worker": "gpu-2/w3", "from": 1, "to": 2}],
+                 "unverified": [], "disputed": [], "superseded": [], "faulty": []}
+                """);
+        run.sync(9, 0);
+        List<Finding> findings =
+                List.of(new Finding("gpu-2/w3", "gpu-2/w3", "other", Reason.plain("wrong"), true, 5, 0, 0));
+
+        Path copy = folder("copy", "ada").restore(false).mirror().dir();
+        AuditFile.review(copy, findings);
+        Map<String, byte[]> before = Map.copyOf(server.objects());
+        MirrorMarks.copy(copy, server::settings);
+        MirrorMarks.copy(runDir, server::settings);
+        assertThat(server.objects()).isEqualTo(before);
+
+        AuditFile.review(runDir, findings);
+        try (FolderLock active = FolderLock.acquireUnfenced(runDir)) {
+            assertThatThrownBy(() -> MirrorMarks.copy(runDir, server::settings)).hasMessageContaining("in use");
+        }
+        MirrorMarks.copy(runDir, server::settings);
+        Map<String, byte[]> marked = Map.copyOf(server.objects());
+        MirrorMarks.copy(runDir, server::settings);
+        assertThat(server.objects()).isEqualTo(marked);
+        Path restored = folder("restored", "ada").restore(false).mirror().dir();
+        assertThat(AuditFile.read(restored).trustAt(2).devices()).containsExactly("gpu-2/w3");
+
+        run.train("a", 3).sync(9, 0);
+        assertThat(invariants.steps()).containsExactly(1L, 2L, 3L);
     }
 }

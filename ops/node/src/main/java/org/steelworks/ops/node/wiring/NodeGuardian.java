@@ -51,6 +51,7 @@ import org.steelworks.ops.remote.webhook.Webhooks;
 import org.steelworks.ops.run.files.Replication;
 import org.steelworks.ops.run.files.RunFiles;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.transfer.mirror.MirrorMarks;
 import org.steelworks.ops.transfer.standby.CatchUp;
 import org.steelworks.ops.transfer.standby.JobsFolderHost;
 import org.steelworks.ops.transfer.standby.Standby;
@@ -167,7 +168,7 @@ record NodeGuardian(
                 JobScheduler.create(
                         settings.jobs(),
                         RunRecipes.reader(),
-                        new RunDirector(services, access, ChildTasks.of(system)),
+                        new RunDirector(services, access, ChildTasks.of(system), new MirrorMarks()),
                         clock,
                         // Hold jobs only at the first start. They resume if the scheduler restarts within this process.
                         () -> deferResume.getAndSet(false),

@@ -37,9 +37,10 @@ import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunLog;
 import org.steelworks.ops.run.files.RunObservation;
 import org.steelworks.ops.run.inputs.ReadRecipe;
+import org.steelworks.ops.transfer.mirror.MirrorMarks;
 
 /** Launches the actor that matches a recipe's kind. */
-record RunDirector(TrainingLauncher.NodeServices services, AccessControl access, ChildTasks tasks)
+record RunDirector(TrainingLauncher.NodeServices services, AccessControl access, ChildTasks tasks, MirrorMarks mirrors)
         implements RunLauncher {
 
     @Override
@@ -84,7 +85,11 @@ record RunDirector(TrainingLauncher.NodeServices services, AccessControl access,
 
     @Override
     public Optional<Review> review(Path dir, List<Finding> findings) throws IOException {
-        return AuditFile.review(dir, findings);
+        Optional<Review> review = AuditFile.review(dir, findings);
+        if (review.isPresent() && review.get().stored() && review.get().trust().isDoubtful()) {
+            mirrors.copyLater(dir);
+        }
+        return review;
     }
 
     @Override

@@ -54,9 +54,7 @@ final class FileUploads {
         }
         for (String name : MirrorNames.MUTABLE_FILES) {
             if (Files.exists(dir.resolve(name))) {
-                try (FileChannel file = open(dir.resolve(name))) {
-                    files.add(uploadChangedBlocks(name, file, file.size()));
-                }
+                files.add(mutableFile(name));
             }
         }
         Map<S3Url, Path> uploads = new HashMap<>();
@@ -65,6 +63,12 @@ final class FileUploads {
         }
         store.storage().uploadAll(uploads, bytes -> {});
         return files;
+    }
+
+    StoredFile mutableFile(String name) throws IOException {
+        try (FileChannel file = open(dir.resolve(name))) {
+            return uploadChangedBlocks(name, file, file.size());
+        }
     }
 
     /**

@@ -134,6 +134,14 @@ record MirrorIndex(
         return new MirrorIndex(FORMAT, revision + 1, newWriter, newFiles, newChapters, newCheckpoints, setAside, token);
     }
 
+    /** Returns the next revision, in which only this file is new. */
+    MirrorIndex nextWith(StoredFile changed) {
+        List<StoredFile> next = Stream.concat(
+                        files.stream().filter(file -> !file.name().equals(changed.name())), Stream.of(changed))
+                .toList();
+        return new MirrorIndex(format, revision + 1, writer, next, chapters, checkpoints, setAside, token);
+    }
+
     MirrorIndex ownedBy(String newToken) {
         return new MirrorIndex(format, revision, writer, files, chapters, checkpoints, setAside, newToken);
     }
