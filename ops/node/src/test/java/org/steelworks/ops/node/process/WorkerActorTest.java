@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Fingerprint;
@@ -39,6 +41,7 @@ import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.ChildProcess;
+import org.steelworks.core.json.Mappers;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
@@ -619,6 +622,55 @@ class WorkerActorTest {
         assertThat(awaitState(SlotStatus.State.IDLE).exclusion()).isNull();
         assertThat(registeredSlots()).hasSize(1);
         assertThat(folder.resolve("excluded-w0.json")).doesNotExist();
+    }
+
+    @Test
+    void shouldFollowTheClustersRecordUnlessAnOperatorHasChangedTheMark() {
+        startSupervisor();
+        simulateWorkerUp();
+        ActorRef<SlotProtocol.ToSlot> slot = slot();
+        TestProbe<SlotProtocol.Inspected> scheduler = kit.createTestProbe(SlotProtocol.Inspected.class);
+        Supplier<Exclusion> reported =
+                () -> scheduler.receiveMessage(DEADLINE).device().mark();
+        slot.tell(new SlotProtocol.Inspect(scheduler.getRef()));
+        assertThat(scheduler.receiveMessage(DEADLINE))
+                .isEqualTo(new SlotProtocol.Inspected(slot, new DeviceRecord.Present("node-1/w0", "", null)));
+
+        Exclusion recorded = new Exclusion(Reason.plain("wrong results"), true, 7, "node-1/w0", "node-1/w0");
+        slot.tell(new SlotProtocol.Exclude(null, recorded));
+        assertThat(reported.get()).isEqualTo(recorded);
+        awaitState(SlotStatus.State.EXCLUDED);
+        assertThat(new ExclusionMark(folder, 0).read(0)).isEqualTo(recorded);
+        await().atMost(DEADLINE).until(() -> registeredSlots().isEmpty());
+        TestProbe<Receptionist.Listing> listings = kit.createTestProbe(Receptionist.Listing.class);
+        kit.system().receptionist().tell(Receptionist.find(SlotProtocol.ALL_KEY, listings.getRef()));
+        assertThat(listings.receiveMessage(DEADLINE).getServiceInstances(SlotProtocol.ALL_KEY))
+                .containsExactly(slot);
+
+        awaitReply(WorkerControl.exclude(kit.system(), "node-1/w0", Reason.plain("ticket 7")));
+        Exclusion manual = reported.get();
+        assertThat(manual.reason()).hasToString("ticket 7");
+        slot.tell(new SlotProtocol.Exclude(recorded, null));
+        assertThat(reported.get()).isEqualTo(manual);
+
+        slot.tell(new SlotProtocol.Exclude(manual, null));
+        assertThat(reported.get()).isNull();
+        awaitState(SlotStatus.State.IDLE);
+        assertThat(slot()).isEqualTo(slot);
+        assertThat(folder.resolve("excluded-w0.json")).doesNotExist();
+    }
+
+    @Test
+    void shouldReportTheMarkOfAnEarlierRelease() throws IOException {
+        Files.writeString(
+                folder.resolve("excluded-w0.json"),
+                "{\"reason\": " + Mappers.JSON.writeValueAsString(Reason.plain("wrong"))
+                        + ", \"automatic\": true, \"sinceMs\": 7}");
+        startSupervisor();
+        simulateWorkerUp();
+
+        assertThat(awaitState(SlotStatus.State.EXCLUDED).exclusion())
+                .isEqualTo(new Exclusion(Reason.plain("wrong"), true, 7));
     }
 
     /** Unlike the local receptionist, that of a cluster stops if it is asked to remove an actor that it does not list. */

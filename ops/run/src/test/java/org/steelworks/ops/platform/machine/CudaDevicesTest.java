@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,5 +58,18 @@ class CudaDevicesTest {
                 .isEmpty();
         assertThat(CudaDevices.of("", devDir, devDir.resolve("gpus")).environment(0))
                 .isEmpty();
+    }
+
+    @Test
+    void shouldIdentifyAGpuOnlyForASlotThatIsAloneOnIt() {
+        String first = "GPU-00000000-1111-2222-3333-444444444444";
+        String second = "GPU-aaaaaaaa-1111-2222-3333-444444444444";
+        CudaDevices devices = new CudaDevices(List.of(first, second));
+
+        assertThat(devices.uuidOf(0, 2)).isEqualTo(first);
+        assertThat(devices.uuidOf(1, 3)).isEqualTo(second);
+        assertThat(devices.uuidOf(0, 3)).isEmpty();
+        assertThat(devices.uuidOf(2, 3)).isEmpty();
+        assertThat(new CudaDevices(List.of()).uuidOf(0, 1)).isEmpty();
     }
 }
