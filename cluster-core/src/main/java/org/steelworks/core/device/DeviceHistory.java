@@ -71,7 +71,7 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
      *     the run had given up may have trained on, so its members count as having computed the steps through the base
      */
     public DeviceHistory onGeneration(
-            long generation, Map<String, String> devices, long baseStep, long decidedIn, long nowMs) {
+            long generation, Map<String, String> devices, long baseStep, long decidedIn, long ledgerStep, long nowMs) {
         Map<String, String> joining = new TreeMap<>(devices);
         List<Work> next = new ArrayList<>();
         for (Work each : work) {
@@ -83,14 +83,20 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                     && decidedIn > 0
                     && each.generation() >= decidedIn
                     && each.state() != Trust.State.AUDITED) {
-                next.add(each.covering(each.from(), baseStep, each.sinceMs(), nowMs));
+                next.add(each.covering(each.from(), baseStep, each.sinceMs(), nowMs)
+                        .withRecordedTo(each.recordedTo()));
             } else {
-                next.add(each.endingAt(baseStep, nowMs));
+                next.add(each.replayedAfter(baseStep, ledgerStep, nowMs));
             }
         }
         joining.forEach((worker, device) -> next.add(
-                new Work(worker, device, baseStep + 1, null, nowMs, null, generation, Trust.State.UNCHECKED, "")));
+                new Work(worker, device, baseStep + 1, null, 0, nowMs, null, generation, Trust.State.UNCHECKED, "")));
         return with(next.stream());
+    }
+
+    /** Notes that a replay has confirmed the ledger through {@code step}. */
+    public DeviceHistory onConfirmed(long step) {
+        return with(work.stream().map(each -> each.recordedTo() <= step ? each.withRecordedTo(0) : each));
     }
 
     /** Notes that the training devices have passed an audit. It vouches for all their unchecked steps through {@code step}. */

@@ -49,6 +49,11 @@ final class RunDevices {
     private AuditRecord stored;
     private DeviceReport cluster = DeviceReport.EMPTY;
     private Trust reported;
+    /** The ledger's last step, including steps that are still queued. */
+    private long ledgerStep;
+    /** The last step that the current workers have passed to the ledger. It is lower during a replay. */
+    private long submittedStep;
+
     private int unjournalledFindings;
     private boolean reviewDue = true;
     private boolean repairsDisputes;
@@ -73,6 +78,7 @@ final class RunDevices {
         if (history.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0) {
             history = history.plus(Stream.of(Work.undated("", 1, folder.lastRecordedStep(), Trust.State.UNCHECKED)));
         }
+        ledgerStep = folder.lastRecordedStep();
         stored = folder.audits();
         record = stored.withDevices(history);
         if (plan != null
@@ -121,14 +127,35 @@ final class RunDevices {
         store();
     }
 
+    void onSubmitted(long step) {
+        submittedStep = step;
+        ledgerStep = Math.max(ledgerStep, step);
+    }
+
+    /** Called when the ledger has stored or compared a step. */
+    void onRecorded(long step) {
+        long confirmed = Math.min(step, submittedStep);
+        if (record.devices().work().stream()
+                .anyMatch(work -> work.recordedTo() > 0 && work.recordedTo() <= confirmed)) {
+            update(record.devices().onConfirmed(confirmed));
+        }
+    }
+
     void onGeneration(GenerationPlan plan) {
+        submittedStep = Math.min(submittedStep, plan.base().step());
         Map<String, String> members = new HashMap<>();
         plan.generation()
                 .members()
                 .forEach(member -> members.put(member.worker().toString(), deviceOf(member.worker())));
         long decidedIn = plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0;
         DeviceHistory next = record.devices()
-                .onGeneration(plan.generation().number(), members, plan.base().step(), decidedIn, environment.nowMs())
+                .onGeneration(
+                        plan.generation().number(),
+                        members,
+                        plan.base().step(),
+                        decidedIn,
+                        ledgerStep,
+                        environment.nowMs())
                 .withFindings(cluster.findings());
         // State that has returned may come from a device that was found faulty meanwhile. A tolerated one only marks
         // its steps.
@@ -189,6 +216,7 @@ final class RunDevices {
     }
 
     void onChapter(long step) {
+        ledgerStep = step;
         reviewDue = true;
         update(record.devices().onChapter(step, environment.nowMs()));
     }

@@ -396,6 +396,7 @@ final class RunDriver implements CoordinatorPort {
         RunProgress progress = ((RunStorage.Durable) outcome).progress();
         chapters.mismatchedWorkers().clearRequest();
         durableStep = Math.max(durableStep, progress.step());
+        devices.onRecorded(progress.step());
         reports.onRecorded(progress);
         stateMachine.onRecorded(progress.step(), nowNs());
         journalWhenRecorded();
@@ -650,6 +651,7 @@ final class RunDriver implements CoordinatorPort {
 
     @Override
     public void record(List<StableStep> stableSteps) {
+        stableSteps.forEach(step -> devices.onSubmitted(step.step()));
         environment.await(
                 "recording steps",
                 ports.record(stableSteps.stream().map(dataStalls::record).toList()),

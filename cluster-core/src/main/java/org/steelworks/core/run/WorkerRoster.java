@@ -198,6 +198,7 @@ final class WorkerRoster {
     private void onBusy(SlotProtocol.Busy busy) {
         Member member = slots.memberOf(busy.slot());
         slots.markBusy(busy.slot(), nowNs());
+        machine.onTaken(busy.worker());
         if (member != null) {
             machine.onExited(member, ReasonCode.SLOT_TAKEN.of(busy.run()), nowNs());
         }

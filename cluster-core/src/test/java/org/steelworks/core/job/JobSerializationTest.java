@@ -15,7 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.DeviceReport;
+import org.steelworks.core.device.Dispute;
+import org.steelworks.core.device.Exclusion;
+import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -84,6 +89,20 @@ class JobSerializationTest {
                 new JobEvent.Exempted(1, 2, "j", true),
                 new JobEvent.Measured(
                         1, 2, "j", new JobView.Results(1.5, null, new LeadingMetric("validation_loss", 2))),
+                new JobEvent.DevicesChanged(
+                        1,
+                        2,
+                        new DeviceEvent.Found(new Finding("GPU-1", "a/w0", "j", Reason.plain("wrong"), true, 3, 4, 0))),
+                new JobEvent.Assessed(
+                        1,
+                        2,
+                        "j",
+                        new Trust(
+                                Trust.State.DOUBTFUL,
+                                ReasonCode.TRUST_DEVICE_WRONG.of(3, "a/w0", "k"),
+                                3,
+                                false,
+                                List.of("GPU-1"))),
                 new JobEvent.Alive(1, 2),
                 new JobEvent.Scaled(1, 2, "j", 3));
     }
@@ -92,6 +111,18 @@ class JobSerializationTest {
     @MethodSource("events")
     void shouldRoundTripEvents(JobEvent event) {
         kit.serializationTestKit().verifySerialization(event, true);
+    }
+
+    @Test
+    void shouldRoundTripEveryChangeOfTheDeviceRecord() {
+        Stream.of(
+                        new DeviceEvent.Audited(Map.of("GPU-1", 3L)),
+                        new DeviceEvent.Disputed(
+                                new Dispute("j", List.of("GPU-1", "b/w0"), Reason.plain("differs"), 3)),
+                        new DeviceEvent.Excluded(new Exclusion(Reason.plain("wrong"), true, 3, "GPU-1", "a/w0")),
+                        new DeviceEvent.Readmitted("GPU-1", 3))
+                .forEach(change -> kit.serializationTestKit()
+                        .verifySerialization(new JobEvent.DevicesChanged(1, 2, change), true));
     }
 
     @Test

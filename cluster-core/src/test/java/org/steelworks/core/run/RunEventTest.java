@@ -13,6 +13,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Chapter;
@@ -23,6 +24,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.testkit.ActorKits;
 
@@ -84,6 +86,7 @@ class RunEventTest {
                                 3,
                                 true,
                                 null)),
+                new RunEvent.DeviceFound(1, new Finding("GPU-1", "b/w3", "job", Reason.plain("wrong"), true, 2, 0, 0)),
                 new RunEvent.StopRequested(1),
                 new RunEvent.Ended(1, 7, false, "no reason"));
     }

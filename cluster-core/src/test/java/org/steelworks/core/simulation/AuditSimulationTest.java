@@ -106,6 +106,26 @@ class AuditSimulationTest {
     }
 
     @Test
+    void shouldBorrowAnIdleWorkerToSettleADisputeBetweenTwo() {
+        forSchedules(3, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
+            SimJob job = world.job();
+            job.minWorkers = 2;
+            job.maxWorkers = 2;
+            job.replicas = 1;
+            job.devices.inject(Fault.GRADIENTS);
+            job.devices.slot = -1;
+            job.devices.fromStep = 2;
+            world.when(
+                    () -> job.plan != null,
+                    () -> job.devices.slot =
+                            job.plan.generation().members().get(0).worker().slot());
+            world.run();
+            assertThat(job.devices.blamedAtStep).isPositive();
+            assertThat(job.devices.record.disputed()).isEmpty();
+        });
+    }
+
+    @Test
     void shouldContinueWithoutARollbackIfNoDeviceCanBeBlamed() {
         forSchedules(2, seed -> SimSchedules.withFixedWorkers(seed, false), world -> {
             world.job().devices.inject(world.slots.size() == 2 ? Fault.GRADIENTS : Fault.NOT_REPEATABLE);

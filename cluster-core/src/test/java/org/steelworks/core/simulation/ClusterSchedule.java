@@ -1,9 +1,10 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
-import java.util.SplittableRandom;
-import java.util.Map;
+
 import java.util.EnumMap;
+import java.util.Map;
+import java.util.SplittableRandom;
 import org.steelworks.core.schedule.Policy;
 
 /** A schedule in which several jobs share a cluster, and users make requests amid the faults. */
@@ -13,7 +14,16 @@ final class ClusterSchedule {
 
     private static final int MAX_JOBS = 6;
 
-    enum Request { SUBMIT, STOP, SCALE, PRIORITY, DRAIN, FORK, ADD_DATA, DELETE }
+    enum Request {
+        SUBMIT,
+        STOP,
+        SCALE,
+        PRIORITY,
+        DRAIN,
+        FORK,
+        ADD_DATA,
+        DELETE
+    }
 
     final SimWorld world;
     final Map<Request, Integer> requests = new EnumMap<>(Request.class);
@@ -39,7 +49,9 @@ final class ClusterSchedule {
         for (int i = 0; i < MIN_JOBS; i++) {
             SimJob job = newJob(i);
             // The last job arrives after the last fault, so that no schedule ends before that.
-            world.schedule(i == MIN_JOBS - 1 ? world.faultsEndNs : i * random.nextInt(spanMs / 2) * MS, () -> world.user.submit(job));
+            world.schedule(
+                    i == MIN_JOBS - 1 ? world.faultsEndNs : i * random.nextInt(spanMs / 2) * MS,
+                    () -> world.user.submit(job));
         }
         for (int i = MIN_FAULTS + random.nextInt(8); i > 0; i--) {
             world.schedule(random.nextInt(spanMs) * MS, this::injectFault);
@@ -47,8 +59,8 @@ final class ClusterSchedule {
         for (int i = 4 + random.nextInt(10); i > 0; i--) {
             world.schedule(random.nextInt(spanMs) * MS, this::request);
         }
-        if (world.slots.size() >= 3 && random.nextInt(4) == 0) {
-            addWrongDevice();
+        if (world.slots.size() >= 3 && random.nextBoolean()) {
+            addWrongDevice(spanMs);
         }
         if (world.control.policy == Policy.SHARE) {
             new SimIdleCheck(world).run();
@@ -58,7 +70,16 @@ final class ClusterSchedule {
     /** Later jobs tend to have a higher priority, so that they pause earlier ones. */
     private SimJob newJob(int number) {
         int slots = world.slots.size();
-        SimJob job = new SimJob(world, new SimValues(slots + random.nextInt(3), 1 + random.nextInt(3), 4 + random.nextInt(20), 1 + random.nextInt(4), 2 + random.nextInt(20), 0, false));
+        SimJob job = new SimJob(
+                world,
+                new SimValues(
+                        slots + random.nextInt(3),
+                        1 + random.nextInt(3),
+                        4 + random.nextInt(20),
+                        1 + random.nextInt(4),
+                        2 + random.nextInt(20),
+                        0,
+                        false));
         job.maxWorkers = random.nextBoolean() ? slots : 1 + random.nextInt(slots);
         job.minWorkers = 1 + random.nextInt(job.maxWorkers);
         job.replicas = 1 + random.nextInt(2);
@@ -67,13 +88,16 @@ final class ClusterSchedule {
         return job;
     }
 
-    /** The device miscalculates only for the first job. The disk may fill before the audit that finds it. */
-    private void addWrongDevice() {
+    /** The first and the last job may have enough workers for a vote. The disk may fill before the audit that finds the device. */
+    private void addWrongDevice(int spanMs) {
         SimJob job = world.job();
         job.maxWorkers = world.slots.size();
-        job.devices.inject(SimDeviceFaults.Fault.GRADIENTS);
+        world.jobs.get(MIN_JOBS - 1).maxWorkers = world.slots.size();
+        world.sharedDevice.turnWrongAt(random.nextInt(spanMs / (random.nextBoolean() ? 1 : 10)) * MS);
         if (random.nextBoolean()) {
-            world.when(() -> !job.devices.record.disputed().isEmpty(), () -> world.faults.inject(SimFaults.Fault.DISK_FULL));
+            world.when(
+                    () -> !job.devices.record.disputed().isEmpty(),
+                    () -> world.faults.inject(SimFaults.Fault.DISK_FULL));
         }
     }
 
@@ -99,7 +123,9 @@ final class ClusterSchedule {
             case PRIORITY -> world.user.setPriority(job, random.nextInt(4));
             case DRAIN -> drain(world.slots.get(random.nextInt(world.slots.size())));
             case FORK -> {
-                if (job.newestCheckpoint() > 0 && job.newestCheckpoint() < job.reference.steps && !job.corrupted && world.jobs.size() < MAX_JOBS) {
+                if (job.newestCheckpoint() > 0
+                        && job.newestCheckpoint() < job.reference.steps
+                        && world.jobs.size() < MAX_JOBS) {
                     world.user.submit(job.fork());
                 }
             }

@@ -1,6 +1,7 @@
 package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,7 +24,10 @@ class ClusterSimulationTest {
         }
         coverage.assertMoreThan(SCHEDULES / 40, SimFaults.Fault.values());
         coverage.assertMoreThan(SCHEDULES / 2, ClusterSchedule.Request.values());
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION); coverage.assertMoreThan(0, Situation.STALE_READ);
+        coverage.assertMoreThan(
+                SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR);
+        coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
     }
 
     @Test

@@ -39,6 +39,11 @@ final class SimDeviceFaults {
     /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
     int nanSlot = -1;
 
+    /** The first step in which the {@link SimSharedDevice} may have taken part, whether or not it was wrong then. */
+    long firstSharedStep = Long.MAX_VALUE;
+    /** Whether the {@link SimSharedDevice} has computed a wrong result for the job or its start. */
+    boolean miscalculated;
+
     private final SimWorld world;
     private final SimJob job;
     private boolean repaired;
@@ -57,7 +62,7 @@ final class SimDeviceFaults {
     }
 
     boolean isFaulty(int device) {
-        return device == slot || device == nanSlot;
+        return device == slot || device == nanSlot || device == world.sharedDevice.slot;
     }
 
     void repair(int device) {
@@ -74,7 +79,10 @@ final class SimDeviceFaults {
         world.schedule(
                 EXCLUSION_NS,
                 () -> world.check(
-                        world.slots.get(Math.max(slot, nanSlot)).isExcluded()
+                        world.slots.stream().anyMatch(each -> isFaulty(each.id.slot()) && each.isExcluded())
+                                || !world.sharedDevice.excludesFaulty
+                                || (world.sharedDevice.slot >= 0
+                                        && !world.sharedDevice.isWrong(world.sharedDevice.slot))
                                 || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
                         "a wrong device is not excluded"));
     }
@@ -83,6 +91,10 @@ final class SimDeviceFaults {
     long error(Fault kind, int device, long step) {
         if (fault == Fault.NOT_REPEATABLE && kind == Fault.GRADIENTS) {
             return world.random.nextLong() & 0x007f_007f_007f_007fL;
+        }
+        if (kind == Fault.GRADIENTS && world.sharedDevice.isWrong(device)) {
+            miscalculated = true;
+            return 0x40;
         }
         return fault == kind && !repaired && device == slot && step >= fromStep ? 0x40 : 0;
     }
@@ -102,10 +114,15 @@ final class SimDeviceFaults {
 
     void onRecord(AuditRecord next) {
         if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
-            blamedAtStep = job.plan.base().step() + 1;
+            blamedAtStep = job.plan == null ? 1 : job.plan.base().step() + 1;
             expectExclusion();
         }
         record = next;
+    }
+
+    /** Whether some device of the job is or will be wrong. */
+    boolean hasWrongDevice() {
+        return fault != Fault.NONE || firstSharedStep < Long.MAX_VALUE;
     }
 
     /** Whether the run admits that the faulty device's steps may be wrong, or never had a second worker to ask. */

@@ -26,6 +26,8 @@ final class SimFaults {
         LINK_FLAPS,
         /** A host is removed from the cluster, and rejoins with its processes. */
         HOST_REMOVED,
+        /** A host returns with its devices and an empty node folder, as a replaced Pod does. */
+        NODE_FOLDER_LOST,
         CONTROL_KILLED,
         CONTROL_PAUSED,
         CONTROL_LOST_WITH_ITS_DISK,
@@ -95,6 +97,8 @@ final class SimFaults {
                 network.separate(host, network.endsOtherThan(host), cutNs);
                 host.forEach(number -> world.slots.get(number).leaveClusterFor(cutNs));
             }
+            case NODE_FOLDER_LOST ->
+                host.forEach(number -> world.slots.get(number).loseNodeFolder());
             case CONTROL_KILLED -> world.control.kill();
             case CONTROL_PAUSED -> world.control.pause(world.random.nextInt(4000) * MS);
             case CONTROL_LOST_WITH_ITS_DISK -> world.control.killAndLoseDisk();
@@ -115,7 +119,8 @@ final class SimFaults {
     }
 
     private boolean isPossible(Fault fault) {
-        boolean allSound = world.jobs.stream().noneMatch(job -> job.corrupted || job.devices.nanSlot >= 0);
+        boolean allSound = world.sharedDevice.slot < 0
+                && world.jobs.stream().noneMatch(job -> job.corrupted || job.devices.nanSlot >= 0);
         int earlier = counts.getOrDefault(fault, 0);
         return switch (fault) {
             // A wrong gradient would go unnoticed in a step that is skipped anyway.

@@ -147,6 +147,12 @@ final class SimJob {
         fork.chapterEnds.addAll(chapterEnds);
         fork.chapterEnds.add(step);
         fork.maxStepAtFileLoss = Math.min(step, maxStepAtFileLoss);
+        fork.audits = audits.asStartOf(dir.toString(), step, world.control.clock.millis());
+        if (devices.firstSharedStep <= step) {
+            fork.devices.firstSharedStep = devices.firstSharedStep;
+            fork.devices.miscalculated = devices.miscalculated;
+            fork.corrupted = true;
+        }
         return fork;
     }
 
@@ -178,7 +184,7 @@ final class SimJob {
                 request.fence(),
                 ClusterSpec.FingerprintMismatchPolicy.CHAPTER,
                 request.newChapter(),
-                true,
+                world.sharedDevice.excludesFaulty,
                 request.repair() ? RunAssignment.Purpose.REPAIR : RunAssignment.Purpose.TRAIN);
     }
 
@@ -302,7 +308,7 @@ final class SimJob {
     void onGeneration(GenerationPlan next) {
         plan = next;
         if (rollbacks > 0 && next.base().source() != Base.Source.MEMBERS) {
-            corrupted = devices.fault != SimDeviceFaults.Fault.NONE;
+            corrupted = devices.hasWrongDevice();
         }
     }
 

@@ -103,7 +103,7 @@ final class SimJobChecks {
         long steps = job.reference.steps;
         world.check(job.ledger.size() == steps, "the ledger has " + job.ledger.size() + " of " + steps + " steps");
         world.check(job.checkpoints.containsKey(steps), "the last step has no checkpoint");
-        if (job.devices.admitsDoubt()) {
+        if (job.devices.admitsDoubt() || job.devices.miscalculated) {
             return;
         }
         for (Decision recorded : job.ledger) {
@@ -116,10 +116,19 @@ final class SimJobChecks {
         world.check(isUndisturbed(steps, job.checkpoints.get(steps)), "the last checkpoint differs");
     }
 
+    /** Whether the ledger or a checkpoint differs from the undisturbed run. */
+    boolean isSpoiled() {
+        return job.devices.miscalculated
+                && !(job.ledger.stream().allMatch(this::isUndisturbed)
+                        && job.checkpoints.entrySet().stream()
+                                .allMatch(saved -> isUndisturbed(saved.getKey(), saved.getValue())));
+    }
+
     void onRollback(long trustedStep) {
+        completed = false;
         world.check(job.corrupted, "the state is doubted although nothing is wrong with it");
         world.check(
-                job.devices.fault != SimDeviceFaults.Fault.NONE
+                job.devices.hasWrongDevice()
                         || job.ledger.size() - trustedStep <= 2L * job.reference.spec.weightsDigestEvery() + 1,
                 "the doubt comes late");
     }

@@ -77,6 +77,7 @@ final class SimJournal {
         commits.add(events);
         for (PersistentRepr event : events) {
             world.trace(() -> "journal " + event.persistenceId() + " " + event.payload());
+            world.sharedDevice.onJournalled(event.persistenceId(), event.payload());
         }
         try {
             JournalReserve.writeDurably(file, () -> file.write(ByteBuffer.allocate(1), file.size()));

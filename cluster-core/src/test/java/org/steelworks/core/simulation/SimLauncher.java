@@ -3,10 +3,12 @@ package org.steelworks.core.simulation;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -18,6 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.job.DataRequest;
@@ -33,6 +36,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.run.RunCoordinator;
 import org.steelworks.core.run.RunFeed;
 import org.steelworks.core.run.RunStart;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.testkit.TestModels;
 
 /** Starts runs as a node does. Timers replace the child processes, and the production {@link RunStart} decides. */
@@ -72,6 +76,16 @@ final class SimLauncher implements RunLauncher {
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
         return Behaviors.<Object>setup(context -> new Launch(context, request)).narrow();
+    }
+
+    @Override
+    public Optional<Review> review(Path dir, List<Finding> findings) {
+        SimJob job = world.jobIn(dir);
+        AuditRecord marked = job.audits.withDevices(job.audits.devices().withFindings(findings));
+        if (!world.diskFull && (job.files == null || !job.files.holdsFolder())) {
+            job.audits = marked;
+        }
+        return Optional.of(new Review(marked.trustAt(Long.MAX_VALUE), marked.equals(job.audits)));
     }
 
     @Override

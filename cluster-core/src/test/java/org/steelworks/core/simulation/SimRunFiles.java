@@ -85,7 +85,7 @@ final class SimRunFiles implements RunStorage {
         return abandoned;
     }
 
-    private boolean holdsFolder() {
+    boolean holdsFolder() {
         return world.control.process() == process && !closed.isDone();
     }
 

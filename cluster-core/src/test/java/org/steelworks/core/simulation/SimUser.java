@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
@@ -32,6 +33,7 @@ final class SimUser {
         private boolean exists;
         private boolean stopped;
         private boolean finished;
+        private int repairs;
         private int priority;
         private int maxWorkers;
         private JobView view;
@@ -46,7 +48,11 @@ final class SimUser {
     }
 
     boolean isDone() {
-        return jobs.size() == world.jobs.size() && jobs.values().stream().allMatch(job -> job.finished && !job.asking);
+        return jobs.size() == world.jobs.size()
+                && jobs.values().stream().allMatch(job -> job.finished && !job.asking)
+                && jobs.entrySet().stream()
+                        .noneMatch(entry -> entry.getValue().view != null
+                                && world.sharedDevice.lacksMark(entry.getKey(), entry.getValue().view));
     }
 
     /** The job's latest view, or null. */
@@ -194,12 +200,9 @@ final class SimUser {
                 "the healthy " + slot.id + " is excluded");
         world.note(() -> slot.id + " is excluded");
         world.count(Situation.EXCLUSION);
-        world.schedule(REPAIR_NS, () -> {
-            world.note(() -> slot.id + " is repaired");
-            world.jobs.forEach(job -> job.devices.repair(slot.id.slot()));
-            world.disturbFor(0);
-            readmit(slot);
-        });
+        if (slot.id.slot() != world.sharedDevice.slot) {
+            world.schedule(REPAIR_NS, () -> readmit(slot));
+        }
     }
 
     // ---- checks
@@ -247,8 +250,25 @@ final class SimUser {
                 !known.stopped || view.state().ended() || view.state() == JobState.STOPPING,
                 job.id + " was stopped, and is " + view.state());
         world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
+        world.sharedDevice.check(job, view);
         if (view.state().ended() && !known.finished) {
             onEnded(job, known, view);
+        }
+        if (known.finished && view.isDoubtful() && world.sharedDevice.slot >= 0) {
+            onMarked(job, known, view.trust());
+        }
+    }
+
+    /** Most owners ask for a repair. A dispute may recur for ever, so its repair is tried only once. */
+    private void onMarked(SimJob job, Acknowledged known, Trust trust) {
+        world.count(trust.inherited() ? Situation.DOUBTFUL_START : Situation.MARK);
+        if (trust.isRepairable()
+                && (world.seed + world.jobs.indexOf(job)) % 4 != 0
+                && (known.repairs == 0 || !trust.devices().isEmpty())) {
+            world.count(Situation.REPAIR);
+            known.repairs++;
+            known.finished = false;
+            resume(job);
         }
     }
 
@@ -271,8 +291,7 @@ final class SimUser {
             world.check(job.ledger.size() < job.reference.nonFiniteStep, "a step that is not finite was recorded");
             world.count(Situation.FAILURE_AT_A_NON_FINITE_STEP);
             return true;
-        } else if (view.reason().contains("a replayed step differs")
-                && job.devices.fault != SimDeviceFaults.Fault.NONE) {
+        } else if (view.reason().contains("a replayed step differs") && job.devices.hasWrongDevice()) {
             job.devices.replayFailed = true;
             return true;
         }
@@ -283,7 +302,10 @@ final class SimUser {
         return false;
     }
 
-    private void readmit(SimSlot slot) {
+    void readmit(SimSlot slot) {
+        world.note(() -> slot.id + " is repaired");
+        world.jobs.forEach(job -> job.devices.repair(slot.id.slot()));
+        world.disturbFor(0);
         Runnable request = new Runnable() {
             @Override
             public void run() {

@@ -1,23 +1,23 @@
 package org.steelworks.core.simulation;
 
-import org.steelworks.core.id.WorkerId;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.steelworks.core.step.StepMachine;
-import java.util.SplittableRandom;
-import java.util.PriorityQueue;
-import java.nio.file.Path;
-import java.util.Map;
-import org.slf4j.LoggerFactory;
-import java.util.List;
-import java.util.HashMap;
-import java.util.Deque;
-import java.util.stream.Collectors;
-import java.util.function.BooleanSupplier;
-import java.util.ArrayList;
-import java.util.ArrayDeque;
 import ch.qos.logback.classic.Level;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.step.StepMachine;
 
 /**
  * A deterministic simulation of a cluster, which runs one seeded schedule in virtual time. The scheduler, the decisions
@@ -52,6 +52,7 @@ final class SimWorld {
     final SimControlNode control = new SimControlNode(this);
     final SimUser user = new SimUser(this);
     final SimFaults faults = new SimFaults(this);
+    final SimSharedDevice sharedDevice = new SimSharedDevice(this);
     final List<SimSlot> slots = new ArrayList<>();
     final List<SimJob> jobs = new ArrayList<>();
 
@@ -108,19 +109,27 @@ final class SimWorld {
     }
 
     /** The first job. */
-    SimJob job() { return jobs.get(0); }
-
-    SimJob job(String id) {
-        return jobs.stream().filter(job -> job.id != null && job.id.value().equals(id)).findFirst().orElseThrow(() -> fail("the job " + id + " is gone", null));
+    SimJob job() {
+        return jobs.get(0);
     }
 
-    SimJob jobIn(Path dir) { return jobs.stream().filter(job -> job.dir.equals(dir)).findFirst().orElseThrow(); }
+    SimJob job(String id) {
+        return jobs.stream()
+                .filter(job -> job.id != null && job.id.value().equals(id))
+                .findFirst()
+                .orElseThrow(() -> fail("the job " + id + " is gone", null));
+    }
+
+    SimJob jobIn(Path dir) {
+        return jobs.stream().filter(job -> job.dir.equals(dir)).findFirst().orElseThrow();
+    }
 
     // ---- time
 
     /** Simulates until every job has ended. Throws if an invariant is violated. */
     void run() {
-        ch.qos.logback.classic.Logger log = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        ch.qos.logback.classic.Logger log =
+                (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = log.getLevel();
         log.setLevel(Level.OFF);
         SimActors.SYSTEM.enter(this);
@@ -135,7 +144,9 @@ final class SimWorld {
     }
 
     private void simulate() {
-        long limitNs = faultsEndNs + 900_000 * MS * (1 + durations.faultIntervalScale()) + leafNs * job().reference.leaves * job().reference.steps;
+        long limitNs = faultsEndNs
+                + 900_000 * MS * (1 + durations.faultIntervalScale())
+                + leafNs * job().reference.leaves * job().reference.steps;
         control.start();
         user.poll();
         for (long events = 1; events % 64 != 0 || !user.isDone(); events++) {
@@ -150,9 +161,13 @@ final class SimWorld {
         }
     }
 
-    long now() { return nowNs; }
+    long now() {
+        return nowNs;
+    }
 
-    void schedule(long delayNs, Runnable action) { queue.add(new Event(nowNs + delayNs, order++, action)); }
+    void schedule(long delayNs, Runnable action) {
+        queue.add(new Event(nowNs + delayNs, order++, action));
+    }
 
     /** Runs the action once, as soon as the condition holds. */
     void when(BooleanSupplier condition, Runnable action) {
@@ -166,32 +181,52 @@ final class SimWorld {
     }
 
     /** Returns a random delay below {@code withinMs}, scaled to the durations of this schedule's operations. */
-    long randomDelay(int withinMs) { return random.nextInt(withinMs) * MS * durations.faultIntervalScale(); }
+    long randomDelay(int withinMs) {
+        return random.nextInt(withinMs) * MS * durations.faultIntervalScale();
+    }
 
     /** Returns the interval of a timer. It grows after 30 s, which keeps hours of virtual time cheap to simulate. */
-    long tickNs(long usualNs) { return Math.max(usualNs, nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : minTickNs); }
+    long tickNs(long usualNs) {
+        return Math.max(usualNs, nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : minTickNs);
+    }
 
     // ---- faults
 
-    boolean faultsEnded() { return nowNs >= faultsEndNs; }
+    boolean faultsEnded() {
+        return nowNs >= faultsEndNs;
+    }
 
-    boolean chance(double rate) { return !faultsEnded() && random.nextDouble() < rate * chanceFactor; }
+    boolean chance(double rate) {
+        return !faultsEnded() && random.nextDouble() < rate * chanceFactor;
+    }
 
-    boolean isMirrorHanging() { return nowNs < mirrorHangsUntilNs; }
+    boolean isMirrorHanging() {
+        return nowNs < mirrorHangsUntilNs;
+    }
 
     /** Notes a fault that may keep workers idle. */
-    void disturbFor(long durationNs) { disturbedUntilNs = Math.max(disturbedUntilNs, nowNs + durationNs); }
+    void disturbFor(long durationNs) {
+        disturbedUntilNs = Math.max(disturbedUntilNs, nowNs + durationNs);
+    }
 
-    long disturbedUntilNs() { return disturbedUntilNs; }
+    long disturbedUntilNs() {
+        return disturbedUntilNs;
+    }
 
     /** Whether workers read gradients in one another's memory instead of sending them. */
-    boolean sharesMemory() { return seed % 2 == 1; }
+    boolean sharesMemory() {
+        return seed % 2 == 1;
+    }
 
     /** Whether workers start a step during the previous update, as GPU workers do. */
-    boolean overlapsUpdates() { return Math.floorMod(seed, 5) == 4; }
+    boolean overlapsUpdates() {
+        return Math.floorMod(seed, 5) == 4;
+    }
 
     /** Whether the workers of a host try to share one copy of the weights, as GPU workers do. */
-    boolean sharesWeights() { return sharesMemory() && Math.floorMod(seed, 6) != 1; }
+    boolean sharesWeights() {
+        return sharesMemory() && Math.floorMod(seed, 6) != 1;
+    }
 
     // ---- observations
 
@@ -202,9 +237,13 @@ final class SimWorld {
         }
     }
 
-    void countIf(boolean condition, Situation situation) { count(condition ? situation : null); }
+    void countIf(boolean condition, Situation situation) {
+        count(condition ? situation : null);
+    }
 
-    long times(Situation situation) { return situations[situation.ordinal()]; }
+    long times(Situation situation) {
+        return situations[situation.ordinal()];
+    }
 
     /** Adds a line to the history that a failure prints. */
     void note(Supplier<String> line) {
@@ -231,7 +270,10 @@ final class SimWorld {
     /** Returns the schedule's first failure. It is remembered, because an actor that throws it only ends itself. */
     AssertionError fail(String message, Throwable cause) {
         if (failure == null) {
-            failure = new AssertionError("seed " + seed + " at " + nowNs / MS + " ms: " + message + "\n" + describe() + "\n" + repeatCommand(), cause);
+            failure = new AssertionError(
+                    "seed " + seed + " at " + nowNs / MS + " ms: " + message + "\n" + describe() + "\n"
+                            + repeatCommand(),
+                    cause);
         }
         return failure;
     }
@@ -246,11 +288,12 @@ final class SimWorld {
     }
 
     private String repeatCommand() {
-        String test = StackWalker.getInstance().walk(frames -> frames
-                .filter(frame -> frame.getMethodName().startsWith("should"))
-                .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "#" + frame.getMethodName())
-                .findFirst()
-                .orElseThrow());
-        return "Repeat it with: mvn test -pl cluster-core -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test + " -Dsteel.seed=" + seed;
+        String test = StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> frame.getMethodName().startsWith("should"))
+                        .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "#" + frame.getMethodName())
+                        .findFirst()
+                        .orElseThrow());
+        return "Repeat it with: mvn test -pl cluster-core -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest=" + test
+                + " -Dsteel.seed=" + seed;
     }
 }

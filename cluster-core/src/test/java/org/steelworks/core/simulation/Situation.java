@@ -27,5 +27,9 @@ enum Situation {
     NEW_HARDWARE,
     FAILURE_AT_A_NON_FINITE_STEP,
     OVERDUE_STEP,
-    EXCLUSION
+    EXCLUSION,
+    /** An ended job has doubtful steps. */
+    MARK,
+    DOUBTFUL_START,
+    REPAIR
 }

@@ -232,6 +232,11 @@ public final class CoordinatorMachine {
         return run.workers.possibleHolders();
     }
 
+    /** Stops waiting for a worker that serves another run, because it has dropped this run's state. */
+    public void onTaken(WorkerId worker) {
+        run.workers.missing().resolve(worker);
+    }
+
     /** Whether members with unsaved steps are missing, and no generation has shown that the run can do without them. */
     public boolean isLookingForState() {
         return (run.phase() == Phase.WAITING || run.phase() == Phase.STOPPING)

@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
@@ -101,7 +102,8 @@ final class GenerationPlanner {
                 && recovery.step() < run.history.lastAcceptedStep()
                 && reports.stream()
                         .noneMatch(report -> report.decided() == recovery.step()
-                                && report.enteredIn() >= run.generations.journalled());
+                                && report.enteredIn() >= run.generations.journalled())
+                && !isBaseOfUnstartedPlan(recovery.step(), reports);
         if (recovery.step() < 0 || outdated) {
             return new FromCheckpoint(
                     outdated ? ReasonCode.STEP_LOST.of(run.history.lastAcceptedStep()) : recovery.reason());
@@ -113,6 +115,17 @@ final class GenerationPlanner {
                     run.history.lostRecordsReason(decisionUnknown ? recovery.step() : recovery.step() - 1));
         }
         return new FromMembers(run.stopIntent.isEnding() ? restrictToMembersWithState(recovery) : recovery);
+    }
+
+    /** Whether the journalled generation starts from its members' state of this step, and one of them never entered it. */
+    private boolean isBaseOfUnstartedPlan(long step, List<StopReport> reports) {
+        GenerationPlan plan = run.generations.plan();
+        return plan != null
+                && plan.base().source() == Base.Source.MEMBERS
+                && plan.base().step() == step
+                && IntStream.range(0, reports.size())
+                        .anyMatch(i -> run.generations.includes(selectedMembers.get(i))
+                                && reports.get(i).decided() == step);
     }
 
     /** Restricts a save-only generation to the members that have state. The others would have to copy it first. */

@@ -44,6 +44,10 @@ final class MissingHolders {
         return wasMissing;
     }
 
+    void resolve(WorkerId worker) {
+        waitWhileReachableNs.keySet().removeIf(member -> member.worker().equals(worker));
+    }
+
     /** Adds waiting time and drops the members whose timeout has expired. */
     void addWaitTime(long ns, Collection<Member> registered) {
         waitedNs += ns;
