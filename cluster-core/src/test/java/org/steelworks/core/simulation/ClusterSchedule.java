@@ -50,7 +50,7 @@ final class ClusterSchedule {
             SimJob job = newJob(i);
             // The last job arrives after the last fault, so that no schedule ends before that.
             world.schedule(
-                    i == MIN_JOBS - 1 ? world.faultsEndNs : i * random.nextInt(spanMs / 2) * MS,
+                    i == MIN_JOBS - 1 ? world.faultsEndNs : MS * i * random.nextInt(spanMs / 2),
                     () -> world.user.submit(job));
         }
         for (int i = MIN_FAULTS + random.nextInt(8); i > 0; i--) {
