@@ -1,6 +1,7 @@
 package org.steelworks.ops.node.dashboard;
 
 import org.steelworks.core.html.Html;
+import org.steelworks.core.job.JobView;
 
 /**
  * A button that calls the API. The result or error is shown next to it.
@@ -50,6 +51,25 @@ record Action(String method, String path, String body, String label, String conf
         Html html = new Html();
         render(html);
         return html.toString();
+    }
+
+    /** Whether resuming the job now computes its doubtful steps again. */
+    static boolean canRepair(JobView job) {
+        return job.state().ended() && job.isDoubtful() && job.trust().isRepairable();
+    }
+
+    static Action resume(JobView job, Words translations) {
+        boolean repairs = canRepair(job);
+        return post(
+                "/api/v1/jobs/" + job.id() + "/resume",
+                null,
+                translations.translate(repairs ? "action.repair" : "action.resume"),
+                repairs
+                        ? translations.translate(
+                                "action.repair.sure",
+                                job.id(),
+                                Words.count(job.trust().lastGoodStep()))
+                        : null);
     }
 
     static Action restart(String worker, Words translations) {

@@ -1,15 +1,26 @@
 package org.steelworks.ops.node.dashboard;
 
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.steelworks.core.device.Names;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.ops.node.status.Alert;
 import org.steelworks.ops.node.status.ClusterSnapshot;
+import org.steelworks.ops.node.status.RunFacts;
+import org.steelworks.ops.node.status.WorkerView;
 
-/** The alerts at the top of a page, each with advice. The first alert is shown larger. */
+/** The alerts at the top of a page, as one card with advice for each cause. The first card is shown larger. */
 final class AlertSection {
-    private static final int MAX_LISTED = 6;
+    private static final int MAX_OPEN_CARDS = 7;
+    private static final int MAX_FOLDED_CARDS = 100;
+    private static final int MAX_JOBS = 8;
 
     private final Html html;
     private final Words words;
@@ -22,46 +33,78 @@ final class AlertSection {
         this.snapshot = snapshot;
     }
 
-    /** Renders all alerts, or an all-clear line if there are none. */
+    /** Renders all alerts, or a line about their absence. */
     void renderAll() {
-        renderAlerts(snapshot.alerts(), true);
+        renderCards(AlertCard.of(snapshot));
+        if (snapshot.alerts().isEmpty()) {
+            renderNoAlerts();
+        }
+        html.close("section");
     }
 
     /** Renders the alerts of one job, if it has any. */
     void renderForJob(JobView job) {
         linkToJob = false;
-        renderAlerts(
-                snapshot.alerts().stream()
-                        .filter(alert -> alert.concernsJob(job.id().value()))
-                        .toList(),
-                false);
-    }
-
-    private void renderAlerts(List<Alert> alerts, boolean showAllClear) {
-        html.open("section", "id", "attention", "data-section", "", "aria-label", words.translate("attention.title"));
-        if (alerts.isEmpty()) {
-            if (showAllClear) {
-                html.open("p", "class", "well");
-                html.element("span", "✓", "class", "icon", "aria-hidden", "true");
-                html.text(words.translate("attention.none")).close("p");
-            }
-            html.close("section");
-            return;
-        }
-        renderCard(alerts.get(0), true);
-        List<Alert> others = alerts.subList(1, alerts.size());
-        others.stream().limit(MAX_LISTED).forEach(alert -> renderCard(alert, false));
-        if (others.size() > MAX_LISTED) {
-            html.open("details", "id", "attention-more");
-            html.element("summary", words.translate("attention.more", others.size() - MAX_LISTED));
-            others.stream().skip(MAX_LISTED).limit(100).forEach(alert -> renderCard(alert, false));
-            html.close("details");
-        }
+        renderCards(snapshot.alerts().stream()
+                .filter(alert -> alert.concernsJob(job.id().value()))
+                .map(AlertCard::alone)
+                .toList());
         html.close("section");
     }
 
-    private void renderCard(Alert alert, boolean first) {
-        boolean urgent = alert.kind().severity() == Alert.Severity.URGENT;
+    /** The all-clear needs more than the absence of alerts, which wait for a minute and omit what an operator chose. */
+    private void renderNoAlerts() {
+        boolean idle = snapshot.workers().stream().anyMatch(worker -> worker.state() == WorkerView.State.IDLE);
+        List<String> remarks = Stream.of(
+                        remark(
+                                "attention.excluded",
+                                snapshot.workers().stream()
+                                        .filter(worker -> worker.exclusion() != null)
+                                        .map(WorkerView::id)),
+                        remark(
+                                "attention.waiting",
+                                jobs(job -> job.state().active()
+                                        && !RunFacts.waitReason(job).isEmpty())),
+                        remark("attention.queued", jobs(job -> idle && job.state() == JobState.QUEUED)),
+                        remark("attention.repairing", jobs(JobView::isDoubtful)))
+                .flatMap(Optional::stream)
+                .toList();
+        if (remarks.isEmpty()) {
+            html.open("p", "class", "well");
+            html.element("span", "✓", "class", "icon", "aria-hidden", "true");
+            html.text(words.translate("attention.none")).close("p");
+        } else {
+            html.element("p", words.translate("attention.remarks", String.join(" ", remarks)), "class", "reason");
+        }
+    }
+
+    private Stream<String> jobs(Predicate<JobView> filter) {
+        return snapshot.jobs().stream().filter(filter).map(job -> job.id().value());
+    }
+
+    private Optional<String> remark(String key, Stream<String> names) {
+        return Optional.of(Names.of(names.toList()))
+                .filter(text -> !text.isEmpty())
+                .map(text -> words.translate(key, text));
+    }
+
+    /** Leaves the section open. */
+    private void renderCards(List<AlertCard> cards) {
+        html.open("section", "id", "attention", "data-section", "", "aria-label", words.translate("attention.title"));
+        for (int i = 0; i < Math.min(cards.size(), MAX_OPEN_CARDS); i++) {
+            renderCard(cards.get(i), i == 0);
+        }
+        if (cards.size() > MAX_OPEN_CARDS) {
+            html.open("details", "id", "attention-more");
+            html.element("summary", words.translate("attention.more", cards.size() - MAX_OPEN_CARDS));
+            cards.stream().skip(MAX_OPEN_CARDS).limit(MAX_FOLDED_CARDS).forEach(card -> renderCard(card, false));
+            html.close("details");
+        }
+    }
+
+    private void renderCard(AlertCard card, boolean first) {
+        Alert alert = card.alert();
+        boolean urgent = card.isUrgent();
         html.open(
                 "div",
                 "class",
@@ -71,15 +114,26 @@ final class AlertSection {
         html.open(first ? "h2" : "h3");
         html.element("span", urgent ? "⚠" : "◔", "class", "icon", "aria-hidden", "true");
         html.element("span", words.translate(urgent ? "attention.urgent" : "attention.soon") + ": ", "class", "quiet");
-        html.text(words.alertMessages().description(alert)).close(first ? "h2" : "h3");
-        if (!alert.detail().isEmpty()) {
+        html.text(title(card)).close(first ? "h2" : "h3");
+        if (!alert.detail().isEmpty() && !card.isGroup()) {
             html.open("div", "class", "why").raw(words.reason(alert.detail())).close("div");
         }
         html.open("p", "class", "do");
         html.element("strong", words.translate("attention.do") + " ");
-        html.text(words.alertMessages().advice(alert)).close("p");
+        html.text(advice(card)).close("p");
+        if (!card.jobs().isEmpty()) {
+            renderJobs(card);
+        }
         html.open("p", "class", "actions");
-        renderActions(alert);
+        if (card.isGroup()) {
+            html.element(
+                    "a",
+                    words.translate("attention.group"),
+                    "href",
+                    GroupPage.path(card.jobs().get(0)));
+        } else {
+            renderActions(alert);
+        }
         html.open("span", "class", "since")
                 .text(words.translate("attention.since") + " ")
                 .raw(words.age(alert.sinceMs()))
@@ -87,27 +141,99 @@ final class AlertSection {
         html.close("p").close("div");
     }
 
+    private String title(AlertCard card) {
+        if (card.isGroup()) {
+            return words.translate(
+                    "attention." + card.alert().kind().key(),
+                    Words.count(card.jobs().size()),
+                    card.cause());
+        } else if (card.alert().kind() == Alert.Kind.RESULTS_DOUBTFUL
+                && !card.jobs().isEmpty()) {
+            return words.translate(
+                    card.cause().isEmpty() ? "attention.doubtful" : "attention.doubtful.device", card.cause());
+        }
+        return words.alertMessages().description(card.alert());
+    }
+
+    private String advice(AlertCard card) {
+        if (card.isGroup()) {
+            return words.translate("attention." + card.alert().kind().key() + ".do");
+        } else if (card.alert().kind() == Alert.Kind.RESULTS_DOUBTFUL
+                && !card.jobs().isEmpty()
+                && card.jobs().stream().allMatch(job -> job.trust().inherited())) {
+            return words.translate("trust.inherited.do");
+        }
+        return words.alertMessages().advice(card.alert());
+    }
+
+    /** Jobs that a click repairs come first, so that the others cannot hide them. */
+    private void renderJobs(AlertCard card) {
+        String count = Words.count(card.jobs().size());
+        html.open("div", "class", "touched");
+        if (!card.isGroup()) {
+            html.open("p").element("strong", words.translate("attention.distrust", count));
+            if (card.jobs().stream().anyMatch(Action::canRepair)) {
+                html.text(" " + words.translate("attention.distrust.do"));
+            }
+            html.close("p");
+        }
+        html.open("ul");
+        Set<String> shownCauses = new HashSet<>();
+        card.jobs().stream()
+                .sorted(Comparator.comparing(job -> !Action.canRepair(job)))
+                .limit(MAX_JOBS)
+                .forEachOrdered(job -> renderJob(job, card.isGroup() ? cause(job, shownCauses) : doubt(job)));
+        html.close("ul");
+        if (card.jobs().size() > MAX_JOBS && !card.isGroup()) {
+            html.element("a", words.translate("attention.distrust.all"), "href", "/?state=doubtful#jobs");
+        }
+        html.close("div");
+    }
+
+    private String cause(JobView job, Set<String> shown) {
+        String cause = words.reason(job.cause().summary());
+        return cause.isEmpty() || shown.add(cause) ? cause : Sections.text(words.translate("attention.same"));
+    }
+
+    private String doubt(JobView job) {
+        String key = job.trust().inherited()
+                ? "trust.inherited"
+                : job.state() == JobState.QUEUED ? "trust.steps.queued" : "trust.steps";
+        return Sections.text(words.translate(key, Words.count(job.trust().lastGoodStep())));
+    }
+
+    /** @param note HTML */
+    private void renderJob(JobView job, String note) {
+        html.open("li", "data-row", job.id().value());
+        html.element("a", RunComparisonPage.label(job), "href", "/ui/runs/" + job.id());
+        html.raw(words.badge(job.state(), "calm"))
+                .open("div", "class", "note")
+                .raw(note)
+                .close("div");
+        renderResume(job);
+        html.close("li");
+    }
+
+    private void renderResume(JobView job) {
+        if (job.state() == JobState.FAILED || Action.canRepair(job)) {
+            Action.resume(job, words).render(html);
+        }
+    }
+
     private void renderActions(Alert alert) {
         if (alert.kind() == Alert.Kind.WORKER_GIVEN_UP) {
             Action.restart(alert.subject(), words).render(html);
         } else if (alert.kind() == Alert.Kind.WORKER_FAULTY || alert.kind() == Alert.Kind.WORKER_EXCLUDED) {
-            Action.exclude(alert.subject(), alert.kind() == Alert.Kind.WORKER_FAULTY, words)
-                    .render(html);
+            boolean inService = alert.kind() == Alert.Kind.WORKER_FAULTY && alert.variant() != Alert.Variant.ABSENT;
+            Action.exclude(alert.subject(), inService, words).render(html);
         } else if (alert.kind() == Alert.Kind.NODE_LOST) {
             Action.dismiss(alert.subject(), words).render(html);
         }
         snapshot.jobs().stream()
-                .filter(job -> job.id().value().equals(alert.subject()))
+                .filter(job -> alert.jobs().isEmpty() && job.id().value().equals(alert.subject()))
                 .findFirst()
                 .ifPresent(job -> {
-                    if (job.state() == JobState.FAILED) {
-                        Action.post(
-                                        "/api/v1/jobs/" + job.id() + "/resume",
-                                        null,
-                                        words.translate("action.resume"),
-                                        null)
-                                .render(html);
-                    }
+                    renderResume(job);
                     if (linkToJob) {
                         html.element("a", words.translate("attention.job"), "href", "/ui/runs/" + job.id());
                     }

@@ -3,7 +3,9 @@ package org.steelworks.ops.node.dashboard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
@@ -27,7 +29,11 @@ record AuditSection(Html html, Words words) {
                 audits.lastCleanStep() == 0
                         ? words.translate("audits.none")
                         : words.translate("audits.clean", Words.count(audits.lastCleanStep())));
-        if (Stream.of(audits.disputed(), audits.superseded(), audits.unverified())
+        List<AuditRecord.Span> doubtful = audits.devices().work().stream()
+                .filter(work -> work.state() == Trust.State.DOUBTFUL && (work.to() == null || work.from() <= work.to()))
+                .map(work -> new AuditRecord.Span(work.worker(), work.from(), work.to()))
+                .toList();
+        if (Stream.of(doubtful, audits.disputed(), audits.superseded(), audits.unverified())
                 .allMatch(List::isEmpty)) {
             return;
         }
@@ -39,6 +45,7 @@ record AuditSection(Html html, Words words) {
                         words.translate("col.worker"),
                         "!" + words.translate("verdicts.verdict")),
                 "");
+        addNewest(table, "audits.doubtful", doubtful);
         addNewest(table, "audits.disputed", audits.disputed());
         addNewest(table, "audits.superseded", audits.superseded());
         addNewest(table, "audits.unverified", audits.unverified());
@@ -49,7 +56,7 @@ record AuditSection(Html html, Words words) {
         for (AuditRecord.Span span : spans.subList(Math.max(0, spans.size() - Page.ROWS), spans.size())) {
             table.row(
                     key + " " + span.worker() + " " + span.from(),
-                    span.from() + " – " + span.to(),
+                    span.from() + " – " + Objects.toString(span.to(), "…"),
                     Sections.text(span.worker()),
                     Sections.text(words.translate(key)));
         }

@@ -13,7 +13,8 @@ final class DownloadButton {
      */
     static void render(Html html, Words words, JobView job) {
         if (job.trains() ? job.step() > 0 : job.state().ended()) {
-            String label = words.translate(job.trains() ? "action.download.model" : "action.download.results");
+            String model = job.isDoubtful() ? "action.download.doubtful" : "action.download.model";
+            String label = words.translate(job.trains() ? model : "action.download.results");
             html.element("a", label, "href", "/ui/runs/" + job.id() + "/download", "class", "button");
         }
     }

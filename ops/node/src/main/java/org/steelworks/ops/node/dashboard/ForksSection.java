@@ -54,7 +54,7 @@ record ForksSection(Html html, Words words) {
                 "/ui/runs/" + job.id(),
                 "aria-current",
                 job.id().equals(current.id()) ? "page" : null);
-        html.raw(words.badge(job.state()));
+        html.raw(words.badge(job));
         String forkPointText =
                 tree.step() == null ? "" : words.translate("forks.from", Words.count(tree.step())) + " · ";
         html.element("span", forkPointText + words.translate("forks.now", Words.count(job.step())), "class", "note");

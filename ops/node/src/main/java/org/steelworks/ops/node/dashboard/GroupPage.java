@@ -81,7 +81,10 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
     private void chart(Html html, RunCurves curves) {
         String title = words.metric(ranking.metric());
         List<LineChart.Curve> lines = charted().stream()
-                .map(job -> MetricCharts.curve(job.name(), curves.points(job), ranking.metric()))
+                .map(job -> MetricCharts.curve(
+                        job.name() + (job.isDoubtful() ? " (" + words.translate("trust.doubtful") + ")" : ""),
+                        curves.points(job),
+                        ranking.metric()))
                 .toList();
         html.open("section", "id", "group-chart", "data-section", "", "class", "panel")
                 .element("h2", title);
@@ -101,10 +104,7 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                 Integer::toString,
                 i -> jobCell(jobs.get(i), charted.indexOf(jobs.get(i)))));
         columns.add(new Column(
-                "state",
-                words.translate("col.state"),
-                i -> jobs.get(i).state().name(),
-                i -> words.badge(jobs.get(i).state())));
+                "state", words.translate("col.state"), i -> jobs.get(i).state().name(), i -> words.badge(jobs.get(i))));
         ranking.keys()
                 .forEach((key, values) -> columns.add(new Column(key, key, values::get, i -> code(values.get(i)))));
         columns.add(new Column(

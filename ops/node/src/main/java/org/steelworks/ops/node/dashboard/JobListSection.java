@@ -42,7 +42,9 @@ final class JobListSection {
                             .toLowerCase(Locale.ROOT)
                             .contains(searchText);
             return textMatches
-                    && (state.isEmpty() || Group.of(job.state()).key().equals(state));
+                    && (state.isEmpty()
+                            || Group.of(job.state()).key().equals(state)
+                            || (job.isDoubtful() && Group.DOUBTFUL.key().equals(state)));
         }
     }
 
@@ -51,7 +53,9 @@ final class JobListSection {
         ACTIVE,
         QUEUED,
         FAILED,
-        ENDED;
+        ENDED,
+        /** Jobs in any state. */
+        DOUBTFUL;
 
         static Group of(JobState state) {
             return state.active()

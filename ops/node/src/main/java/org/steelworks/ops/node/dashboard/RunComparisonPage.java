@@ -60,6 +60,7 @@ record RunComparisonPage(Html html, Words words, List<JobView> jobs) {
             html.open("li").element("span", "", "class", "swatch series-" + i, "aria-hidden", "true");
             html.element(
                     "a", label(jobs.get(i)), "href", "/ui/runs/" + jobs.get(i).id());
+            html.raw(words.doubtBadge(jobs.get(i)));
             if (i > 0) {
                 RunComparison.LedgerComparison ledgers = comparison.ledgers().get(i - 1);
                 String first = jobs.get(0).id().value();

@@ -223,7 +223,11 @@ final class RunPage {
 
     private void renderHeader() {
         html.open("section", "id", "head", "data-section", "", "class", "head");
-        html.open("h1").text(job.name()).text(" ").raw(words.badge(job.state())).close("h1");
+        html.open("h1")
+                .text(job.name())
+                .text(" ")
+                .raw(words.badge(job, snapshot))
+                .close("h1");
         html.open("p", "class", "note");
         html.element("code", job.id().value()).text(" · " + job.kind() + " · ");
         html.element("code", job.dir());
@@ -236,17 +240,39 @@ final class RunPage {
         if (job.exempt()) {
             html.text(" · " + words.translate("run.exempt"));
         }
-        html.close("p");
-        if (!job.reason().isEmpty()) {
-            html.open("div", "class", job.state() == JobState.FAILED ? "reason bad" : "reason")
-                    .raw(words.reason(job.cause()))
-                    .close("div");
+        if (job.trust() != null && !job.isDoubtful()) {
+            html.text(" · ")
+                    .element(
+                            "span",
+                            words.translate("trust." + job.trust().state().key()),
+                            "title",
+                            words.language().translate(job.trust().reason()));
         }
+        html.close("p");
+        renderCause();
         html.open("p", "class", "actions");
         renderActions();
         html.element("a", words.translate("action.log"), "href", path() + "/logs", "class", "button");
         DownloadButton.render(html, words, job);
         html.close("p").close("section");
+    }
+
+    private void renderCause() {
+        if (job.reason().isEmpty() && !job.isDoubtful()) {
+            return;
+        }
+        html.open("div", "class", job.state() == JobState.FAILED || job.isDoubtful() ? "reason bad" : "reason")
+                .raw(words.cause(job));
+        if (job.isDoubtful()) {
+            String advice = job.trust().inherited()
+                    ? "trust.inherited.do"
+                    : job.state().ended() ? "trust.ended.do" : "trust.unfinished.do";
+            html.open("div")
+                    .element("strong", words.translate("attention.do") + " ")
+                    .text(words.translate(advice, job.id()))
+                    .close("div");
+        }
+        html.close("div");
     }
 
     private void renderActions() {
@@ -268,9 +294,8 @@ final class RunPage {
                     words.translate("action.priority"),
                     words.translate("col.priority"),
                     job.priority());
-        } else if (state == JobState.STOPPED || state == JobState.FAILED) {
-            Action.post(path() + "/resume", null, words.translate("action.resume"), null)
-                    .render(html);
+        } else if (state == JobState.STOPPED || state == JobState.FAILED || Action.canRepair(job)) {
+            Action.resume(job, words).render(html);
             if (job.trains()) {
                 Action.post(
                                 path() + "/resume",

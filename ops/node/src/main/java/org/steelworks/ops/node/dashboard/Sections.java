@@ -197,12 +197,15 @@ record Sections(Html html, Words words) {
             jobTable.row(
                     job.id().value(),
                     jobLink(job.id().value()) + name + ownerAndGroup(job),
-                    words.badge(job.state()),
-                    words.reason(job.cause()),
+                    words.badge(job, snapshot),
+                    words.cause(job)
+                            + (Action.canRepair(job)
+                                    ? "<div>" + Action.resume(job, words).toHtml() + "</div>"
+                                    : ""),
                     progressBar(job),
                     "#" + timeLeft(snapshot, job),
                     "#" + leadingMetric(job),
-                    "#" + Words.number(job.tokensPerSecond(), 0),
+                    "#" + Words.number(snapshot.isStalled(job) ? null : job.tokensPerSecond(), 0),
                     "#" + job.workers(),
                     "#" + job.priority(),
                     words.age(job.changedMs()));
@@ -232,7 +235,7 @@ record Sections(Html html, Words words) {
     /** Formats a job's remaining time at the current rate, or a dash if it is unknown. */
     static String timeLeft(ClusterSnapshot snapshot, JobView job) {
         RunFacts run = snapshot.runs().get(job.id().value());
-        Double seconds = run == null ? null : run.secondsLeft(job);
+        Double seconds = run == null || snapshot.isStalled(job) ? null : run.secondsLeft(job);
         return seconds == null ? "–" : Eta.format(seconds);
     }
 

@@ -7,9 +7,11 @@ import java.util.List;
 import java.util.Locale;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.node.status.AlertMessages;
+import org.steelworks.ops.node.status.ClusterSnapshot;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.platform.health.ActorView;
 import org.steelworks.ops.platform.machine.NodeFigures;
@@ -84,10 +86,33 @@ record Words(Language language) {
                 : new Html().element("span", text, "lang", "en").toString();
     }
 
-    String badge(JobState state) {
+    /** Returns the badges of a job's state and of its doubt. A doubtful job is never green. */
+    String badge(JobView job) {
+        return badge(job.state(), job.isDoubtful() ? "calm" : "good") + doubtBadge(job);
+    }
+
+    /** Also shows that the job has stalled. */
+    String badge(JobView job, ClusterSnapshot snapshot) {
+        return job.state() == JobState.RUNNING && snapshot.isStalled(job)
+                ? badge("busy", "◔", "job.stalled") + doubtBadge(job)
+                : badge(job);
+    }
+
+    /** Returns an empty string unless the job is doubtful. */
+    String doubtBadge(JobView job) {
+        return job.isDoubtful() ? " " + badge("bad", "⚠", "trust.doubtful") : "";
+    }
+
+    /** Renders a job's cause, after the reason for its doubt. The cause of a succeeded job already includes that. */
+    String cause(JobView job) {
+        boolean separate = job.isDoubtful() && job.state() != JobState.SUCCEEDED;
+        return (separate ? "<div>" + reason(job.trust().reason()) + "</div>" : "") + reason(job.cause());
+    }
+
+    String badge(JobState state, String healthyTone) {
         return switch (state) {
-            case RUNNING -> badge("good", "▶", "job.running");
-            case SUCCEEDED -> badge("good", "✓", "job.succeeded");
+            case RUNNING -> badge(healthyTone, "▶", "job.running");
+            case SUCCEEDED -> badge(healthyTone, "✓", "job.succeeded");
             case STARTING -> badge("busy", "◔", "job.starting");
             case STOPPING -> badge("busy", "◑", "job.stopping");
             case QUEUED -> badge("calm", "⋯", "job.queued");
@@ -215,6 +240,7 @@ record Words(Language language) {
                             "stopped" -> "busy";
                     case "recovered",
                             "audited",
+                            "repaired",
                             "mirrored",
                             "mirror_recovered",
                             "restored",

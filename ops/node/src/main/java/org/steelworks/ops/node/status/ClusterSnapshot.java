@@ -92,4 +92,13 @@ public record ClusterSnapshot(
                 missing,
                 ephemeral);
     }
+
+    /** Whether an alert says that the job makes no progress. */
+    public boolean isStalled(JobView job) {
+        return alerts.stream().anyMatch(alert -> switch (alert.kind()) {
+            case JOB_STUCK, JOB_WAITS, JOB_REPEATS ->
+                alert.subject().equals(job.id().value());
+            default -> false;
+        });
+    }
 }

@@ -195,7 +195,7 @@ public record RunFacts(
     }
 
     /** Returns why a job is waiting, or an empty reason if it is not. */
-    static Reason waitReason(JobView job) {
+    public static Reason waitReason(JobView job) {
         boolean queuedOrActive = job.state() == JobState.QUEUED || job.state().active();
         return queuedOrActive && PROGRESS_REASONS.stream().noneMatch(job.cause()::is) ? job.cause() : Reason.NONE;
     }

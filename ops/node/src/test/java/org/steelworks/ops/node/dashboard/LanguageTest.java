@@ -32,7 +32,7 @@ class LanguageTest {
     void shouldTranslateEveryState(Language language) {
         Words words = new Words(language);
         for (JobState state : JobState.values()) {
-            assertThat(words.badge(state)).contains("class=\"badge");
+            assertThat(words.badge(state, "good")).contains("class=\"badge");
         }
         for (WorkerView.State state : WorkerView.State.values()) {
             assertThat(words.badge(state)).contains("class=\"badge");

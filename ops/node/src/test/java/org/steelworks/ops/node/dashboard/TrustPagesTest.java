@@ -1,0 +1,137 @@
+package org.steelworks.ops.node.dashboard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.ops.node.status.SampleCluster.WRONG;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.node.status.SampleCluster;
+import org.steelworks.ops.node.status.WorkerView;
+import org.steelworks.ops.run.files.Completions;
+
+class TrustPagesTest {
+    private static final Trust SPOILED = SampleCluster.spoiledBy(WRONG);
+    private static final String ALL_CLEAR = "Nothing needs attention";
+
+    private final SampleCluster cluster = new SampleCluster();
+
+    private String overview() {
+        return OverviewPage.render(Language.EN, cluster.snapshot(), PageRequest.EMPTY);
+    }
+
+    private static String section(String page, String id) {
+        int start = page.indexOf("<section id=\"" + id + "\"");
+        return page.substring(start, page.indexOf("</section>", start));
+    }
+
+    private List<String> cards() {
+        return AlertCard.of(cluster.snapshot()).stream()
+                .map(card -> card.alert().kind().key()
+                        + card.jobs().stream().map(JobView::id).toList())
+                .toList();
+    }
+
+    private String runPage(JobView job) {
+        return RunPage.render(
+                Language.EN,
+                job,
+                cluster.snapshot(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                PageRequest.EMPTY,
+                Completions.NONE,
+                new ForkCache().tree(job, cluster.snapshot()));
+    }
+
+    @Test
+    void shouldShowOneCardForEachCauseWithHardwareFirst() {
+        cluster.job("diverged-1", JobState.FAILED, Trust.UNKNOWN, Reason.plain("not finite"), "sweep", 1);
+        cluster.job("diverged-2", JobState.FAILED, Trust.UNKNOWN, Reason.plain("not finite"), "sweep", 1);
+        cluster.job("clean", JobState.SUCCEEDED, Trust.UNKNOWN);
+        cluster.job("pair", JobState.SUCCEEDED, SPOILED);
+        cluster.job("long", JobState.RUNNING, SPOILED);
+        cluster.dispute("pair", WRONG, "node-1/w2");
+        cluster.find(WRONG, false);
+        assertThat(cards()).containsExactly("worker_faulty[pair, long]", "job_failed[diverged-1, diverged-2]");
+
+        cluster.find(WRONG, true);
+        assertThat(cards()).containsExactly("worker_excluded[pair, long]", "job_failed[diverged-1, diverged-2]");
+        assertThat(section(overview(), "attention"))
+                .contains("/jobs/pair/resume", "2 jobs of group sweep have failed")
+                .doesNotContain("/jobs/long/resume", "/ui/runs/clean", "can be blamed");
+
+        cluster.readmit(WRONG);
+        cluster.delete("diverged-2");
+        assertThat(cards()).containsExactly("results_doubtful[pair]", "job_failed[]");
+        assertThat(overview()).contains("Device node-1/w1 computed wrong results", "Job diverged-1 has failed");
+    }
+
+    @Test
+    void shouldKeepTheCardOfADeviceThatTouchedThousandsOfJobsShort() {
+        cluster.find(WRONG, true).job("clean", JobState.SUCCEEDED, Trust.UNKNOWN);
+        IntStream.range(0, 2_000).forEach(i -> cluster.job("j" + i, JobState.SUCCEEDED, SPOILED));
+        assertThat(section(overview(), "attention"))
+                .contains("2\u202f000 in all", "/?state=doubtful")
+                .hasSizeLessThan(8_000);
+        assertThat(JobListSection.of(cluster.snapshot().jobs(), new JobListSection.Options("doubtful", "", 1))
+                        .totalRows())
+                .isEqualTo(2_000);
+    }
+
+    @Test
+    void shouldWithholdTheAllClearWhileSomethingWaitsOrIsExcluded() {
+        cluster.worker(WRONG, WorkerView.State.RUNNING).job("a", JobState.QUEUED, Trust.UNKNOWN);
+        assertThat(overview()).contains(ALL_CLEAR);
+        cluster.worker(WRONG, WorkerView.State.IDLE);
+        assertThat(overview()).contains("Queued while workers are idle: a.").doesNotContain(ALL_CLEAR);
+        cluster.job("a", JobState.RUNNING, Trust.UNKNOWN, ReasonCode.FEED_AWAITS_NODES.of(), null, 1);
+        assertThat(overview()).contains("Jobs that wait: a.").doesNotContain(ALL_CLEAR);
+        cluster.job("a", JobState.RUNNING, SPOILED);
+        assertThat(overview()).doesNotContain(ALL_CLEAR);
+        cluster.delete("a");
+        cluster.drain(WRONG);
+        assertThat(overview()).contains("Excluded workers: node-1/w1.").doesNotContain(ALL_CLEAR);
+    }
+
+    @Test
+    void shouldNotShowAStalledJobAsRunning() {
+        cluster.job("a", JobState.RUNNING, Trust.UNKNOWN);
+        assertThat(section(overview(), "jobs")).contains("badge good");
+        String later = OverviewPage.render(Language.EN, cluster.snapshotAfter(Duration.ofHours(1)), PageRequest.EMPTY);
+        assertThat(section(later, "jobs")).contains("Stalled").doesNotContain("badge good");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldNeverShowADoubtfulJobAsGreen(JobState state) {
+        JobView job = cluster.job("a", state, SPOILED);
+        for (String part : List.of(section(overview(), "jobs"), section(runPage(job), "head"))) {
+            assertThat(part)
+                    .contains("Doubtful")
+                    .containsOnlyOnce("has found it faulty")
+                    .doesNotContain("badge good");
+            assertThat(part.contains("/jobs/a/resume")).isEqualTo(state.ended());
+        }
+    }
+
+    @Test
+    void shouldShowADoubtfulStartWithoutOfferingAResumeAndKeepUncheckedQuiet() {
+        assertThat(runPage(cluster.job("fork", JobState.SUCCEEDED, SampleCluster.inheritedFrom(WRONG))))
+                .contains("starts from step 40 of /runs/parent, which is doubtful", "fork or continue it again")
+                .doesNotContain("/resume");
+        assertThat(section(runPage(cluster.job("alone", JobState.SUCCEEDED, Trust.UNKNOWN)), "head"))
+                .contains("badge good", "unchecked")
+                .doesNotContain("class=\"reason", "/resume");
+    }
+}
