@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.steelworks.checkpoint.format.FormatException;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
@@ -14,11 +16,13 @@ import org.steelworks.checkpoint.store.Store;
  * or of one attention head.
  *
  * @param modelName the model's name in the file
+ * @param metadata further texts for the header, by key
  * @param type the tensor type for matrices
  */
 public record GgufExport(
         String modelName,
         ModelLicence licence,
+        Map<String, String> metadata,
         GgufArchitecture architecture,
         GgufVocabulary vocabulary,
         GgufType type) {
@@ -87,6 +91,7 @@ public record GgufExport(
         for (String key : List.of("license", "license_name", "license_link")) {
             licence.value(key).ifPresent(value -> header.putString("general." + key.replace('_', '.'), value));
         }
+        new TreeMap<>(metadata).forEach(header::putString);
         header.putUint32("general.file_type", type.fileCode());
         header.putUint32("general.quantization_version", QUANTIZATION_VERSION);
         architecture.writeMetadata(header);

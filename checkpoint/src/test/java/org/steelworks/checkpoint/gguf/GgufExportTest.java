@@ -147,7 +147,7 @@ class GgufExportTest {
     }
 
     private GgufExport.Report write(ModelSpec spec, GgufType type, WeightSource weights) throws IOException {
-        return new GgufExport("tiny", ModelLicence.NONE, GgufArchitecture.of(spec), VOCABULARY, type)
+        return new GgufExport("tiny", ModelLicence.NONE, Map.of(), GgufArchitecture.of(spec), VOCABULARY, type)
                 .write(weights, new DirectoryStore(folder), "out");
     }
 

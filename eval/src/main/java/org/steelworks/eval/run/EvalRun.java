@@ -56,6 +56,14 @@ public final class EvalRun {
      */
     private static final int TORCH_CPU_BATCH_SIZE = 1;
 
+    /** Adds what the caller knows about a model to its results, before they are written. */
+    @FunctionalInterface
+    public interface Annotator {
+        void annotate(Path model, ObjectNode results, List<String> notes) throws IOException;
+    }
+
+    private static final Annotator NO_ANNOTATIONS = (model, results, notes) -> {};
+
     private final EvalSpec spec;
     private final EvalListener listener;
     private final BooleanSupplier cancelled;
@@ -73,6 +81,13 @@ public final class EvalRun {
     /** Runs an evaluation to completion on the calling thread. */
     public static ScoreReport run(EvalSpec spec, EvalListener listener) throws IOException {
         return run(spec, listener, () -> false);
+    }
+
+    /** Runs an evaluation to completion, with additions to its results. */
+    public static ScoreReport runAnnotated(EvalSpec spec, EvalListener listener, Annotator annotator)
+            throws IOException {
+        Clock clock = Clock.system(ZoneId.systemDefault());
+        return of(spec, listener, () -> false, clock).evaluate(spec.device(), clock.millis(), annotator);
     }
 
     /**
@@ -106,14 +121,14 @@ public final class EvalRun {
      *
      * @param startMillis the evaluation's start time in epoch milliseconds
      */
-    public static ScoreReport finish(EvalSpec spec, long startMillis) throws IOException {
+    public static ScoreReport finish(EvalSpec spec, long startMillis, Annotator annotator) throws IOException {
         return of(spec, (task, done, total) -> {}, () -> false, Clock.system(ZoneId.systemDefault()))
-                .evaluate(spec.device().onHost(), startMillis);
+                .evaluate(spec.device().onHost(), startMillis, annotator);
     }
 
     static ScoreReport run(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock)
             throws IOException {
-        return of(spec, listener, cancelled, clock).evaluate(spec.device(), clock.millis());
+        return of(spec, listener, cancelled, clock).evaluate(spec.device(), clock.millis(), NO_ANNOTATIONS);
     }
 
     private static EvalRun of(EvalSpec spec, EvalListener listener, BooleanSupplier cancelled, Clock clock)
@@ -132,13 +147,13 @@ public final class EvalRun {
         return spec.tasks().contains(EvalTask.CMMLU) ? PromptsFile.mappers(spec.data(EvalTask.CMMLU)) : List.of();
     }
 
-    private ScoreReport evaluate(ModelDevice device, long startMillis) throws IOException {
+    private ScoreReport evaluate(ModelDevice device, long startMillis, Annotator annotator) throws IOException {
         return withModel(device, (model, runs) -> {
             try (SampleJournal journal = SampleJournal.open(spec.out(), cacheKey(model));
                     GenerationQueue queue = model.newQueue(TORCH_CPU_BATCH_SIZE, cancelled)) {
                 Map<TaskRun, List<ObjectNode>> samples =
                         new SampleCollector(runs, journal, listener, cancelled).collect(queue);
-                ScoreReport report = writeResults(model, samples, journal.initialSize(), startMillis);
+                ScoreReport report = writeResults(model, samples, journal.initialSize(), startMillis, annotator);
                 journal.remove();
                 return report;
             }
@@ -260,7 +275,11 @@ public final class EvalRun {
     }
 
     private ScoreReport writeResults(
-            LanguageModel model, Map<TaskRun, List<ObjectNode>> samples, long resumedSamples, long startMillis)
+            LanguageModel model,
+            Map<TaskRun, List<ObjectNode>> samples,
+            long resumedSamples,
+            long startMillis,
+            Annotator annotator)
             throws IOException {
         List<TaskScore> scores = new ArrayList<>();
         Map<String, ObjectNode> settings = new LinkedHashMap<>();
@@ -294,8 +313,10 @@ public final class EvalRun {
                     + writer.writeSubmission(answers.getKey(), answers.getValue()));
         }
         double seconds = (clock.millis() - startMillis) / 1000.0;
-        ResultsJson json = new ResultsJson(name, arguments(model), startMillis, seconds);
-        Path results = writer.writeResults(json.toJson(scores, groups, settings));
+        ObjectNode json =
+                new ResultsJson(name, arguments(model), startMillis, seconds).toJson(scores, groups, settings);
+        annotator.annotate(Path.of(model.name()), json, notes);
+        Path results = writer.writeResults(json);
         return new ScoreReport(model.name(), scores, groups, results, files, resumedSamples, notes, seconds);
     }
 

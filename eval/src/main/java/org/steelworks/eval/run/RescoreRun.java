@@ -118,6 +118,9 @@ public final class RescoreRun {
         String model = previousResults.path("model_name").asText();
         ObjectNode json = new ResultsJson(model, Map.of(), startMillis, seconds).toJson(scores, groups, settings);
         json.set("config", previousResults.path("config"));
+        if (previousResults.has("trust")) {
+            json.set("trust", previousResults.get("trust"));
+        }
         json.put("rescored_from", resultsFile.getFileName().toString());
         return new ScoreReport(model, scores, groups, writer.writeResults(json), sampleFiles, 0, notes, seconds);
     }

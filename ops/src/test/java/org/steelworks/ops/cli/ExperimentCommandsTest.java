@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
@@ -30,6 +31,8 @@ import org.steelworks.core.job.LeadingMetric;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.json.Mappers;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
@@ -181,6 +184,50 @@ class ExperimentCommandsTest {
         steel(ada, 0, "delete", "--group", NAME, "--files");
         assertThat(steel(ada, 0, "usage", "--since", "2020-01-01").out()).containsPattern("ada +0.0. +0 B");
         steel(ada, CommandFailure.NOT_FOUND, "wait", "--group", NAME);
+    }
+
+    @Test
+    void shouldRankFailedAndDoubtfulJobsLastAndRepairThemOnRequest() throws Exception {
+        sweep();
+        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        for (double validation : new double[] {1, 14, 3, 2}) {
+            RunRequest run = server.nextRun();
+            Files.writeString(
+                    Files.createDirectories(run.dir()).resolve("metrics.jsonl"),
+                    line(20, 5).replace("}", ",\"validation_loss\":" + validation + "}\n"));
+            run.replyTo()
+                    .tell(new RunUpdate.Measured(
+                            new JobView.Results(5.0, null, new LeadingMetric("validation_loss", validation))));
+            if (validation == 1) {
+                Reason reason = ReasonCode.TRUST_DEVICE_WRONG.of(5, "n/w0", "sft-0009");
+                run.replyTo()
+                        .tell(new RunUpdate.Assessed(
+                                new Trust(Trust.State.DOUBTFUL, reason, 5, false, List.of("n/w0"))));
+            }
+            run.replyTo().tell(validation == 2 ? new RunUpdate.Failed(20, "diverged") : new RunUpdate.Finished(20));
+        }
+        String warning = "warning: job pretrain-0001 is doubtful";
+
+        assertThat(steel(ada, CommandFailure.FAILED, "wait", "--group", NAME).err())
+                .containsOnlyOnce("is doubtful");
+        for (CliRun command : List.of(
+                steel(ada, 0, "wait", FIRST),
+                steel(ada, 0, "job", FIRST),
+                steel(ada, 0, "jobs"),
+                steel(ada, 0, "compare", "--group", NAME))) {
+            assertThat(command.err()).contains(warning, "steel resume " + FIRST);
+        }
+        assertThat(steel(ada, 0, "job", "pretrain-0002").out()).containsPattern("trust +unchecked: ");
+        assertThat(steel(ada, 0, "jobs", "--csv", "--sort", "validation_loss").out())
+                .containsSubsequence("pretrain-0003", "pretrain-0002", FIRST, ",doubtful\n", "pretrain-0004");
+        assertThat(steel(ada, 0, "compare", "--group", NAME).out())
+                .containsPattern(
+                        "\n1 +pretrain-0003.*\n2 +pretrain-0002.*\ndoubtful +pretrain-0001.*\nfailed +pretrain-0004")
+                .containsPattern("\n3.0000 +- +1 .*\n14.000 +- +1 ");
+
+        steel(ada, CommandFailure.FAILED, "resume", "pretrain-0002");
+        steel(ada, 0, "resume", FIRST);
+        assertThat(server.nextRun().job().value()).isEqualTo(FIRST);
     }
 
     @Test

@@ -223,6 +223,7 @@ class MlflowSystemTest {
         JsonNode logged = server.runs("rewritten").get(0);
         assertThat(MlflowServer.pairs(logged, "tags"))
                 .containsEntry("steelworks.reason", "disk full")
+                .containsEntry("steelworks.trust", "unchecked")
                 .containsEntry("steelworks.superseded_steps", "690-710 (gpu-2/w3)")
                 .containsEntry("mlflow.runName", run.name())
                 .doesNotContainKeys("current.data.system", "current.empty");

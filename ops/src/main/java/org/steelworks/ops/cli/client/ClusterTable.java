@@ -51,7 +51,7 @@ public final class ClusterTable {
                     job.path("step").asLong() + "/" + job.path("steps").asLong(),
                     leadingMetric(job),
                     number(job, "tokens_per_second", "%,.0f"),
-                    text(job, "reason"));
+                    JobWarnings.reason(job));
         }
         table.print(out);
     }
@@ -118,7 +118,7 @@ public final class ClusterTable {
                     text(job, "workers"),
                     text(job, "generation"),
                     text(job, "lost_steps"),
-                    text(job, "reason"));
+                    JobWarnings.reason(job));
         }
         jobs.print(out);
     }

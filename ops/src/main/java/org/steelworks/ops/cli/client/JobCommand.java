@@ -3,6 +3,7 @@ package org.steelworks.ops.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
+import org.steelworks.ops.run.files.TrustJson;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,20 +27,25 @@ public final class JobCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        JsonNode job = target.client().job(target.id());
+        ApiClient client = target.client();
+        JsonNode job = client.job(target.id());
         if (json) {
             spec.commandLine().getOut().println(job.toPrettyString());
         } else {
-            job.fields()
-                    .forEachRemaining(field ->
-                            spec.commandLine().getOut().printf("%-18s %s%n", field.getKey(), text(field.getValue())));
+            job.fields().forEachRemaining(field -> spec.commandLine()
+                    .getOut()
+                    .printf("%-18s %s%n", field.getKey(), text(field.getKey(), field.getValue())));
         }
+        JobWarnings.print(client, job, spec.commandLine().getErr());
         return 0;
     }
 
-    private static String text(JsonNode value) {
+    private static String text(String field, JsonNode value) {
         if (value.isNull()) {
             return "-";
+        }
+        if (field.equals(TrustJson.FIELD)) {
+            return ClusterTable.text(value, "state") + ": " + ClusterTable.text(value, "reason");
         }
         return value.isValueNode() ? value.asText() : value.toString();
     }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import org.apache.commons.csv.CSVFormat;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.run.curves.MetricNames;
 import org.steelworks.ops.run.curves.StepMetricsJson;
+import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.RecipeColumns;
 
 /** Jobs as a table of their fields, their results, and the recipe keys that differ among them. */
@@ -34,9 +36,16 @@ final class JobSheet {
     private record Row(JsonNode job, Map<String, String> recipe) {
         /** Null if the job lacks the column. */
         String cell(String column) {
+            if (column.equals(TrustJson.FIELD)) {
+                return job.path(column).path("state").textValue();
+            }
             JsonNode leading = job.path("leading_metric");
             JsonNode value = leading.path("name").asText().equals(column) ? leading.path("value") : job.path(column);
             return value.isValueNode() && !value.isNull() ? value.asText() : recipe.get(column);
+        }
+
+        boolean isUnranked() {
+            return "failed".equals(cell("state")) || TrustJson.read(job).isDoubtful();
         }
     }
 
@@ -63,6 +72,9 @@ final class JobSheet {
         }
         boolean descending = METRICS.contains(column) && MetricNames.higherIsBetter(column);
         rows.sort(Comparator.comparing(row -> row.cell(column), RecipeColumns.order(descending != reverse)));
+        if (METRICS.contains(column)) {
+            rows.sort(Comparator.comparing(Row::isUnranked));
+        }
     }
 
     List<JsonNode> jobs() {
@@ -70,7 +82,7 @@ final class JobSheet {
     }
 
     private List<String> columns() {
-        return Stream.of(FIELDS, keys, METRICS, List.of("reason"))
+        return Stream.of(FIELDS, keys, METRICS, List.of("reason", TrustJson.FIELD))
                 .flatMap(List::stream)
                 .toList();
     }
@@ -104,7 +116,9 @@ final class JobSheet {
         rows.forEach(row -> table.row(columns.stream()
                 .map(column -> METRICS.contains(column) && row.cell(column) != null
                         ? String.format(Locale.ROOT, "%.4f", RecipeColumns.number(row.cell(column)))
-                        : row.cell(column))
+                        : column.equals("reason")
+                                ? Objects.toString(JobWarnings.reason(row.job()), "")
+                                : row.cell(column))
                 .toArray(String[]::new)));
         table.print(out);
     }

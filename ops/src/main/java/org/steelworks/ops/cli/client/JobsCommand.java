@@ -38,7 +38,8 @@ public final class JobsCommand implements Callable<Integer> {
             names = "--sort",
             paramLabel = "COLUMN",
             description =
-                    "Sort by a column of --csv, such as validation_loss or train.seed. Losses and rewards have the best first.")
+                    "Sort by a column of --csv, such as validation_loss or train.seed. Losses and rewards have the best first,"
+                            + " and failed and doubtful jobs last.")
     private String sort;
 
     @Option(names = "--reverse", description = "Reverse the order of --sort.")
@@ -72,6 +73,7 @@ public final class JobsCommand implements Callable<Integer> {
         } else {
             ClusterTable.jobs(jobs, spec.commandLine().getOut());
         }
+        JobWarnings.print(jobs, spec.commandLine().getErr());
         return 0;
     }
 }

@@ -9,7 +9,8 @@ import picocli.CommandLine.Mixin;
 /** {@code steel resume}. */
 @Command(
         name = "resume",
-        description = "Resume a stopped or failed job from its checkpoint.",
+        description =
+                "Resume a stopped or failed job from its checkpoint, or compute the doubtful steps of a job again.",
         mixinStandardHelpOptions = true)
 public final class ResumeCommand implements Callable<Integer> {
     @Mixin

@@ -18,6 +18,7 @@ import org.steelworks.gpu.model.ComputeCancelled;
 import org.steelworks.ops.cli.console.FailureMessage;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
+import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.text.chat.ChatRequest;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import picocli.CommandLine.Command;
@@ -94,6 +95,7 @@ public final class ChatCommand implements Callable<Integer> {
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores());
                 ChatInput input = ChatInput.of(Invocation.of(spec).streams(), interrupted)) {
             languageModel.notes().forEach(err()::println);
+            ModelTrust.warning(model.path()).ifPresent(err()::println);
             TextGenerator generator = new TextGenerator(languageModel);
             Optional<ClassConstraint> constraint =
                     classes.isEnabled() ? Optional.of(ClassConstraint.of(languageModel)) : Optional.empty();

@@ -26,6 +26,7 @@ import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.ProgressLine;
 import org.steelworks.ops.cli.console.ScoreText;
 import org.steelworks.ops.run.finetune.EvalRewards;
+import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.scores.RunScores;
 import org.steelworks.ops.run.scores.ScoredChapters;
 import picocli.CommandLine.Command;
@@ -263,8 +264,10 @@ public final class EvalCommand implements Callable<Integer> {
         ScoredChapters chapters = ScoredChapters.read(evalSpec.model());
         ScoreReport report;
         try (ProgressLine progress = Invocation.of(command).progress("evaluating")) {
-            report = EvalRun.run(
-                    evalSpec, (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task));
+            report = EvalRun.runAnnotated(
+                    evalSpec,
+                    (task, done, total) -> progress.show(done, total, done + "/" + total + " " + task),
+                    new EvalTrust(chapters));
         }
         PrintWriter err = command.commandLine().getErr();
         report.notes().forEach(err::println);
@@ -296,6 +299,7 @@ public final class EvalCommand implements Callable<Integer> {
         ScoreReport report = RescoreRun.run(dir);
         PrintWriter err = spec.commandLine().getErr();
         report.notes().forEach(err::println);
+        EvalTrust.storedWarning(List.of(report.results())).ifPresent(err::println);
         ScoreText.print(spec.commandLine().getOut(), report, asJson);
         err.println("results: " + report.results());
         return 0;

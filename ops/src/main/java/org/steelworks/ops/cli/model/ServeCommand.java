@@ -19,6 +19,7 @@ import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.node.http.HttpSettings;
 import org.steelworks.ops.node.wiring.ShutdownSignals;
+import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.serve.ReasoningOutput;
 import org.steelworks.ops.serve.ServeSystemSettings;
 import org.steelworks.ops.serve.Serving;
@@ -173,6 +174,10 @@ public final class ServeCommand implements Callable<Integer> {
         try (Serving serving = Serving.start(options)) {
             PrintWriter err = spec.commandLine().getErr();
             serving.notes().forEach(err::println);
+            for (String model : localModels) {
+                ModelTrust.warning(Path.of(model.substring(model.indexOf('=') + 1)))
+                        .ifPresent(err::println);
+            }
             PrintWriter out = spec.commandLine().getOut();
             out.println("Chat  " + serving.url());
             out.println("API   " + serving.url() + "/v1");

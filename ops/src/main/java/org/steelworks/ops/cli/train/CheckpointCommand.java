@@ -17,9 +17,14 @@ import org.steelworks.checkpoint.catalog.CheckpointSummary;
 import org.steelworks.checkpoint.format.CheckpointMetadata;
 import org.steelworks.checkpoint.format.Manifest;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.StepArguments;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.files.TrustJson;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -44,12 +49,16 @@ public final class CheckpointCommand implements Runnable {
                 spec.commandLine(), "missing subcommand: ls, verify, hash, inspect, mirror or restore");
     }
 
-    @Command(name = "ls", description = "List checkpoints, oldest first.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "ls",
+            description = "List checkpoints, oldest first. Each is audited, unchecked or doubtful.",
+            mixinStandardHelpOptions = true)
     int ls(
             @Parameters(paramLabel = "DIR", description = DIR_HELP) Path dir,
             @Option(names = "--json", description = "Print JSON.") boolean json)
             throws IOException {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
+        Trust newest = Trust.UNKNOWN;
         for (CheckpointCatalog.Listing listing : listings(dir)) {
             ObjectNode node = list.addObject().put("step", listing.step());
             if (listing.complete()) {
@@ -58,6 +67,8 @@ public final class CheckpointCommand implements Runnable {
                 node.put("bytes", listing.checkpoint().bytes());
                 node.put("recipe_digest", facts.recipeDigest());
                 node.put("folder", listing.checkpoint().name());
+                newest = ModelTrust.at(RunFolder.of(dir), listing.step());
+                node.set(TrustJson.FIELD, TrustJson.of(newest));
             } else {
                 node.put("fault", listing.fault());
             }
@@ -67,6 +78,7 @@ public final class CheckpointCommand implements Runnable {
         } else {
             list.forEach(node -> spec.commandLine().getOut().println(line((ObjectNode) node)));
         }
+        TrustText.warning(dir, newest).ifPresent(spec.commandLine().getErr()::println);
         return 0;
     }
 
@@ -77,9 +89,10 @@ public final class CheckpointCommand implements Runnable {
                 : step
                         + String.format(
                                 Locale.ROOT,
-                                "%8.1f MiB  recipe %.12s  %s",
+                                "%8.1f MiB  recipe %.12s  %-9s  %s",
                                 node.path("bytes").asLong() / 1048576.0,
                                 node.path("recipe_digest").asText(),
+                                TrustJson.read(node).state().key(),
                                 node.path("folder").asText());
     }
 

@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
         name = "compare",
         description =
                 "Compare training runs: their curves in one chart, the recipe keys that differ, their ranking, and"
-                        + " the mean over seeds. For folders, also the first step at which their ledgers differ.",
+                        + " the mean over seeds. For folders, also the first step at which their ledgers differ."
+                        + " Failed and doubtful runs come last, and stay out of the means.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
 
@@ -84,7 +85,7 @@ public final class CompareCommand implements Callable<Integer> {
         List<String> names = MetricNames.ofAll(steps);
         String metric = chooseMetric(names);
         Ranking ranking = compared.rankBy(requestedMetric == null ? MetricNames.ranking(names) : metric);
-        RankingReport report = new RankingReport(ranking, runs);
+        RankingReport report = new RankingReport(ranking, runs, compared.standings());
         List<LineChart.Curve> curves = ranking.order().stream()
                 .limit(LineChart.MAX_CURVES)
                 .sorted()
@@ -116,6 +117,8 @@ public final class CompareCommand implements Callable<Integer> {
             }
             report.print(out);
         }
+        compared.standings()
+                .forEach(run -> run.warning().ifPresent(spec.commandLine().getErr()::println));
         if (compared.comparison().validationRulesDiffer()
                 && steps.stream().filter(CompareCommand::isValidated).count() > 1) {
             spec.commandLine()

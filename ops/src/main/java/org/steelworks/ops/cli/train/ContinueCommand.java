@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunSpec;
@@ -17,6 +18,8 @@ import org.steelworks.ops.cli.recipe.RecipeOptions;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -87,6 +90,10 @@ public final class ContinueCommand implements Callable<Integer> {
         overrides.addAll(training.overrides());
         Recipe recipe = read(recipeFile, overrides);
         HubRecipes.download(spec, recipe);
+        Trust trust = ModelTrust.at(folder, Long.MAX_VALUE);
+        if (trust.isRepairable()) {
+            TrustText.warning(folder, trust).ifPresent(spec.commandLine().getErr()::println);
+        }
         FolderRecipe.replace(folder, extendedRecipe.resolvedYaml());
         return training.run(spec, recipe, recipeFile.toString(), folder);
     }

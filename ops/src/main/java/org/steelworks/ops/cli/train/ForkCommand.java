@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ForkSpec;
+import org.steelworks.ops.cli.client.ApiClient;
 import org.steelworks.ops.cli.client.ClusterOptions;
 import org.steelworks.ops.cli.client.VerifyFollower;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -23,10 +25,12 @@ import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
+import org.steelworks.ops.run.trust.TrustText;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -169,11 +173,12 @@ public final class ForkCommand implements Callable<Integer> {
         if (dir != null) {
             body.put("dir", dir.toAbsolutePath().normalize().toString());
         }
-        String id = cluster.client()
-                .change(parent.toString(), "fork", body)
-                .path("id")
-                .asText();
+        ApiClient client = cluster.client();
+        Trust trust = TrustJson.read(client.job(parent.toString()));
+        String id = client.change(parent.toString(), "fork", body).path("id").asText();
         spec.commandLine().getErr().println("Job " + id + " continues " + parent + " after step " + step);
+        TrustText.forkWarning(parent.toString(), step, trust)
+                .ifPresent(spec.commandLine().getErr()::println);
         spec.commandLine().getOut().println(id);
         return 0;
     }

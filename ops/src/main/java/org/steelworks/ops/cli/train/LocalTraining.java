@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.recipe.FixedRecipeKeys;
@@ -39,6 +40,8 @@ import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.RunThreads;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 import org.steelworks.ops.workflow.train.TimedTraining;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -120,6 +123,10 @@ public final class LocalTraining {
         requireFittingShards(recipe, folder);
         try (ReplayProgress progress = new ReplayProgress(command, "replaying")) {
             RunOrigin.prepareLocally(recipe, folder, progress);
+        }
+        Trust start = ModelTrust.at(folder, Long.MAX_VALUE);
+        if (start.inherited()) {
+            TrustText.warning(folder, start).ifPresent(command.commandLine().getErr()::println);
         }
         RunThreads existingThreads = RunThreads.of(folder, RunRecipes.reader());
         int kernelThreads = kernelThreads(recipe, existingThreads);
@@ -282,6 +289,8 @@ public final class LocalTraining {
 
     private int exitCode(CommandSpec command, JobView finalStatus) {
         lastJob = Optional.of(finalStatus);
+        TrustText.warning(finalStatus.dir(), ModelTrust.at(Path.of(finalStatus.dir()), Long.MAX_VALUE))
+                .ifPresent(command.commandLine().getErr()::println);
         if (finalStatus.state() == JobState.SUCCEEDED) {
             command.commandLine()
                     .getErr()

@@ -9,10 +9,11 @@ import java.util.stream.Stream;
 import org.steelworks.core.json.Mappers;
 import org.steelworks.ops.cli.client.ClusterTable;
 import org.steelworks.ops.run.curves.LineChart;
+import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.Ranking;
 
 /** Presents a ranking of named runs. */
-record RankingReport(Ranking ranking, List<String> names) {
+record RankingReport(Ranking ranking, List<String> names, List<ComparedRuns.Standing> standings) {
     void print(PrintWriter out) {
         ClusterTable runs = new ClusterTable(cells(ranking.keys().keySet(), "rank", "run", ranking.metric(), "step"));
         int rank = 0;
@@ -22,7 +23,9 @@ record RankingReport(Ranking ranking, List<String> names) {
                     ranking.keys().values().stream()
                             .map(values -> values.get(run))
                             .toList(),
-                    last == null ? null : Integer.toString(++rank),
+                    last == null || ranking.unranked().contains(run)
+                            ? standings.get(run).flaw()
+                            : Integer.toString(++rank),
                     names.get(run),
                     last == null ? null : number(last.value()),
                     last == null ? null : Long.toString(last.step())));
@@ -54,6 +57,8 @@ record RankingReport(Ranking ranking, List<String> names) {
     void addTo(ObjectNode json) {
         json.put("ranked_by", ranking.metric());
         ranking.order().stream().map(names::get).forEach(json.putArray("ranking")::add);
+        ranking.unranked().stream().sorted().map(names::get).forEach(json.putArray("unranked")::add);
+        standings.stream().map(run -> TrustJson.of(run.trust())).forEach(json.putArray(TrustJson.FIELD)::add);
         json.set("means", Mappers.JSON.valueToTree(ranking.means()));
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelCard;
@@ -51,7 +52,14 @@ final class RandomModelExport {
         if (!Files.exists(file)) {
             try (ModelFolder opened = ModelFolder.open(model)) {
                 GgufFiles.export(
-                        "model", ModelLicence.NONE, opened, model, InferenceDefaults.PRETRAINED, GgufType.F32, file);
+                        "model",
+                        ModelLicence.NONE,
+                        Optional.empty(),
+                        opened,
+                        model,
+                        InferenceDefaults.PRETRAINED,
+                        GgufType.F32,
+                        file);
             }
         }
         return file;

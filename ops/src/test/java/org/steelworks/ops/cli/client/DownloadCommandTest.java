@@ -44,6 +44,7 @@ import org.steelworks.ops.cli.FaultyRelay;
 import org.steelworks.ops.cli.FaultyRelay.Fault;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.node.http.RunningServer;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.testkit.TinyModel;
@@ -138,6 +139,23 @@ class DownloadCommandTest {
         assertThat(download(run).exitCode()).isZero();
         assertThat(out.resolve("LICENSE")).hasContent("Research only.");
         assertThat(out.resolve("README.md")).content().startsWith("---\nlicense: other\n");
+    }
+
+    @Test
+    void shouldWarnAboutADoubtfulModel() throws Exception {
+        RunRequest run = submitWithCheckpoints(10);
+        Files.writeString(
+                run.dir().resolve(AuditFile.FILE),
+                """
+                {"unchecked": [], "unverified": [], "faulty": [], "superseded": [],
+                 "disputed": [{"worker": "n/w0", "from": 3, "to": 10}]}
+                """);
+
+        CliRun download = download(run);
+
+        assertThat(download.exitCode()).isZero();
+        assertThat(download.err()).contains("is doubtful", "steel resume " + run.job());
+        assertThat(out.resolve("README.md")).content().contains("- trust: doubtful", "after step 2");
     }
 
     /** A model of about 9 MB, which is more than the server reads ahead of the client. */

@@ -29,6 +29,7 @@ import org.steelworks.eval.journal.SampleJournal;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Answered;
 import org.steelworks.ops.jobs.eval.ProcessPool.RemoteProcess;
 import org.steelworks.ops.run.files.RunObservation;
+import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.scores.NextCheckpoint;
 
 /**
@@ -297,9 +298,13 @@ public final class EvalJob extends ProcessPoolJob {
 
     private void finish() throws IOException {
         String scores = EvalScores.read(request.dir()).entrySet().stream()
-                .limit(3)
-                .map(task -> task.getKey() + " " + metrics(task.getValue()))
-                .collect(Collectors.joining("; "));
+                        .limit(3)
+                        .map(task -> task.getKey() + " " + metrics(task.getValue()))
+                        .collect(Collectors.joining("; "))
+                + EvalTrust.storedWarning(
+                                EvalScores.file(request.dir()).stream().toList())
+                        .map(warning -> "; " + warning)
+                        .orElse("");
         earlierSamples +=
                 metadata.samples().values().stream().mapToLong(Long::longValue).sum();
         targets.done();

@@ -37,6 +37,7 @@ import org.steelworks.gpu.tensor.CudaInstallation;
 import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.EvalRewards;
+import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.run.scores.RunScores;
 import org.steelworks.ops.run.scores.ScoredChapters;
 
@@ -110,7 +111,7 @@ public final class EvalMain {
             } else if (begin.publish() != 0) {
                 EvalSpec spec = spec(run, Path.of(begin.out()));
                 ScoredChapters chapters = ScoredChapters.read(spec.model());
-                ScoreReport report = EvalRun.finish(spec, begin.publish());
+                ScoreReport report = EvalRun.finish(spec, begin.publish(), new EvalTrust(chapters));
                 RunScores.add(spec, report, chapters, Clock.systemUTC()).ifPresent(LOG::warn);
                 send(RESULTS_PREFIX + report.results());
             } else {

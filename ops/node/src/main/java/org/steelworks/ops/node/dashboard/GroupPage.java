@@ -42,7 +42,10 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                 .map(job -> value(job, metric) == null ? null : new LineChart.Point(job.step(), value(job, metric)))
                 .toList();
         GroupPage page = new GroupPage(
-                new Words(language), jobs, new Ranking(metric, last, RecipeColumns.differing(recipes)), request);
+                new Words(language),
+                jobs,
+                new Ranking(metric, last, RecipeColumns.differing(recipes), Ranking.unrankedOf(jobs)),
+                request);
         String title = page.words.translate("group.heading", jobs.get(0).group());
         return new PageLayout(language, path(jobs.get(0))).live(title, html -> {
             html.element("h1", title);

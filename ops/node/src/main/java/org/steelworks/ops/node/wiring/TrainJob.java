@@ -43,7 +43,9 @@ public final class TrainJob {
     public JobView run(JobFollower.Listener listener) throws InterruptedException {
         JobFollower follower = new JobFollower(node, dir, listener);
         JobView job = reviseOrSubmit();
-        if (job.state() == JobState.STOPPED || job.state() == JobState.FAILED) {
+        if (job.state() == JobState.STOPPED
+                || job.state() == JobState.FAILED
+                || (job.state() == JobState.SUCCEEDED && job.trust().isRepairable())) {
             JobView toResume = job;
             job = accepted(node.ask(replyTo -> new JobScheduler.Resume(toResume.id(), replyTo)));
         }

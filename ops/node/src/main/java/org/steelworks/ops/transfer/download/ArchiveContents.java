@@ -39,6 +39,11 @@ final class ArchiveContents implements Closeable {
         notes.add(message);
     }
 
+    /** Adds a note before the others, because a reply has room for only so many. */
+    void warn(String message) {
+        notes.add(0, message);
+    }
+
     List<ExportFile> files() {
         return List.copyOf(files);
     }

@@ -14,6 +14,7 @@ import org.steelworks.core.job.JobView;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.clean.flow.PrepareReport;
 import org.steelworks.data.clean.flow.ReportFile;
+import org.steelworks.ops.run.scores.EvalTrust;
 import org.steelworks.ops.transfer.download.DownloadProtocol.Cause;
 
 /**
@@ -101,6 +102,7 @@ final class JobFiles {
                 addFile(archiveDir, results, file);
             }
         }
+        EvalTrust.storedWarning(folder.files(results, 2)).ifPresent(contents::warn);
     }
 
     /** Each stage has a folder such as {@code 2-sft}. */

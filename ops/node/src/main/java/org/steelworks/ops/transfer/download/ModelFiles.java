@@ -18,14 +18,18 @@ import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.remote.hub.RecordedModels;
 import org.steelworks.ops.run.export.ExportDetails;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.RunLicence;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 
 /**
  * The export of a run's newest checkpoint.
@@ -70,8 +74,12 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
             ArchiveContents contents, String archiveDir, JobFolder run, ModelFolder model, CheckpointFolder checkpoint)
             throws IOException {
         model.notes().forEach(note -> contents.note(archiveDir + ": " + note));
-        contents.note(archiveDir + ": the model of step "
-                + checkpoint.manifest().facts().step());
+        long step = checkpoint.manifest().facts().step();
+        contents.note(archiveDir + ": the model of step " + step);
+        run.resolve(AuditFile.FILE);
+        Trust trust = ModelTrust.at(run.root(), step);
+        (archiveDir.contains("/") ? TrustText.warning(archiveDir, trust) : TrustText.jobWarning(archiveDir, trust))
+                .ifPresent(contents::warn);
         Path tokenizer = run.resolve(RunTokenizer.FOLDER);
         run.files(tokenizer, 1);
         InferenceDefaults usage = InferenceDefaults.PRETRAINED;
@@ -91,7 +99,7 @@ record ModelFiles(String title, DType dtype, Map<String, String> damaged, boolea
                 dtype,
                 ModelExport.DEFAULT_SHARD_BYTES,
                 tokenizer,
-                ExportDetails.card(title, licence, model, run.root(), List.of(run.root())));
+                ExportDetails.card(title, licence, Optional.of(trust), model, run.root(), List.of(run.root())));
         String identity = identity(checkpoint);
         WeightSource weights = (parameter, first, out) -> {
             try {

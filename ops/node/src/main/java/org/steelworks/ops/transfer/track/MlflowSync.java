@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.recipe.TrackKeys;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.remote.mlflow.MlflowClient;
@@ -82,6 +83,9 @@ public final class MlflowSync {
         tags.put("steelworks.dir", run.dir().toString());
         tags.put("steelworks.reason", shortened(run.state().reason()));
         AuditRecord audits = AuditFile.read(run.dir());
+        Trust trust = audits.trustAt(Long.MAX_VALUE);
+        tags.put("steelworks.trust", trust.state().key());
+        tags.put("steelworks.trust_reason", shortened(trust.reason().english()));
         tags.put("steelworks.superseded_steps", describeSteps(audits.superseded()));
         tags.put("steelworks.disputed_steps", describeSteps(audits.disputed()));
         tags.put("steelworks.unverified_steps", describeSteps(audits.unverified()));

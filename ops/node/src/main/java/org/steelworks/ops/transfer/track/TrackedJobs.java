@@ -87,8 +87,9 @@ public final class TrackedJobs extends AbstractBehavior<TrackedJobs.Message> {
         if (job.deleted()) {
             jobs.values().removeIf(known -> known.id().equals(job.id()));
         } else if (job.trains() && job.state() != JobState.QUEUED && supersedes(job, jobs.get(job.dir()))) {
-            jobs.put(job.dir(), job);
+            JobView known = jobs.put(job.dir(), job);
             if (job.state().active()
+                    || (known != null && known.isDoubtful() != job.isDoubtful())
                     || job.changedMs() >= startedMs
                     || Files.exists(Path.of(job.dir(), RunTrackers.PENDING))) {
                 requestRecipe(job);
@@ -102,7 +103,9 @@ public final class TrackedJobs extends AbstractBehavior<TrackedJobs.Message> {
             return true;
         }
         return job.id().equals(known.id())
-                ? job.state() != known.state() || !TrackedState.of(job).equals(TrackedState.of(known))
+                ? job.state() != known.state()
+                        || job.isDoubtful() != known.isDoubtful()
+                        || !TrackedState.of(job).equals(TrackedState.of(known))
                 : job.changedMs() > known.changedMs();
     }
 

@@ -14,11 +14,13 @@ import org.steelworks.checkpoint.huggingface.PeftConfig;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
+import org.steelworks.ops.run.trust.TrustText;
 
 /** Logic shared by all export formats. Blocks on disk I/O. */
 public final class ExportDetails {
@@ -81,12 +83,18 @@ public final class ExportDetails {
     /**
      * Builds the model card.
      *
+     * @param trust empty for a model that no known run has trained
      * @param run the folder that the model was opened from. If it has a ledger, the card lists the run's forks and
      *     chapters.
      * @param resultFolders the folders to search for evaluation results of these weights
      */
     public static ModelCard card(
-            String title, ModelLicence licence, ModelFolder model, Path run, List<Path> resultFolders)
+            String title,
+            ModelLicence licence,
+            Optional<Trust> trust,
+            ModelFolder model,
+            Path run,
+            List<Path> resultFolders)
             throws IOException {
         List<String> provenance = new ArrayList<>(List.of(model.provenance()));
         Path folder = model.huggingFaceDir().isPresent() ? run : RunFolder.of(run);
@@ -102,6 +110,7 @@ public final class ExportDetails {
                         .forEach(provenance::add);
             }
         }
+        trust.map(TrustText::cardLine).ifPresent(provenance::add);
         return new ModelCard(title, provenance, ModelScores.of(model, resultFolders), licence);
     }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import org.steelworks.checkpoint.format.FormatException;
@@ -25,8 +26,10 @@ import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.run.trust.TrustText;
 
 /**
  * The result of a GGUF export: the file and the Ollama Modelfile beside it.
@@ -47,6 +50,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
      * Exports a model. All checks, except that for out-of-range weights, run before anything is written. Blocks on disk
      * I/O.
      *
+     * @param trust empty for a model that no known run has trained
      * @param tokenizer the tokenizer folder, or null if none was found
      * @param target the file to create, which must not exist
      * @throws FormatException if llama.cpp cannot run the model or its tokenizer
@@ -54,6 +58,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
     public static GgufFiles export(
             String title,
             ModelLicence licence,
+            Optional<Trust> trust,
             ModelFolder model,
             Path tokenizer,
             InferenceDefaults usage,
@@ -81,7 +86,14 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
 
         Store store = new DirectoryStore(file.getParent());
         store.makeFolder("");
-        GgufExport.Report report = new GgufExport(title, licence, architecture, ggufTokenizer.vocabulary(), type)
+        Map<String, String> metadata = trust.map(known -> Map.of(
+                        "steelworks.trust.state",
+                        known.state().key(),
+                        "steelworks.trust.description",
+                        TrustText.forExport(known)))
+                .orElse(Map.of());
+        GgufExport.Report report = new GgufExport(
+                        title, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
                 .write(model.source(), store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
         notes.addAll(notes(spec, ggufTokenizer, report));

@@ -15,11 +15,14 @@ import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunTokenizer;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.run.trust.TrustText;
 
 /**
  * Exports a model with its tokenizer, chat settings, licence and model card.
@@ -40,7 +43,8 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
         try (ModelFolder model = ModelFolder.open(checkpoint, base)) {
             model.notes().forEach(log);
             Path tokenizerDir = tokenizer(model);
-            ModelCard card = ExportDetails.card(title, licence(model), model, checkpoint, scoreFolders(scores));
+            ModelCard card =
+                    ExportDetails.card(title, licence(model), trust(model), model, checkpoint, scoreFolders(scores));
             ModelExport.Settings settings =
                     new ModelExport.Settings(dtype, ModelExport.DEFAULT_SHARD_BYTES, tokenizerDir, card);
             ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
@@ -69,7 +73,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
             model.notes().forEach(log);
             Path tokenizerDir = tokenizer(model);
             return GgufFiles.export(
-                    title, licence(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
+                    title, licence(model), trust(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
         }
     }
 
@@ -99,6 +103,14 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
 
     private ModelLicence licence(ModelFolder model) throws IOException {
         return ExportDetails.licence(model, checkpoint, log);
+    }
+
+    /** Returns the state of the opened weights, and warns if they are doubtful. */
+    private Optional<Trust> trust(ModelFolder model) throws IOException {
+        Optional<Trust> trust = ModelTrust.of(model.huggingFaceDir().isPresent() ? checkpoint : Path.of(model.name()))
+                .map(ModelTrust::trust);
+        trust.flatMap(state -> TrustText.warning(checkpoint, state)).ifPresent(log);
+        return trust;
     }
 
     private List<Path> scoreFolders(List<Path> scores) {

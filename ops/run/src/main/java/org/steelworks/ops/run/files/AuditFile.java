@@ -19,7 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.job.RunLauncher;
 import org.steelworks.core.run.machine.AuditRecord;
@@ -56,7 +58,7 @@ public final class AuditFile {
         Path file = dir.resolve(FILE);
         try {
             AuditRecord record = MAPPER.readValue(Files.readAllBytes(file), AuditRecord.class);
-            if (record == null) {
+            if (record == null || !hasValidWorkers(record)) {
                 throw damaged(file, null);
             }
             return record;
@@ -64,6 +66,19 @@ public final class AuditFile {
             return AuditRecord.EMPTY;
         } catch (JsonProcessingException | CharConversionException e) {
             throw damaged(file, e);
+        }
+    }
+
+    /** A submitter may have written the file, and the run turns these names into workers. */
+    private static boolean hasValidWorkers(AuditRecord record) {
+        Stream<String> ofSpans = Stream.of(record.unchecked(), record.unverified(), record.disputed())
+                .flatMap(List::stream)
+                .map(AuditRecord.Span::worker);
+        try {
+            return Stream.concat(record.faulty().stream(), ofSpans)
+                    .allMatch(name -> WorkerId.parse(name).toString().equals(name));
+        } catch (IllegalArgumentException malformed) {
+            return false;
         }
     }
 
@@ -98,6 +113,11 @@ public final class AuditFile {
     /** Makes a run that has not started inherit the state of a step of the run in {@code parent}. */
     public static void inherit(Path parent, long step, Path dir) throws IOException {
         write(Disk.createFolders(dir), read(parent).asStartOf(parent.toString(), step, System.currentTimeMillis()));
+    }
+
+    /** Gives a run that has not started a start for which no run has a record. */
+    public static void inherit(DeviceHistory.Start start, Path dir) throws IOException {
+        write(Disk.createFolders(dir), AuditRecord.EMPTY.withDevices(new DeviceHistory(List.of(), start)));
     }
 
     private static void write(Path dir, AuditRecord record) throws IOException {

@@ -29,9 +29,9 @@ public final class TrustJson {
         return node;
     }
 
-    /** Reads the state of an API job. The job is unchecked if it has none, as in the replies of earlier releases. */
-    public static Trust ofJob(JsonNode job) {
-        JsonNode node = job.path(FIELD);
+    /** Reads the field of a job or of results. Without it, as in those of earlier releases, the state is unchecked. */
+    public static Trust read(JsonNode owner) {
+        JsonNode node = owner.path(FIELD);
         List<String> devices = new ArrayList<>();
         node.path("devices").forEach(device -> devices.add(device.asText()));
         return Stream.of(Trust.State.values())

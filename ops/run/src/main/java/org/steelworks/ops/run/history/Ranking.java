@@ -6,8 +6,12 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
 import org.steelworks.ops.run.curves.LineChart;
 import org.steelworks.ops.run.curves.MetricNames;
 
@@ -16,8 +20,11 @@ import org.steelworks.ops.run.curves.MetricNames;
  *
  * @param last each run's last value, or null if it has none
  * @param keys the recipe keys that differ, with each run's value
+ * @param unranked the indexes of the failed and the doubtful runs, which come last and stay out of the means
+ *
  */
-public record Ranking(String metric, List<LineChart.Point> last, Map<String, List<String>> keys) {
+public record Ranking(
+        String metric, List<LineChart.Point> last, Map<String, List<String>> keys, Set<Integer> unranked) {
     /** The seed, and the keys that must differ between runs but change no result. */
     private static final Pattern NO_SETTING = Pattern.compile("train\\.seed|(checkpoint|track)\\..*");
 
@@ -27,12 +34,23 @@ public record Ranking(String metric, List<LineChart.Point> last, Map<String, Lis
      */
     public record Mean(Map<String, String> setting, int seeds, long step, double mean, Double spread) {}
 
+    /** Returns the indexes of the failed and the doubtful jobs. */
+    public static Set<Integer> unrankedOf(List<JobView> jobs) {
+        return IntStream.range(0, jobs.size())
+                .filter(i ->
+                        jobs.get(i).state() == JobState.FAILED || jobs.get(i).isDoubtful())
+                .boxed()
+                .collect(Collectors.toSet());
+    }
+
     /** The indexes of the runs, best first. */
     public List<Integer> order() {
         return IntStream.range(0, last.size())
                 .boxed()
-                .sorted(Comparator.comparing(
-                        last::get, Comparator.nullsLast(Comparator.comparingDouble(point -> cost(point.value())))))
+                .sorted(Comparator.<Integer, Boolean>comparing(unranked::contains)
+                        .thenComparing(
+                                last::get,
+                                Comparator.nullsLast(Comparator.comparingDouble(point -> cost(point.value())))))
                 .toList();
     }
 
@@ -54,7 +72,7 @@ public record Ranking(String metric, List<LineChart.Point> last, Map<String, Lis
             for (String key : settingKeys()) {
                 setting.put(key, keys.get(key).get(run));
             }
-            if (last.get(run) != null && keys.containsKey("train.seed")) {
+            if (last.get(run) != null && !unranked.contains(run) && keys.containsKey("train.seed")) {
                 bySetting.computeIfAbsent(setting, unused -> new ArrayList<>()).add(last.get(run));
             }
         }

@@ -27,10 +27,11 @@ import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.replay.Replay;
 import org.steelworks.ops.run.replay.StepReplay;
+import org.steelworks.ops.run.trust.ModelTrust;
 
 /**
  * Initializes a new run from another run: with a fork's state, or with the weights of {@code RUN@STEP} as the initial
- * or DPO reference model. Also copies the initial model's licence. Blocks on disk I/O and during any replay. Each
+ * or DPO reference model. Also copies the initial model's licence and trust state. Blocks on disk I/O and during any replay. Each
  * method may be repeated after a crash.
  */
 public final class RunOrigin {
@@ -85,6 +86,7 @@ public final class RunOrigin {
         if (!TuningRun.isPrepared(dir) && !InitialWeights.isCopied(spec.model().init(), dir)) {
             writeStep(spec.model().init(), dir.resolve(InitialWeights.STEP_FOLDER), confined, listener);
             ModelSource model = spec.model();
+            ModelTrust.inherit(model.init(), dir);
             RunLicence.save(
                     model.init() == null
                             ? Optional.empty()

@@ -2,6 +2,7 @@ package org.steelworks.ops.run.history;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import org.steelworks.checkpoint.ledger.StepPrefix;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.hub.StepName;
 import org.steelworks.core.io.Disk;
+import org.steelworks.ops.run.files.AuditFile;
 import org.steelworks.ops.run.files.FileCopies;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunLicence;
@@ -71,6 +73,10 @@ public final class StepFiles {
         }
         Files.copy(run.dir().resolve(RunFolder.RECIPE), folder.resolve(RunFolder.RECIPE));
         prefix(run, StepLedgerFile.FILE, step).copyTo(folder);
+        Path audits = run.dir().resolve(AuditFile.FILE);
+        if (Files.exists(audits)) {
+            Files.copy(audits, folder.resolve(AuditFile.FILE), LinkOption.NOFOLLOW_LINKS);
+        }
     }
 
     /** Links the base model into the folder, because an adapter checkpoint looks in its enclosing run first. */
