@@ -46,8 +46,17 @@ record TrainedRun(Path dir) {
                 .until(() -> steps() >= step);
     }
 
+    /** Waits until a chapter has begun, and the run has recorded some steps in it. */
+    void awaitChapter(int number) throws IOException {
+        Awaitility.await("chapter " + number)
+                .atMost(Duration.ofMinutes(3))
+                .until(() ->
+                        StepLedgerReader.chapter(new DirectoryStore(dir), "").number() >= number);
+        awaitStep(steps() + 5);
+    }
+
     /** Returns the state hash of the given step's checkpoint. */
-    private String hash(int step) throws IOException {
+    String hash(int step) throws IOException {
         return CheckpointHash.ofState(new CheckpointCatalog(new DirectoryStore(dir.resolve("checkpoints"))).open(step));
     }
 
