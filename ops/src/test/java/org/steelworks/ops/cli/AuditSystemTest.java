@@ -28,6 +28,8 @@ import org.steelworks.ops.testkit.TinyModel;
 class AuditSystemTest {
     private static final String WORKER = "control/w1";
 
+    private static final String THIRD_WORKER = "control/w2";
+
     private static FaultyDevices devices;
     private static NodeProcesses nodes;
 
@@ -54,6 +56,7 @@ class AuditSystemTest {
         devices.set(WORKER, 0, 0);
         nodes.steel("stop", job);
         nodes.ok("drain", WORKER, "--undo");
+        nodes.ok("drain", THIRD_WORKER, "--undo");
         nodes.awaitWorkers("idle", "idle", "idle");
     }
 
@@ -90,7 +93,19 @@ class AuditSystemTest {
     }
 
     @Test
+    void shouldBorrowAnIdleWorkerIfTwoDisagreeInTheLastStep() throws Exception {
+        devices.set(WORKER, 0.01, 0);
+        Path recipe = pretrain(12, 2, "");
+
+        nodes.awaitJob(job, "succeeded", "");
+
+        nodes.awaitWorkers("idle", "excluded", "idle");
+        run.assertHealthy(recipe, dir.resolve("healthy"));
+    }
+
+    @Test
     void shouldAlertAndContinueIfTwoWorkersDisagree() throws Exception {
+        nodes.ok("drain", THIRD_WORKER);
         pretrain(TinyRun.ENDLESS, 2, ", audit_every: 20");
         run.awaitAudits(audits -> audits.lastCleanStep() > 20);
         devices.set(WORKER, 0.01, 0);
@@ -102,6 +117,7 @@ class AuditSystemTest {
         assertThat(events()).doesNotContain("\"chapter\"", "\"faulty\"");
 
         // A third worker decides the dispute.
+        nodes.ok("drain", THIRD_WORKER, "--undo");
         nodes.ok("scale", job, 3);
         run.awaitAudits(
                 audits -> audits.lastCleanStep() > clean && audits.disputed().isEmpty());

@@ -1,5 +1,7 @@
 package org.steelworks.ops.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -7,6 +9,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.id.WorkerId;
+import org.steelworks.ops.run.files.AuditFile;
 
 @Tag("cuda")
 @Timeout(1200)
@@ -40,6 +44,11 @@ class CudaAuditSystemTest {
             nodes.awaitJob(job, "stopped", ".*");
             nodes.awaitWorkers("idle", "excluded", "idle");
         }
+        assertThat(AuditFile.read(run.dir()).devices().work())
+                .as("the stand-in's UUIDs begin with the device's number")
+                .isNotEmpty()
+                .allMatch(work -> work.device()
+                        .startsWith("GPU-0" + WorkerId.parse(work.worker()).slot()));
         run.assertHealthy(recipe, dir.resolve("healthy"));
     }
 }

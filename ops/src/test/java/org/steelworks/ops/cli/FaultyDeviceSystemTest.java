@@ -52,11 +52,13 @@ class FaultyDeviceSystemTest {
         run.awaitStep(5);
 
         breakDevice(1);
+        // No audit covers the last steps of a faulty worker, so the run repeats them.
+        run.awaitChapter(2);
         nodes.awaitWorkers("running", "excluded", "running");
         // Three workers allow one automatic exclusion, so the second faulty worker only leaves this run.
         breakDevice(0);
+        run.awaitChapter(3);
         nodes.awaitWorkers("idle", "excluded", "running");
-        run.awaitStep(run.steps() + 5);
         nodes.ok("stop", job);
         nodes.awaitJob(job, "stopped", ".*");
         awaitAlerts("worker_faulty", "worker_excluded");
@@ -70,8 +72,7 @@ class FaultyDeviceSystemTest {
                 .contains("one line");
         assertThat(nodes.steel("drain", "control/w3").err()).contains("has no worker control/w3");
 
-        int steps = (int) run.steps();
-        run.assertSameAs(TrainedRun.reference(recipe, dir.resolve("healthy"), steps), steps);
+        run.assertHealthy(recipe, dir.resolve("healthy"));
     }
 
     @Test
