@@ -164,6 +164,17 @@ record GroupPage(Words words, List<JobView> jobs, Ranking ranking, PageRequest r
                     chosen ? "true" : null);
         }
         html.close("p");
+        if (!ranking.unranked().isEmpty()) {
+            // Only the order of a metric is a ranking.
+            if (jobs.stream()
+                    .flatMap(GroupPage::figures)
+                    .map(LeadingMetric::name)
+                    .anyMatch(sort.substring(descending ? 1 : 0)::equals)) {
+                order.sort(Comparator.comparing(ranking.unranked()::contains));
+            }
+            html.element(
+                    "p", words.translate("group.unranked", ranking.unranked().size()), "class", "note");
+        }
         Table table = new Table(
                         html,
                         words.translate("group.title"),

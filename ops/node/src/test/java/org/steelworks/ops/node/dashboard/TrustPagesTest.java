@@ -5,7 +5,9 @@ import static org.steelworks.ops.node.status.SampleCluster.WRONG;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -14,6 +16,7 @@ import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.ops.node.http.RunCurves;
 import org.steelworks.ops.node.status.SampleCluster;
 import org.steelworks.ops.node.status.WorkerView;
 import org.steelworks.ops.run.files.Completions;
@@ -133,5 +136,21 @@ class TrustPagesTest {
         assertThat(section(runPage(cluster.job("alone", JobState.SUCCEEDED, Trust.UNKNOWN)), "head"))
                 .contains("badge good", "unchecked")
                 .doesNotContain("class=\"reason", "/resume");
+    }
+
+    @Test
+    void shouldRankFailedAndDoubtfulRunsLastAndKeepThemOutOfTheMeans() {
+        List<JobView> jobs = List.of(
+                cluster.job("failed", JobState.FAILED, Trust.UNKNOWN, Reason.NONE, "sweep", 1),
+                cluster.job("spoiled", JobState.SUCCEEDED, SPOILED, Reason.NONE, "sweep", 2),
+                cluster.job("worse", JobState.SUCCEEDED, Trust.UNKNOWN, Reason.NONE, "sweep", 5),
+                cluster.job("best", JobState.SUCCEEDED, Trust.UNKNOWN, Reason.NONE, "sweep", 3));
+        List<Map<String, String>> recipes = Stream.of("1", "2", "3", "4")
+                .map(seed -> Map.of("train.seed", seed))
+                .toList();
+        String page = GroupPage.render(Language.EN, jobs, recipes, new RunCurves(), PageRequest.EMPTY);
+        assertThat(section(page, "group"))
+                .containsSubsequence("/runs/best", "/runs/worse", "/runs/failed", "/runs/spoiled", "Doubtful");
+        assertThat(section(page, "means")).contains(">4.0000<");
     }
 }
