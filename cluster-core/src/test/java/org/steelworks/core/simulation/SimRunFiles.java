@@ -67,6 +67,7 @@ final class SimRunFiles implements RunStorage {
     private boolean flushDue;
     private boolean replayDiffers;
     private boolean hasWritten;
+    private int queuedBeforeReplay;
 
     SimRunFiles(SimWorld world, SimJob job) {
         this.world = world;
@@ -156,7 +157,11 @@ final class SimRunFiles implements RunStorage {
         fingerprint = nextFingerprint;
         job.onGeneration(next);
         if (next.base().source() != Base.Source.MEMBERS) {
-            inOrder(0, () -> rewindTo(next.base().step()));
+            inOrder(0, () -> {
+                rewindTo(next.base().step());
+                queuedBeforeReplay = queued.size();
+                hasWritten &= queued.isEmpty();
+            });
         }
     }
 
@@ -183,7 +188,8 @@ final class SimRunFiles implements RunStorage {
             Decision decision = queued.poll();
             replayDiffers = !job.record(decision);
             writtenStep = replayDiffers ? writtenStep : decision.step();
-            hasWritten |= !replayDiffers;
+            hasWritten |= !replayDiffers && queuedBeforeReplay == 0;
+            queuedBeforeReplay = Math.max(0, queuedBeforeReplay - 1);
         }
         if (unwrittenAudits != null && !world.diskFull) {
             job.audits = unwrittenAudits;
@@ -342,6 +348,7 @@ final class SimRunFiles implements RunStorage {
     private void endChapter() {
         flushNow();
         queued.clear();
+        queuedBeforeReplay = 0;
         waiters.clear();
         save = null;
         replayDiffers = false;

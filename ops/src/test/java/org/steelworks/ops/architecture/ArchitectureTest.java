@@ -40,6 +40,7 @@ class ArchitectureTest {
         "org.steelworks.core.id..",
         "org.steelworks.core.json..",
         "org.steelworks.core.reason..",
+        "org.steelworks.core.device..",
         "org.steelworks.core.tensor..",
         "org.steelworks.core.bucket..",
         "org.steelworks.core.leaf..",

@@ -72,6 +72,8 @@ final class RecordFiles implements Closeable {
 
     /** Whether a step has been written or compared since the files were opened. */
     private boolean hasWritten;
+    /** The number of queued steps that precede the current replay. They say nothing about the workers' state. */
+    private int queuedBeforeReplay;
 
     private String mismatch;
 
@@ -123,6 +125,7 @@ final class RecordFiles implements Closeable {
     void beginChapter(Chapter chapter) throws IOException {
         flush();
         pending.clear();
+        queuedBeforeReplay = 0;
         ledger.begin(chapter);
         syncMetricsChapter();
         latestProgress = null;
@@ -203,8 +206,14 @@ final class RecordFiles implements Closeable {
         rewindTo(Math.min(step, lastRecordedStep()));
     }
 
-    /** Rewinds to {@code step}. Later steps in the ledger will be replayed. */
-    void rewindTo(long step) {
+    /** Notes that the workers start again after {@code step}. Later steps are replayed, including those that are still queued. */
+    void replayAfter(long step) {
+        rewindTo(step);
+        queuedBeforeReplay = pending.size();
+        hasWritten &= pending.isEmpty();
+    }
+
+    private void rewindTo(long step) {
         lastDurableStep = step;
         durableStep = step;
     }
@@ -297,7 +306,8 @@ final class RecordFiles implements Closeable {
             fillPlaceholder(decision.step(), decision.validationLoss());
         }
         lastDurableStep = decision.step();
-        hasWritten = true;
+        hasWritten |= queuedBeforeReplay == 0;
+        queuedBeforeReplay = Math.max(0, queuedBeforeReplay - 1);
         latestProgress = new RunProgress(
                 decision.step(),
                 decision.loss(),

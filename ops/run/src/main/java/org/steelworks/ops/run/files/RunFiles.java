@@ -220,7 +220,7 @@ public final class RunFiles implements RunStorage {
             opened.complete(Done.getInstance());
             if (replayedChapter != null) {
                 long saved = newest == null ? 0 : newest.step();
-                files.rewindTo(saved);
+                files.replayAfter(saved);
                 return new History(
                         saved, saved, DataPlace.NONE, false, replayedChapter, false, null, AuditRecord.EMPTY);
             }
@@ -371,7 +371,7 @@ public final class RunFiles implements RunStorage {
             peakFlops = peak;
             shardIntegrity.onGenerationJournalled();
             if (plan.base().source() != Base.Source.MEMBERS) {
-                files.rewindTo(plan.base().step());
+                files.replayAfter(plan.base().step());
             }
         });
     }

@@ -707,6 +707,33 @@ class RunFilesTest {
 
     @Test
     @Tag("needs-root")
+    void shouldNotTakeStepsThatWereQueuedBeforeAReplayForItsComparison() throws Exception {
+        try (SmallDisk disk = new SmallDisk(folder.resolve("disk"))) {
+            Files.createDirectory(folder.resolve("disk/D"));
+            folder = disk.path();
+            RunFiles files = open(1);
+            disk.fill();
+            CompletionStage<RunStorage.Outcome> queued = files.record(List.of(step(1), step(2)));
+            files.onNewGeneration(plan(2, Base.initial()), FINGERPRINT, 1e9);
+            get(files.withShards(shards -> "the calls above are done"));
+            disk.free();
+            files.flush();
+            get(queued);
+
+            files.part(savedMessage(MEMBER_A, 2, writeBucketGroup(0, 2, MEMBER_A)), false);
+            files.part(savedMessage(MEMBER_B, 2, writeBucketGroup(1, 2, MEMBER_B)), false);
+            await().during(Duration.ofSeconds(1))
+                    .atMost(Duration.ofSeconds(10))
+                    .until(() -> !checkpointEvents.contains("published 2"));
+            get(files.record(List.of(step(1), step(2))));
+
+            await().atMost(Duration.ofSeconds(20)).until(() -> checkpointEvents.contains("published 2"));
+            get(files.close());
+        }
+    }
+
+    @Test
+    @Tag("needs-root")
     void shouldReopenOnAFullDiskAndRollBackOnceThereIsSpace() throws Exception {
         try (SmallDisk disk = new SmallDisk(folder.resolve("disk"))) {
             Files.createDirectory(folder.resolve("disk/D"));
