@@ -160,6 +160,16 @@ class TrustCommandsTest {
     }
 
     @Test
+    void shouldDoubtACheckpointThatARepairHasSetAside() throws IOException {
+        Files.delete(run.resolve(AuditFile.FILE));
+        Path aside = Files.move(checkpoint("step-00000020"), checkpoint("step-00000020.doubtful"));
+
+        assertThat(steel("checkpoint", "ls", aside).err()).contains("is doubtful: a rollback");
+        assertThat(steel("export", aside, "--out", folder.resolve("o")).err()).contains("is doubtful: a rollback");
+        assertThat(steel("checkpoint", "ls", run).err()).isEmpty();
+    }
+
+    @Test
     void shouldNeverTakeADamagedRecordForACleanOne() throws IOException {
         for (String text : List.of(
                 "{", DISPUTED.replace("n/w0", "n/wx"), DISPUTED.replace("\"faulty\": []", "\"faulty\": [\"..\"]"))) {

@@ -21,7 +21,6 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.cli.console.StepArguments;
-import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
@@ -67,7 +66,7 @@ public final class CheckpointCommand implements Runnable {
                 node.put("bytes", listing.checkpoint().bytes());
                 node.put("recipe_digest", facts.recipeDigest());
                 node.put("folder", listing.checkpoint().name());
-                newest = ModelTrust.at(RunFolder.of(dir), listing.step());
+                newest = ModelTrust.of(listing.checkpoint()).trust();
                 node.set(TrustJson.FIELD, TrustJson.of(newest));
             } else {
                 node.put("fault", listing.fault());

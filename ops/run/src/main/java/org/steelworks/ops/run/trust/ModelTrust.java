@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.steelworks.checkpoint.catalog.CheckpointCatalog;
 import org.steelworks.checkpoint.catalog.CheckpointFolder;
 import org.steelworks.checkpoint.catalog.CheckpointLocation;
 import org.steelworks.checkpoint.format.FormatException;
@@ -62,11 +63,20 @@ public record ModelTrust(Path run, long step, String doubt) {
             CheckpointFolder checkpoint = Files.exists(model.resolve(Manifest.FILE))
                     ? CheckpointFolder.open(new DirectoryStore(model), "")
                     : CheckpointLocation.newest(model, unverified -> null).checkpoint();
-            return Optional.of(new ModelTrust(
-                    RunFolder.of(model), checkpoint.manifest().facts().step(), ""));
+            return Optional.of(of(checkpoint));
         } catch (NoSuchFileException | FormatException noCheckpoint) {
             return Optional.empty();
         }
+    }
+
+    /** A rollback keeps the doubtful checkpoints under another name, and the run's record no longer describes them. */
+    public static ModelTrust of(CheckpointFolder checkpoint) {
+        Path folder = Path.of(checkpoint.name());
+        boolean setAside = String.valueOf(folder.getFileName()).contains(CheckpointCatalog.QUARANTINE_SUFFIX);
+        return new ModelTrust(
+                RunFolder.of(folder),
+                checkpoint.manifest().facts().step(),
+                setAside ? "a rollback has set this checkpoint aside" + ADVICE : "");
     }
 
     /** Returns the warning about a doubtful model, and otherwise empty. */
