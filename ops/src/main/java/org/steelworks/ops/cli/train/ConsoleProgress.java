@@ -24,6 +24,7 @@ final class ConsoleProgress implements JobFollower.Listener {
             "faulty",
             "disputed",
             "unverified",
+            "repaired",
             "skipped",
             "recovered",
             "joined",
