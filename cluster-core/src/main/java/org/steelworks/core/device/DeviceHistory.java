@@ -228,6 +228,14 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                 .map(DeviceHistory::doubt);
     }
 
+    /** Returns the workers whose part in the run's own steps a finding concerns. */
+    public List<String> wrongWorkers() {
+        return affecting(Long.MAX_VALUE, Trust.State.DOUBTFUL).stream()
+                .map(Work::worker)
+                .distinct()
+                .toList();
+    }
+
     private List<Work> affecting(long step, Trust.State state) {
         return work.stream()
                 .filter(each -> each.state() == state && each.affects(step))

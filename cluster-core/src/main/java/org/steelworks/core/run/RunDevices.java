@@ -35,8 +35,8 @@ import org.steelworks.core.spec.TrainSpec;
  * the folder.
  */
 final class RunDevices {
-    /** The steps to compute again, and the workers that must not take part. */
-    record Doubt(PendingRollback rollback, List<WorkerId> refused) {}
+    /** The steps to compute again, the workers that spoiled them, and those that must not take part. */
+    record Doubt(PendingRollback rollback, List<String> wrong, long lastStep, List<WorkerId> refused) {}
 
     private final RunAssignment assignment;
     private final RunStorage storage;
@@ -286,6 +286,8 @@ final class RunDevices {
         repairsDisputes = false;
         return doubt.map(trust -> new Doubt(
                 new PendingRollback(trust.lastGoodStep(), trust.reason(), List.of()),
+                record.devices().wrongWorkers(),
+                ledgerStep,
                 cluster.findings().stream()
                         .filter(finding -> trust.devices().contains(finding.device()) && cluster.tolerates(finding))
                         .map(finding -> WorkerId.parse(finding.worker()))

@@ -172,8 +172,9 @@ final class RunDriver implements CoordinatorPort {
         if (life.admitsWorkers()
                 && stateMachine.verdicts().pendingRollback() == null
                 && chapters.current().fingerprint() != null) {
-            devices.takeDoubt()
-                    .ifPresent(doubt -> stateMachine.verdicts().onDoubt(doubt.rollback(), doubt.refused(), nowNs()));
+            devices.takeDoubt().ifPresent(doubt -> stateMachine
+                    .verdicts()
+                    .onDoubt(doubt.rollback(), doubt.wrong(), doubt.lastStep(), doubt.refused(), nowNs()));
         }
     }
 

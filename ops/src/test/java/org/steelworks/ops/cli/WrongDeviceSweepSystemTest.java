@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
 
 /** One of four real workers turns wrong under a sweep and a long job. {@code ClusterSimulationTest} is the short form. */
@@ -120,6 +121,9 @@ class WrongDeviceSweepSystemTest {
                         ? ReasonCode.WEIGHTS_UNCHANGED
                         : ReasonCode.WEIGHTS_CHANGED;
                 assertThat(events(point)).contains(result.of(POINT_STEPS).english());
+                assertThat(AuditFile.read(run(point).dir()).superseded())
+                        .extracting(AuditRecord.Span::worker)
+                        .containsExactly(wrong);
             }
         }
         assertThat(touched).anyMatch(point -> events(point).contains(ReasonCode.WEIGHTS_CHANGED.key()));

@@ -150,8 +150,12 @@ final class AuditCoverage {
                         && span.to() > lastGoodStep
                         && unchecked.containsKey(span.worker())
                         && span.from() >= unchecked.get(span.worker()).from());
+        supersede(worker.toString(), lastGoodStep, lastWrongStep);
+    }
+
+    void supersede(String worker, long lastGoodStep, long lastWrongStep) {
         if (lastWrongStep > lastGoodStep) {
-            append(superseded, new Span(worker.toString(), lastGoodStep + 1, lastWrongStep));
+            append(superseded, new Span(worker, lastGoodStep + 1, lastWrongStep));
         }
     }
 

@@ -294,7 +294,13 @@ final class Audits {
         return storeRollback(rollback);
     }
 
-    PendingRollback storeRollback(PendingRollback rollback) {
+    /** Stores the rollback of steps that another job's finding concerns, or that a repair computes again. */
+    PendingRollback onDoubt(PendingRollback rollback, List<String> workers, long lastStep) {
+        workers.forEach(worker -> coverage.supersede(worker, rollback.lastGoodStep(), lastStep));
+        return storeRollback(rollback);
+    }
+
+    private PendingRollback storeRollback(PendingRollback rollback) {
         coverage.beginRollback(rollback);
         store();
         return rollback;

@@ -135,14 +135,19 @@ public final class Verdicts {
     /**
      * Rolls back steps that a device has spoiled, whichever job found that.
      *
+     * @param wrong the workers that had the device
+     * @param lastStep the ledger's last step
      * @param refused the faulty workers that the cluster has not excluded
      */
-    public void onDoubt(PendingRollback rollback, List<WorkerId> refused, long nowNs) {
+    public void onDoubt(
+            PendingRollback rollback, List<String> wrong, long lastStep, List<WorkerId> refused, long nowNs) {
         refused.forEach(run.audits::refuse);
         PendingRollback deferred = run.rollbacks.deferred();
         rollBack(
-                run.audits.storeRollback(
-                        deferred != null && deferred.lastGoodStep() < rollback.lastGoodStep() ? deferred : rollback),
+                run.audits.onDoubt(
+                        deferred != null && deferred.lastGoodStep() < rollback.lastGoodStep() ? deferred : rollback,
+                        wrong,
+                        lastStep),
                 nowNs);
     }
 
