@@ -47,6 +47,25 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
         return with(Stream.concat(work.stream(), more));
     }
 
+    /**
+     * Gives a worker's disputed steps the device and the times of its work, so that a finding can explain the dispute. A finding
+     * explains nothing that precedes its device's clean audit.
+     */
+    public Work dated(Work disputed) {
+        long from = disputed.from();
+        for (Work each : work) {
+            if (each.worker().equals(disputed.worker())
+                    && (each.to() == null || Math.max(each.from(), each.to()) >= from)) {
+                Long untilMs = each.state() == Trust.State.AUDITED ? Long.valueOf(each.sinceMs()) : each.untilMs();
+                return each.covering(from, disputed.to(), each.sinceMs(), untilMs)
+                        .in(disputed.state(), "");
+            }
+        }
+        // Other devices have computed all steps of this worker again.
+        long latestMs = work.stream().mapToLong(Work::sinceMs).max().orElse(0);
+        return disputed.covering(from, disputed.to(), 0, latestMs);
+    }
+
     private Stream<Work> inherited() {
         return start == null ? Stream.empty() : start.work().stream();
     }
@@ -150,7 +169,10 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
         return with(work.stream().map(each -> each.endingAt(step, nowMs)).filter(each -> each.affects(step)));
     }
 
-    /** Marks the unchecked work that the findings concern. The mark stays after a finding is lifted. */
+    /**
+     * Marks the unchecked work that the findings concern. The mark stays after a finding is lifted. A finding about a party to
+     * an inherited dispute clears the other parties.
+     */
     public DeviceHistory withFindings(List<Finding> findings) {
         UnaryOperator<Work> judge = each -> each.state() != Trust.State.UNCHECKED
                 ? each
@@ -159,6 +181,8 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                         .findFirst()
                         .map(finding -> each.in(Trust.State.DOUBTFUL, finding.job()))
                         .orElse(each);
+        boolean explained = inherited().filter(Work::isDisputed).anyMatch(each -> findings.stream()
+                .anyMatch(finding -> finding.doubts(each)));
         return new DeviceHistory(
                 work.stream().map(judge).toList(),
                 start == null
@@ -166,12 +190,18 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
                         : new Start(
                                 start.run(),
                                 start.step(),
-                                inherited().map(judge).toList()));
+                                inherited()
+                                        .filter(each -> !(explained && each.isDisputed()))
+                                        .map(judge)
+                                        .toList()));
     }
 
     /** Returns the history of a run that starts from a step of this one, whose folder is {@code run}. */
     public DeviceHistory asStartOf(String run, long step, long nowMs) {
-        List<Work> all = Stream.concat(inherited(), onChapter(step, nowMs).work().stream())
+        List<Work> own = work.stream().map(each -> each.endingAt(step, nowMs)).toList();
+        boolean disputed = own.stream().anyMatch(each -> each.isDisputed() && each.affects(step));
+        List<Work> all = Stream.concat(
+                        inherited(), own.stream().filter(each -> each.affects(step) || (disputed && each.isDisputed())))
                 .toList();
         boolean unknown = all.isEmpty() && step > 0;
         return new DeviceHistory(
@@ -187,8 +217,9 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
      * @param step {@link Long#MAX_VALUE} for the newest
      */
     public Trust trustAt(long step) {
-        List<Work> doubtfulStart =
-                inherited().filter(each -> each.state() == Trust.State.DOUBTFUL).toList();
+        List<Work> doubtfulStart = inherited()
+                .filter(each -> each.state() == Trust.State.DOUBTFUL && each.affects(Long.MAX_VALUE))
+                .toList();
         if (start != null && !doubtfulStart.isEmpty()) {
             Trust cause = doubt(doubtfulStart);
             return new Trust(

@@ -42,6 +42,11 @@ public record Work(
         return from <= step && (to == null || from <= Math.max(to, recordedTo));
     }
 
+    /** Whether the device's result differed from another's, in an audit whose time is known. */
+    boolean isDisputed() {
+        return state == Trust.State.DOUBTFUL && foundBy.isEmpty() && (untilMs == null || untilMs > 0);
+    }
+
     Work covering(long first, @Nullable Long last, long since, @Nullable Long until) {
         return new Work(worker, device, first, last, 0, since, until, generation, state, foundBy);
     }

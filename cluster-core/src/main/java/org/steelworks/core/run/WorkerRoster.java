@@ -353,11 +353,15 @@ final class WorkerRoster {
                 Double.NaN));
     }
 
-    /** Returns the refusal reasons once every slot has been refused for {@link #ALL_REFUSED_TIMEOUT_NS}, otherwise empty. */
+    /**
+     * Returns the refusal reasons once every slot has been refused for {@link #ALL_REFUSED_TIMEOUT_NS}, otherwise empty. A run that
+     * refuses a faulty worker waits instead, because the workers that outvoted it may return.
+     */
     Optional<Reason> persistentRefusals() {
         boolean isWaiting = machine.phase() == CoordinatorMachine.Phase.WAITING
                 && life.admitsWorkers()
-                && !chapters.mismatchedWorkers().mayJoin();
+                && !chapters.mismatchedWorkers().mayJoin()
+                && devices.record().faulty().isEmpty();
         Reason refusals = isWaiting ? slots.refusalsIfAllRefused() : Reason.NONE;
         if (refusals.isEmpty()) {
             allRefusedSinceNs = -1;

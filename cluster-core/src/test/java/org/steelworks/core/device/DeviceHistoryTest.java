@@ -91,6 +91,25 @@ class DeviceHistoryTest {
     }
 
     @Test
+    void shouldClearAnInheritedDisputeOnceItsWrongPartyIsFound() {
+        DeviceHistory parent = run();
+        DeviceHistory disputed = parent.plus(Stream.of(
+                        Work.undated("a", 11, 20L, Trust.State.DOUBTFUL),
+                        Work.undated("c", 16, 20L, Trust.State.DOUBTFUL))
+                .map(parent::dated));
+        DeviceHistory fork = disputed.asStartOf("parent", 15, 500);
+
+        assertThat(fork.withFindings(found("d", 0, 0)).trustAt(NEWEST).isDoubtful())
+                .isTrue();
+        assertThat(fork.withFindings(found("a", 0, 0)).trustAt(NEWEST).devices())
+                .containsExactly("a");
+        assertThat(fork.withFindings(found("c", 450, 0)).trustAt(NEWEST).isDoubtful())
+                .isTrue();
+        assertThat(fork.withFindings(found("c", 0, 0)).trustAt(NEWEST).isDoubtful())
+                .isFalse();
+    }
+
+    @Test
     void shouldNotGrowWithStepsOrAudits() {
         DeviceHistory history = DeviceHistory.EMPTY.onGeneration(1, workers("a", "b", "c"), 0, 0, 0, 0);
         for (int audit = 1; audit <= 1000; audit++) {

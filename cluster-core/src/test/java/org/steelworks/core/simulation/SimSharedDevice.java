@@ -29,7 +29,7 @@ final class SimSharedDevice {
     boolean excludesFaulty = true;
 
     private final SimWorld world;
-    private final Map<SimJob, Long> unmarkedSinceNs = new HashMap<>();
+    private final Map<SimJob, Long> awaitingSinceNs = new HashMap<>();
     private long wrongSinceNs;
     private long excludedNs = -1;
     private boolean found;
@@ -106,30 +106,41 @@ final class SimSharedDevice {
         if (slot < 0) {
             return;
         }
+        // A fork may inherit a dispute in which the device is a party, until the verdict reaches it.
         world.check(
-                !view.isDoubtful() || job.devices.firstSharedStep < Long.MAX_VALUE,
+                !isMarkedUntouched(job, view)
+                        || (view.trust().inherited() && view.trust().devices().isEmpty()),
                 job.id + " is marked although the device never touched it");
         world.check(
                 view.state() != JobState.SUCCEEDED
                         || view.trust().state() != Trust.State.AUDITED
                         || !job.checks.isSpoiled(),
                 job.id + " is audited although it is wrong");
-        if (view.state().ended() && lacksMark(job, view) && !world.diskFull) {
-            long sinceNs = Math.max(world.disturbedUntilNs(), unmarkedSinceNs.computeIfAbsent(job, key -> world.now()));
+        if (view.state().ended() && awaitsVerdict(job, view) && !world.diskFull) {
+            long sinceNs = Math.max(world.disturbedUntilNs(), awaitingSinceNs.computeIfAbsent(job, key -> world.now()));
             world.check(
                     world.now() - sinceNs < MARK_NS,
-                    job.id + " is spoiled, but neither repaired nor marked: " + view.trust() + " "
-                            + job.audits.devices());
+                    job.id
+                            + (job.checks.isSpoiled()
+                                    ? " is spoiled, but neither repaired nor marked: "
+                                    : " stays marked: ")
+                            + view.trust() + " " + job.audits.devices());
         } else {
-            unmarkedSinceNs.remove(job);
+            awaitingSinceNs.remove(job);
         }
     }
 
-    /** Whether a verdict has yet to reach a spoiled job or its folder. A fork has no folder until its first launch. */
-    boolean lacksMark(SimJob job, JobView view) {
+    private static boolean isMarkedUntouched(SimJob job, JobView view) {
+        return view.isDoubtful() && job.devices.firstSharedStep == Long.MAX_VALUE;
+    }
+
+    /** Whether a verdict has yet to reach a job or its folder. A fork has no folder until its first launch. */
+    boolean awaitsVerdict(SimJob job, JobView view) {
         return found
                 && job.files != null
-                && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful())
-                && job.checks.isSpoiled();
+                && (isMarkedUntouched(job, view)
+                        || (!(view.isDoubtful()
+                                        && job.audits.trustAt(Long.MAX_VALUE).isDoubtful())
+                                && job.checks.isSpoiled()));
     }
 }

@@ -52,7 +52,7 @@ final class SimUser {
                 && jobs.values().stream().allMatch(job -> job.finished && !job.asking)
                 && jobs.entrySet().stream()
                         .noneMatch(entry -> entry.getValue().view != null
-                                && world.sharedDevice.lacksMark(entry.getKey(), entry.getValue().view));
+                                && world.sharedDevice.awaitsVerdict(entry.getKey(), entry.getValue().view));
     }
 
     /** The job's latest view, or null. */

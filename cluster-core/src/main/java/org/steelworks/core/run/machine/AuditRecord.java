@@ -96,7 +96,7 @@ public record AuditRecord(
     }
 
     private DeviceHistory devicesAndDisputes() {
-        return devices.plus(work(disputed, Trust.State.DOUBTFUL));
+        return devices.plus(work(disputed, Trust.State.DOUBTFUL).map(devices::dated));
     }
 
     /** Returns the record of a new run that starts from a step of this one, whose folder is {@code run}. */
