@@ -28,7 +28,9 @@ class FleetSimulationTest {
             assertThat(fleet.pending)
                     .as("faults left with -Dsteel.seed=%s", seed)
                     .isEmpty();
-            assertThat(fleet.world.job().checks.expelledSlots).as("-Dsteel.seed=%s", seed).isSubsetOf(fleet.harmedSlots);
+            assertThat(fleet.world.job().checks.expelledSlots)
+                    .as("-Dsteel.seed=%s", seed)
+                    .isSubsetOf(fleet.harmedSlots);
         }
     }
 
@@ -51,12 +53,16 @@ class FleetSimulationTest {
         for (long seed : seeds(2)) {
             SimWorld world = withJoiningMachine(seed);
             int relay = world.job().minWorkers + world.random.nextInt(THREE_MACHINES.workersPerMachine());
-            List<Integer> remote = IntStream.range(0, world.job().minWorkers).boxed().toList();
-            world.network.separate(List.of(relay), remote, Duration.ofSeconds(40).toNanos());
+            List<Integer> remote =
+                    IntStream.range(0, world.job().minWorkers).boxed().toList();
+            world.network.separate(
+                    List.of(relay), remote, Duration.ofSeconds(40).toNanos());
 
             world.run();
 
-            assertThat(world.job().checks.expelledSlots).as("-Dsteel.seed=%s", seed).containsExactly(relay);
+            assertThat(world.job().checks.expelledSlots)
+                    .as("-Dsteel.seed=%s", seed)
+                    .containsExactly(relay);
         }
     }
 

@@ -16,13 +16,14 @@ final class ReplicationChecker {
     /** A member's in-memory copy of a bucket's state after a step. */
     private record Copy(Member member, int bucket, long step) {}
 
-    private final SimWorld world; private final SimJob job;
+    private final SimWorld world;
+    private final SimJob job;
     /** For each copy, the generation in which it was freed. */
     private final Map<Copy, Long> freedInGeneration = new HashMap<>();
 
-    
-
-    ReplicationChecker(SimWorld world, SimJob job) { this.world = world; this.job = job;
+    ReplicationChecker(SimWorld world, SimJob job) {
+        this.world = world;
+        this.job = job;
     }
 
     void recordWrite(Member member, int bucket, long step) {

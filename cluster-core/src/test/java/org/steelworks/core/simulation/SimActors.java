@@ -1,38 +1,38 @@
 package org.steelworks.core.simulation;
 
-import java.util.concurrent.TimeUnit;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
-import java.util.Optional;
-import java.util.List;
-import java.util.Deque;
-import java.util.function.Consumer;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.Config;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import java.util.ArrayList;
+import com.typesafe.config.ConfigFactory;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.AbstractScheduler;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import scala.concurrent.Future;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ReceptionistSetup;
+import org.apache.pekko.dispatch.DispatcherPrerequisites;
+import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
+import org.apache.pekko.dispatch.ExecutorServiceFactory;
+import org.apache.pekko.event.LoggingAdapter;
+import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
 import scala.concurrent.ExecutionContext;
+import scala.concurrent.Future;
 import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.jdk.javaapi.FutureConverters;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.AbstractExecutorService;
-import org.apache.pekko.persistence.journal.japi.AsyncWriteJournal;
-import org.apache.pekko.persistence.PersistentRepr;
-import org.apache.pekko.persistence.AtomicWrite;
-import org.apache.pekko.event.LoggingAdapter;
-import org.apache.pekko.dispatch.ExecutorServiceFactory;
-import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
-import org.apache.pekko.dispatch.DispatcherPrerequisites;
-import org.apache.pekko.actor.typed.receptionist.ReceptionistSetup;
-import org.apache.pekko.actor.setup.ActorSystemSetup;
-import org.apache.pekko.actor.Cancellable;
-import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.AbstractScheduler;
-import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * A Pekko actor system without threads, in which the production actors run unchanged. Its dispatcher is a queue that the
@@ -40,7 +40,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * all schedules in turn, because starting it takes longer than a schedule. Pekko instantiates the public classes.
  */
 public final class SimActors {
-    private static final String CONFIG = """
+    private static final String CONFIG =
+            """
             pekko {
               loggers = ["org.apache.pekko.event.Logging$StandardOutLogger"]
               use-slf4j = off
@@ -84,7 +85,8 @@ public final class SimActors {
     void enter(SimWorld next) {
         world = next;
         if (guardian == null) {
-            ActorRef<Receptionist.Command> directory = SimRef.on("control", "receptionist", command -> world.control.onSubscription(command));
+            ActorRef<Receptionist.Command> directory =
+                    SimRef.on("control", "receptionist", command -> world.control.onSubscription(command));
             guardian = ActorSystem.create(
                     Behaviors.receive((context, action) -> {
                         action.accept(context);
@@ -96,15 +98,21 @@ public final class SimActors {
                                     .withFallback(ConfigFactory.load())),
                             new ReceptionistSetup(system -> new Receptionist() {
                                 @Override
-                                public ActorRef<Receptionist.Command> ref() { return directory; }
+                                public ActorRef<Receptionist.Command> ref() {
+                                    return directory;
+                                }
                             })));
             run();
         }
     }
 
-    void inGuardian(Consumer<ActorContext<?>> action) { guardian.tell(action); }
+    void inGuardian(Consumer<ActorContext<?>> action) {
+        guardian.tell(action);
+    }
 
-    void submit(Runnable task) { ready.add(task); }
+    void submit(Runnable task) {
+        ready.add(task);
+    }
 
     /** Runs the actors until all mailboxes are empty. */
     void run() {
@@ -122,30 +130,44 @@ public final class SimActors {
     }
 
     public static final class Dispatcher extends ExecutorServiceConfigurator {
-        public Dispatcher(Config config, DispatcherPrerequisites prerequisites) { super(config, prerequisites); }
+        public Dispatcher(Config config, DispatcherPrerequisites prerequisites) {
+            super(config, prerequisites);
+        }
 
         @Override
-        public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) { return QueueExecutor::new; }
+        public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
+            return QueueExecutor::new;
+        }
     }
 
     private static final class QueueExecutor extends AbstractExecutorService {
         @Override
-        public void execute(Runnable task) { SYSTEM.submit(task); }
+        public void execute(Runnable task) {
+            SYSTEM.submit(task);
+        }
 
         @Override
         public void shutdown() {}
 
         @Override
-        public List<Runnable> shutdownNow() { return List.of(); }
+        public List<Runnable> shutdownNow() {
+            return List.of();
+        }
 
         @Override
-        public boolean isShutdown() { return false; }
+        public boolean isShutdown() {
+            return false;
+        }
 
         @Override
-        public boolean isTerminated() { return false; }
+        public boolean isTerminated() {
+            return false;
+        }
 
         @Override
-        public boolean awaitTermination(long timeout, TimeUnit unit) { return true; }
+        public boolean awaitTermination(long timeout, TimeUnit unit) {
+            return true;
+        }
     }
 
     public static final class Timers extends AbstractScheduler {
@@ -157,17 +179,21 @@ public final class SimActors {
         }
 
         @Override
-        public Cancellable schedule(FiniteDuration first, FiniteDuration interval, Runnable action, ExecutionContext context) {
+        public Cancellable schedule(
+                FiniteDuration first, FiniteDuration interval, Runnable action, ExecutionContext context) {
             return new Timer(action, interval.toNanos()).start(first.toNanos());
         }
 
         @Override
-        public Cancellable scheduleWithFixedDelay(FiniteDuration first, FiniteDuration interval, Runnable action, ExecutionContext context) {
+        public Cancellable scheduleWithFixedDelay(
+                FiniteDuration first, FiniteDuration interval, Runnable action, ExecutionContext context) {
             return schedule(first, interval, action, context);
         }
 
         @Override
-        public double maxFrequency() { return 1000; }
+        public double maxFrequency() {
+            return 1000;
+        }
     }
 
     /** A timer that is due while the control node is paused fires once when it resumes. */
@@ -204,7 +230,9 @@ public final class SimActors {
         }
 
         @Override
-        public boolean isCancelled() { return cancelled; }
+        public boolean isCancelled() {
+            return cancelled;
+        }
     }
 
     public static final class Journal extends AsyncWriteJournal {
@@ -216,11 +244,13 @@ public final class SimActors {
                 events.addAll(CollectionConverters.asJava(write.payload()));
                 results.add(Optional.empty());
             }
-            return FutureConverters.asScala(SYSTEM.world.journal.write(events).<Iterable<Optional<Exception>>>thenApply(done -> results));
+            return FutureConverters.asScala(
+                    SYSTEM.world.journal.write(events).<Iterable<Optional<Exception>>>thenApply(done -> results));
         }
 
         @Override
-        public Future<Void> doAsyncReplayMessages(String id, long from, long to, long max, Consumer<PersistentRepr> replay) {
+        public Future<Void> doAsyncReplayMessages(
+                String id, long from, long to, long max, Consumer<PersistentRepr> replay) {
             return FutureConverters.asScala(SYSTEM.world.journal.read(id).thenAccept(events -> events.stream()
                     .filter(event -> event.sequenceNr() >= from && event.sequenceNr() <= to)
                     .forEach(replay)));

@@ -1,9 +1,10 @@
 package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.LongStream;
-import java.util.HashMap;
 
 /** Counts what a series of schedules has reached, so that a test fails if the schedules become too easy. */
 final class SimCoverage {
@@ -12,13 +13,16 @@ final class SimCoverage {
     private final Map<Enum<?>, Long> counts = new HashMap<>();
 
     static long[] seeds(int count) {
-        return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count)).toArray();
+        return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count))
+                .toArray();
     }
 
     /** A single replayed schedule need not reach the situation. */
     static void assertCoverage(String situation, long count, long moreThan) {
         if (!SimWorld.REPLAY) {
-            assertThat(count).as("%s in the schedules from seed %s", situation, FIRST_SEED).isGreaterThan(moreThan);
+            assertThat(count)
+                    .as("%s in the schedules from seed %s", situation, FIRST_SEED)
+                    .isGreaterThan(moreThan);
         }
     }
 
@@ -29,7 +33,9 @@ final class SimCoverage {
         }
     }
 
-    void add(Enum<?> occurrence, long times) { counts.merge(occurrence, times, Long::sum); }
+    void add(Enum<?> occurrence, long times) {
+        counts.merge(occurrence, times, Long::sum);
+    }
 
     void assertMoreThan(long times, Enum<?>... occurrences) {
         for (Enum<?> occurrence : occurrences) {

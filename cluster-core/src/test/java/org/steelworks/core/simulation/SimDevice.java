@@ -81,5 +81,7 @@ final class SimDevice {
         return new Progress(running.activity, calls, spins ? world.now() : untilNs, received);
     }
 
-boolean isHung() { return hungAtNs >= 0; }
+    boolean isHung() {
+        return hungAtNs >= 0;
+    }
 }

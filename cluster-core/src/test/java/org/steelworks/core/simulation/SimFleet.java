@@ -1,6 +1,7 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

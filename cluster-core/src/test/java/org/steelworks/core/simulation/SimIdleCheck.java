@@ -1,11 +1,11 @@
 package org.steelworks.core.simulation;
 
-import org.steelworks.core.reason.ReasonCode;
 import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 
 /** Checks that no worker idles for long while a job could use it. A mirror that hangs is no excuse, but the limited wait for missing state is. */
 final class SimIdleCheck {
@@ -48,7 +48,9 @@ final class SimIdleCheck {
 
     private boolean couldUse(SimJob job, long idle) {
         JobView view = world.user.view(job);
-        if (view == null || view.state().ended() || view.cause().is(ReasonCode.AWAITS_HOLDERS)
+        if (view == null
+                || view.state().ended()
+                || view.cause().is(ReasonCode.AWAITS_HOLDERS)
                 || (view.state().active() && job.files != null && !job.files.isOpen() && !job.files.isAbandoned())) {
             return false;
         }

@@ -1,9 +1,9 @@
 package org.steelworks.core.simulation;
 
 import java.util.function.Consumer;
+import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.RootActorPath;
-import org.apache.pekko.actor.ActorPath;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** The address of a model. Its hash code depends only on its path, so that collections have the same order in every run. */
@@ -15,21 +15,33 @@ record SimRef<T>(ActorPath path, Consumer<T> receiver) implements ActorRef<T> {
     }
 
     @Override
-    public void tell(T message) { receiver.accept(message); }
+    public void tell(T message) {
+        receiver.accept(message);
+    }
 
     @Override
-    public <U extends T> ActorRef<U> narrow() { return unsafeUpcast(); }
+    public <U extends T> ActorRef<U> narrow() {
+        return unsafeUpcast();
+    }
 
     @Override
     @SuppressWarnings("unchecked")
-    public <U> ActorRef<U> unsafeUpcast() { return (ActorRef<U>) this; }
+    public <U> ActorRef<U> unsafeUpcast() {
+        return (ActorRef<U>) this;
+    }
 
     @Override
-    public int compareTo(ActorRef<?> other) { return path.compareTo(other.path()); }
+    public int compareTo(ActorRef<?> other) {
+        return path.compareTo(other.path());
+    }
 
     @Override
-    public boolean equals(Object other) { return other instanceof SimRef<?> ref && receiver.equals(ref.receiver); }
+    public boolean equals(Object other) {
+        return other instanceof SimRef<?> ref && receiver.equals(ref.receiver);
+    }
 
     @Override
-    public int hashCode() { return path.name().hashCode(); }
+    public int hashCode() {
+        return path.name().hashCode();
+    }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
+
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
@@ -20,17 +21,22 @@ final class SimSchedules {
     }
 
     /** Workers join early, and leaves are very uneven. No worker should be reported as slow. */
-    static SimWorld faultFree(long seed) { return create(seed, false, false, false); }
+    static SimWorld faultFree(long seed) {
+        return create(seed, false, false, false);
+    }
 
     /** Training starts only when all workers have joined, and there are no faults. */
-    static SimWorld withFixedWorkers(long seed, boolean slow) { return create(seed, false, slow, true); }
+    static SimWorld withFixedWorkers(long seed, boolean slow) {
+        return create(seed, false, slow, true);
+    }
 
     /** Operations are slow, and the same workers form new generations at random times. */
     static SimWorld withNewGenerations(long seed) {
         SimWorld world = withFixedWorkers(seed, true);
         world.failOnRepeatedWork = true;
         for (int i = 0; i < 6; i++) {
-            world.schedule(world.randomDelay(i < 2 ? 300 : 3000), () -> world.faults.inject(SimFaults.Fault.FEED_MOVED));
+            world.schedule(
+                    world.randomDelay(i < 2 ? 300 : 3000), () -> world.faults.inject(SimFaults.Fault.FEED_MOVED));
         }
         return world;
     }
@@ -45,9 +51,13 @@ final class SimSchedules {
         SimWorld world = new SimWorld(seed, false);
         int slots = size.machines() * size.workersPerMachine();
         IntStream.range(0, slots).forEach(slot -> world.addSlot(slot / size.workersPerMachine()));
-        SimJob job = new SimJob(world, new SimValues(slots + world.random.nextInt(slots), size.buckets(), steps, 4, 5, 0, seed % 3 == 2));
+        SimJob job = new SimJob(
+                world,
+                new SimValues(slots + world.random.nextInt(slots), size.buckets(), steps, 4, 5, 0, seed % 3 == 2));
         job.minWorkers = slots - size.workersPerMachine();
-        world.slots.subList(0, job.minWorkers).forEach(slot -> world.schedule(world.random.nextInt(300) * MS, slot::boot));
+        world.slots
+                .subList(0, job.minWorkers)
+                .forEach(slot -> world.schedule(world.random.nextInt(300) * MS, slot::boot));
         world.network.lossRate = 0.02;
         world.network.duplicateRate = 0.02;
         world.faultsEndNs = lossy ? 600_000 * MS : 0;
@@ -67,14 +77,16 @@ final class SimSchedules {
         // Few replicas, more buckets than workers, and workers that join late make buckets move.
         boolean growing = faults && !slow && seed % SCALE_UP_SEED_INTERVAL == 2;
         int steps = 3 + random.nextInt(8) + ((faults && !growing) || slow ? 0 : SimWorld.LONG_LEAF_INTERVAL);
-        SimJob job = new SimJob(world, new SimValues(
-                slots + random.nextInt(17 - slots),
-                1 + random.nextInt(4) + (growing ? slots : 0),
-                steps,
-                1 + random.nextInt(4),
-                1 + random.nextInt(5),
-                random.nextInt(10) == 0 && !waitForAllWorkers ? 1 + random.nextInt(steps) : 0,
-                faults && seed % 7 == 3));
+        SimJob job = new SimJob(
+                world,
+                new SimValues(
+                        slots + random.nextInt(17 - slots),
+                        1 + random.nextInt(4) + (growing ? slots : 0),
+                        steps,
+                        1 + random.nextInt(4),
+                        1 + random.nextInt(5),
+                        random.nextInt(10) == 0 && !waitForAllWorkers ? 1 + random.nextInt(steps) : 0,
+                        faults && seed % 7 == 3));
         int maxCount = growing ? (slots + 1) / 2 : slots;
         job.replicas = 1 + random.nextInt(maxCount);
         job.minWorkers = waitForAllWorkers ? slots : 1 + random.nextInt(maxCount);
@@ -96,7 +108,9 @@ final class SimSchedules {
         world.control.rejoinMs = random.nextBoolean() ? 1 : 3000;
         world.faultsEndNs = (3 + random.nextInt(15)) * 1000L * MS * world.durations.faultIntervalScale();
         int intervalMs = (int) (2000 / (0.5 + random.nextDouble() * 3));
-        for (long atNs = world.randomDelay(1500); atNs < world.faultsEndNs; atNs += MS + world.randomDelay(intervalMs)) {
+        for (long atNs = world.randomDelay(1500);
+                atNs < world.faultsEndNs;
+                atNs += MS + world.randomDelay(intervalMs)) {
             world.schedule(atNs, world.faults::injectAny);
         }
         if (random.nextInt(4) == 0) {

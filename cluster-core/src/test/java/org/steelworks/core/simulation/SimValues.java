@@ -90,9 +90,17 @@ final class SimValues {
     }
 
     /** Returns a copy without the changes that take effect after {@code step}. */
-SimValues forkAfter(long step) { return new SimValues(spec, steps, nonFiniteStep, bf16, dataChangeSteps.stream().filter(after -> after < step).toList(), chapterStartSteps.stream().filter(after -> after < step).toList()); }
+    SimValues forkAfter(long step) {
+        return new SimValues(
+                spec,
+                steps,
+                nonFiniteStep,
+                bf16,
+                dataChangeSteps.stream().filter(after -> after < step).toList(),
+                chapterStartSteps.stream().filter(after -> after < step).toList());
+    }
 
-/** Returns a copy that moves to machines with different numerics after {@code step}. */
+    /** Returns a copy that moves to machines with different numerics after {@code step}. */
     SimValues withChapterAfter(long step) {
         List<Long> updatedSteps = new ArrayList<>(chapterStartSteps);
         updatedSteps.add(step);

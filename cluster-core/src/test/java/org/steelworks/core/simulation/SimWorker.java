@@ -1,11 +1,7 @@
 package org.steelworks.core.simulation;
 
-import org.steelworks.core.generation.WorkerMemory;
-import org.steelworks.core.protocol.RunSetup;
-import org.steelworks.core.reason.Reason;
-import org.steelworks.core.generation.Fingerprint;
 import static org.steelworks.core.simulation.SimWorld.MS;
-import org.steelworks.core.aeron.Endpoint;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,24 +14,29 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.AuditDigests;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
+import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
+import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
+import org.steelworks.core.reason.Reason;
 import org.steelworks.core.simulation.SimDurations.Operation;
 import org.steelworks.core.step.AuditTask;
 import org.steelworks.core.step.Item;
@@ -187,7 +188,15 @@ final class SimWorker implements StepPort {
     void offer() {
         nextOfferNs = world.now() + (machine.generation() == 0 ? 300 : 2000) * MS;
         long inGeneration = machine.phase() == StepMachine.Phase.IDLE ? 0 : machine.generation();
-        slot.onFromProcess(new WorkerProtocol.Offered(run, member, fingerprint, new Endpoint(host(), 1, ""), inGeneration, 1, WorkerMemory.UNKNOWN, Reason.NONE));
+        slot.onFromProcess(new WorkerProtocol.Offered(
+                run,
+                member,
+                fingerprint,
+                new Endpoint(host(), 1, ""),
+                inGeneration,
+                1,
+                WorkerMemory.UNKNOWN,
+                Reason.NONE));
     }
 
     /** Runs the action now, or when the paused process resumes. It is dropped if the process has left the run. */
@@ -217,7 +226,7 @@ final class SimWorker implements StepPort {
      */
     void hangDevice(boolean spins) {
         device.hang(spins);
-world.disturbFor(600_000 * MS);
+        world.disturbFor(600_000 * MS);
     }
 
     /**
@@ -263,7 +272,8 @@ world.disturbFor(600_000 * MS);
     }
 
     String describe() {
-        return machine.phase() + " in generation " + machine.generation() + " of " + run + ", decided " + machine.decided();
+        return machine.phase() + " in generation " + machine.generation() + " of " + run + ", decided "
+                + machine.decided();
     }
 
     // ---- from the coordinator
@@ -273,7 +283,8 @@ world.disturbFor(600_000 * MS);
             stop(stop.number());
         } else if (message instanceof WorkerProtocol.Enter enter && enter.run().equals(run)) {
             enter(enter.plan());
-        } else if (message instanceof WorkerProtocol.Recorded recorded && recorded.run().equals(run)) {
+        } else if (message instanceof WorkerProtocol.Recorded recorded
+                && recorded.run().equals(run)) {
             machine.onRecorded(recorded.step());
         } else if (message instanceof WorkerProtocol.Save save && save.run().equals(run)) {
             machine.onSave(save.generation(), save.step());
@@ -389,15 +400,19 @@ world.disturbFor(600_000 * MS);
     }
 
     private boolean containsLongLeaf(long step, LeafRange leaves) {
-return world.leafNs == 0 && world.longLeaves && step % SimWorld.LONG_LEAF_INTERVAL == 0 && leaves.contains((int) (step * 31 % job.reference.leaves));
-}
+        return world.leafNs == 0
+                && world.longLeaves
+                && step % SimWorld.LONG_LEAF_INTERVAL == 0
+                && leaves.contains((int) (step * 31 % job.reference.leaves));
+    }
 
-private void computeNow(
+    private void computeNow(
             long generation, long step, LeafRange leaves, AuditTask audit, long computeId, long[] weights) {
         SimValues values = job.referenceFor(generation);
         checkWeights(values, step - 1, weights);
         BitSet held = machine.heldBuckets();
-        world.countIf(held.stream().anyMatch(b -> state.weight(b) != weights[b]), Situation.STEP_BEFORE_A_REPLICA_UPDATE);
+        world.countIf(
+                held.stream().anyMatch(b -> state.weight(b) != weights[b]), Situation.STEP_BEFORE_A_REPLICA_UPDATE);
         long[] initialWeights = weights.clone();
         double[] losses = new double[leaves.size()];
         long[] corruptionMask = {job.devices.error(SimDeviceFaults.Fault.GRADIENTS, id.slot(), step)};
@@ -527,7 +542,8 @@ private void computeNow(
     private void checkWeights(SimValues values, long version, long[] weights) {
         for (int b = 0; b < job.reference.buckets; b++) {
             job.checks.unlessCorrupted(
-                    weights[b] == values.weight(version, b), () -> id + " starts step " + (version + 1) + " with other weights than those of step " + version);
+                    weights[b] == values.weight(version, b),
+                    () -> id + " starts step " + (version + 1) + " with other weights than those of step " + version);
         }
     }
 
@@ -575,8 +591,7 @@ private void computeNow(
                 return;
             }
             relaySums.put(
-                    new BucketNode(bucket, sum.node()),
-                    job.reference.tree.sum(sum.node(), roots, job.reference::add));
+                    new BucketNode(bucket, sum.node()), job.reference.tree.sum(sum.node(), roots, job.reference::add));
             machine.onSummed(generation, step, bucket, sum.node());
         });
     }
@@ -676,7 +691,8 @@ private void computeNow(
             machine.onApplied(decision.step(), buckets, lost, world.now());
             for (int b : buckets) {
                 job.checks.unlessCorrupted(
-                        machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b), () -> id + " applied step " + decision.step() + " to bucket " + b + " with another result");
+                        machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b),
+                        () -> id + " applied step " + decision.step() + " to bucket " + b + " with another result");
             }
         });
     }
@@ -917,9 +933,7 @@ private void computeNow(
         world.schedule(
                 world.random.nextInt(200) * MS,
                 () -> runWhenUnpaused(() -> {
-                    if (alive
-                            && partialTransfers.remove(transfer) != null
-                            && machine.generation() == generation) {
+                    if (alive && partialTransfers.remove(transfer) != null && machine.generation() == generation) {
                         store(generation, from, item, payload);
                     }
                 }));
@@ -930,7 +944,8 @@ private void computeNow(
         if (item.kind() == ItemKind.WEIGHTS) {
             partialTransfers.values().removeIf(other -> other.generation != generation || other.item.equals(item));
             job.checks.unlessCorrupted(
-                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b), () -> id + " receives weights of two steps into bucket " + b);
+                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b),
+                    () -> id + " receives weights of two steps into bucket " + b);
         }
         switch (item.kind()) {
             case GRADIENT -> {
@@ -944,7 +959,8 @@ private void computeNow(
             case WEIGHTS -> {
                 state.setWeight(b, payload[0]);
                 job.checks.unlessCorrupted(
-                        payload[0] == job.referenceFor(generation).weight(item.step(), b), () -> id + " received other weights than those of step " + item.step());
+                        payload[0] == job.referenceFor(generation).weight(item.step(), b),
+                        () -> id + " received other weights than those of step " + item.step());
             }
             case SHARED -> {}
             case STATE -> {
@@ -952,7 +968,8 @@ private void computeNow(
                 state.set(b, payload[0], payload[1]);
                 job.copies.recordWrite(member, b, item.step());
                 job.checks.unlessCorrupted(
-                        state.equals(job.referenceFor(generation).state(item.step()), b), () -> id + " received other state than that of step " + item.step());
+                        state.equals(job.referenceFor(generation).state(item.step()), b),
+                        () -> id + " received other state than that of step " + item.step());
             }
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
         }
@@ -1011,7 +1028,8 @@ private void computeNow(
         Map<Integer, long[]> saved = new HashMap<>();
         for (int b : buckets) {
             job.checks.unlessCorrupted(
-                    state.equals(job.referenceFor(generation).state(step), b), () -> id + " saves other state than that of " + step);
+                    state.equals(job.referenceFor(generation).state(step), b),
+                    () -> id + " saves other state than that of " + step);
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
         world.check(snapshotCanceller == null, id + " starts a snapshot while it writes another");
@@ -1022,17 +1040,17 @@ private void computeNow(
                 ended[0] = true;
                 runWhenUnpaused(() -> {
                     snapshotCanceller = null;
-                    job.partContents.put(part, saved); slot.onFromProcess(part);
+                    job.partContents.put(part, saved);
+                    slot.onFromProcess(part);
                     machine.onSnapshotEnded(world.now());
                 });
             }
         };
-        snapshotCanceller =
-                () -> end.accept(new WorkerProtocol.SaveFailed(run, member, generation, step, "cancelled"));
+        snapshotCanceller = () -> end.accept(new WorkerProtocol.SaveFailed(run, member, generation, step, "cancelled"));
         world.schedule(
                 world.durations.of(Operation.SNAPSHOT) + world.random.nextInt(200) * MS,
-                () -> end.accept(new WorkerProtocol.Saved(
-                        run, member, generation, step, appliedSteps, "", 0, List.of())));
+                () -> end.accept(
+                        new WorkerProtocol.Saved(run, member, generation, step, appliedSteps, "", 0, List.of())));
     }
 
     @Override

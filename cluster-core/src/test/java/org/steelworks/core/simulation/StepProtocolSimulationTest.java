@@ -1,15 +1,12 @@
 package org.steelworks.core.simulation;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import static org.steelworks.core.simulation.SimWorld.MS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.steelworks.core.simulation.SimCoverage.assertCoverage;
 import static org.steelworks.core.simulation.SimCoverage.seeds;
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.simulation.SimWorld.MS;
 
 import java.time.Duration;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.LongStream;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,11 +24,11 @@ class StepProtocolSimulationTest {
     /** The number of schedules whose operations take up to 30 minutes of virtual time. */
     private static final int SLOW_SCHEDULES = Math.max(3, SCHEDULES / 400);
 
-
     /** Models a prompt whose completions are very long. */
     @Test
     void shouldNotReportAWorkerAsSlowForOccasionalLongLeaves() {
-        int multiWorkerSchedules = 0; for (long seed : seeds(100)) {
+        int multiWorkerSchedules = 0;
+        for (long seed : seeds(100)) {
             SimWorld world = SimSchedules.faultFree(seed);
             world.run();
             multiWorkerSchedules += world.slots.size() > 1 ? 1 : 0;
@@ -76,7 +73,8 @@ class StepProtocolSimulationTest {
     @Test
     @Faults(18)
     void shouldDetectAHungWorkerWithinSixSecondsWhenStepsAreShort() {
-        int detectedHangs = 0; for (long seed : seeds(100)) {
+        int detectedHangs = 0;
+        for (long seed : seeds(100)) {
             SimWorld world = SimSchedules.withFixedWorkers(seed, false);
             long[] hangStartNs = {-1};
             hangAfterSecondStep(world, seed % 2 == 0 && world.slots.size() > 1, hangStartNs);
@@ -163,16 +161,20 @@ class StepProtocolSimulationTest {
                 continue;
             }
             int before = flips.get();
-world.schedule(world.random.nextInt(5000) * MS, () -> world.when(() -> flipBit(world), flips::incrementAndGet));
-world.run(); assertThat(world.job().rollbacks).as("-Dsteel.seed=%s", seed).isEqualTo(flips.get() - before);
+            world.schedule(
+                    world.random.nextInt(5000) * MS, () -> world.when(() -> flipBit(world), flips::incrementAndGet));
+            world.run();
+            assertThat(world.job().rollbacks).as("-Dsteel.seed=%s", seed).isEqualTo(flips.get() - before);
         }
-        assertCoverage("bit flips", flips.get(), SCHEDULES / 12); }
+        assertCoverage("bit flips", flips.get(), SCHEDULES / 12);
+    }
 
-private static boolean flipBit(SimWorld world) {
-SimWorker worker = world.slots.get(world.random.nextInt(world.slots.size())).worker();
-world.job().corrupted = worker != null && worker.flipWeightBit();
-return world.job().corrupted;
-}
+    private static boolean flipBit(SimWorld world) {
+        SimWorker worker =
+                world.slots.get(world.random.nextInt(world.slots.size())).worker();
+        world.job().corrupted = worker != null && worker.flipWeightBit();
+        return world.job().corrupted;
+    }
 
     @Test
     @Faults({1, 2, 3, 4, 5, 6, 7, 10, 11, 12, 13, 18, 19, 20, 25, 26, 28, 35, 37, 38, 39, 56, 57, 68, 70, 71})
@@ -188,11 +190,20 @@ return world.job().corrupted;
         assertCoverage("bf16 sums within a machine", bf16Sums, 0);
         coverage.assertMoreThan(SCHEDULES / 20, SimFaults.Fault.values());
         coverage.assertMoreThan(SCHEDULES, Situation.STEP_DURING_AN_UPDATE, Situation.READ_OF_SHARED_WEIGHTS);
-        coverage.assertMoreThan(SCHEDULES / 2, Situation.STATE_COPIED_DURING_TRAINING, Situation.COPY_FREED_AFTER_A_MOVE);
+        coverage.assertMoreThan(
+                SCHEDULES / 2, Situation.STATE_COPIED_DURING_TRAINING, Situation.COPY_FREED_AFTER_A_MOVE);
         coverage.assertMoreThan(SCHEDULES / 50, Situation.STEP_BEFORE_A_REPLICA_UPDATE);
         coverage.assertMoreThan(SCHEDULES / 100, Situation.SHARING_REFUSED);
         coverage.assertMoreThan(SCHEDULES / 500, Situation.PARTIAL_LOAD);
-        coverage.assertMoreThan(0, Situation.CHECKPOINT_FALLBACK, Situation.FRAME_OF_ANOTHER_GENERATION,  Situation.SUM_DURING_THE_BACKWARD_PASS,
-                Situation.LATE_VALIDATION, Situation.STOP, Situation.SHUTDOWN, Situation.NEW_HARDWARE, Situation.FAILURE_AT_A_NON_FINITE_STEP);
+        coverage.assertMoreThan(
+                0,
+                Situation.CHECKPOINT_FALLBACK,
+                Situation.FRAME_OF_ANOTHER_GENERATION,
+                Situation.SUM_DURING_THE_BACKWARD_PASS,
+                Situation.LATE_VALIDATION,
+                Situation.STOP,
+                Situation.SHUTDOWN,
+                Situation.NEW_HARDWARE,
+                Situation.FAILURE_AT_A_NON_FINITE_STEP);
     }
 }
