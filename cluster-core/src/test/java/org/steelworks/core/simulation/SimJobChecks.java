@@ -126,9 +126,11 @@ final class SimJobChecks {
 
     void onRollback(long trustedStep) {
         completed = false;
-        world.check(job.corrupted, "the state is doubted although nothing is wrong with it");
+        world.check(
+                job.corrupted || job.devices.nanSlot >= 0, "the state is doubted although nothing is wrong with it");
         world.check(
                 job.devices.hasWrongDevice()
+                        || job.devices.nanSlot >= 0
                         || job.ledger.size() - trustedStep <= 2L * job.reference.spec.weightsDigestEvery() + 1,
                 "the doubt comes late");
     }

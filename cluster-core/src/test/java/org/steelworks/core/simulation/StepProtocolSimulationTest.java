@@ -46,8 +46,8 @@ class StepProtocolSimulationTest {
     void shouldFormOneGenerationWithoutFaultsHoweverLongOperationsTake() {
         int timedCheckpoints = 0;
         long longestNs = 0;
-        for (long seed : seeds(33 * SLOW_SCHEDULES)) {
-            SimWorld world = SimSchedules.withFixedWorkers(seed, seed % 33 == 0);
+        for (long seed : seeds(66 * SLOW_SCHEDULES)) {
+            SimWorld world = SimSchedules.withFixedWorkers(seed, seed % 66 == 0);
             world.run();
             assertThat(world.job().generations)
                     .as("generations with -Dsteel.seed=%s", seed)
