@@ -90,7 +90,8 @@ public final class LineChart {
     /** Value axis with round ticks. */
     record Axis(double low, double high, double step) {
         static Axis of(double low, double high) {
-            double span = high > low ? high - low : Math.max(Math.abs(high), 1e-9);
+            // A smaller span could give a step that adding it to a value does not change.
+            double span = high - low > 1e-12 * Math.abs(high) ? high - low : Math.max(Math.abs(high), 1e-9);
             double rough = span / TICKS;
             double magnitude = Math.pow(10, Math.floor(Math.log10(rough)));
             double step = magnitude;
