@@ -46,8 +46,15 @@ class StepProtocolSimulationTest {
     void shouldFormOneGenerationWithoutFaultsHoweverLongOperationsTake() {
         int timedCheckpoints = 0;
         long longestNs = 0;
-        for (long seed : seeds(66 * SLOW_SCHEDULES)) {
-            SimWorld world = SimSchedules.withFixedWorkers(seed, seed % 66 == 0);
+        long[] seeds = seeds(66 * SLOW_SCHEDULES + 30);
+        // The last seeds add slow schedules until one is long enough.
+        for (int i = 0;
+                i < seeds.length
+                        && (i < 66 * SLOW_SCHEDULES
+                                || Duration.ofNanos(longestNs).toMinutes() <= 120);
+                i++) {
+            long seed = seeds[i];
+            SimWorld world = SimSchedules.withFixedWorkers(seed, seed % 66 == 0 || i >= 66 * SLOW_SCHEDULES);
             world.run();
             assertThat(world.job().generations)
                     .as("generations with -Dsteel.seed=%s", seed)
