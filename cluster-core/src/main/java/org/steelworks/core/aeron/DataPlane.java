@@ -166,6 +166,11 @@ public final class DataPlane implements Agent, AutoCloseable {
         return route == null ? "" : route.tcpOutage();
     }
 
+    /** Returns the round trip to the most distant peer with a TCP link, or 0 if all are near. */
+    public long roundTripNs() {
+        return sender.roundTripNs();
+    }
+
     /** Returns whether an item is still being sent to the peer, in which case resending it is a no-op. */
     public boolean isSending(PeerId peer, FrameKey key) {
         PeerRoute route = sender.route(peer);

@@ -35,6 +35,7 @@ final class FrameSender {
     private long routingItems;
     private PeerRoute[] routes = NO_ROUTES;
     private int firstRoute;
+    private long roundTripNs;
 
     /** @param tcp null if this process does not use TCP */
     FrameSender(SenderContext context, Endpoint localEndpoint, NanoClock clock, boolean isWorker, TcpTransport tcp) {
@@ -126,6 +127,10 @@ final class FrameSender {
         remote.forEach(route -> route.openBulk(remote.size(), nowNs));
     }
 
+    long roundTripNs() {
+        return roundTripNs;
+    }
+
     /** Null if the peer is unknown. */
     PeerRoute route(PeerId peer) {
         return routesByPeer.get(peer);
@@ -169,6 +174,7 @@ final class FrameSender {
     /** Returns the work count. If it is 0, the caller may idle. */
     int doWork() {
         PeerRoute[] snapshot = routes;
+        roundTripNs = 0;
         if (snapshot.length == 0) {
             return 0;
         }
@@ -177,6 +183,7 @@ final class FrameSender {
         firstRoute = (firstRoute + 1) % snapshot.length;
         for (int i = 0; i < snapshot.length; i++) {
             workCount += snapshot[(firstRoute + i) % snapshot.length].doWork(MAX_CHUNKS_PER_ROUND, nowNs);
+            roundTripNs = Math.max(roundTripNs, snapshot[i].roundTripNs());
         }
         return workCount;
     }

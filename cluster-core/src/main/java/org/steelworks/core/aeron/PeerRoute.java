@@ -133,6 +133,10 @@ final class PeerRoute {
         return tcp != null && tcp.isOpen();
     }
 
+    long roundTripNs() {
+        return tcp == null ? 0 : tcp.roundTripNs();
+    }
+
     /** See {@link TcpLink#outageReason}. */
     String tcpOutage() {
         return tcp == null ? "" : tcp.outageReason();

@@ -7,14 +7,12 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.steelworks.core.frame.FrameKind;
+import java.util.function.LongSupplier;
 
 /**
- * The sending end of a connection. Items are sent in FIFO order, except that step data preempts optimizer state at
- * record boundaries. An item is complete when the receiver has acknowledged its last byte. Acknowledgements are not
+ * The sending end of a connection. It takes an item from its link whenever its socket has room. Step data
+ * preempts optimizer state at record boundaries. An item is complete when the receiver has acknowledged its last byte. Acknowledgements are not
  * authenticated, because a forged one only causes a retransmission.
  */
 final class OutboundConnection extends Connection {
@@ -22,9 +20,12 @@ final class OutboundConnection extends Connection {
 
     /** Called on the connection's thread. */
     interface Observer {
-        void onOpen();
+        /** Removes and returns the oldest waiting item of optimizer state or of step data, or returns null. */
+        OutboundItem take(boolean optimizerState);
 
-        void onDelivered(OutboundItem item);
+        void onOpen(long roundTripNs);
+
+        void onDelivered(OutboundItem item, long roundTripNs);
 
         void onClosed(String reason);
     }
@@ -38,8 +39,7 @@ final class OutboundConnection extends Connection {
 
     private final Handshake handshake;
     private final Observer observer;
-    private final Queue<OutboundItem> stepItems = new ConcurrentLinkedQueue<>();
-    private final Queue<OutboundItem> stateItems = new ConcurrentLinkedQueue<>();
+    private final LongSupplier nanoClock;
     private final AtomicBoolean writeScheduled = new AtomicBoolean();
     private final Deque<OutboundItem> unacknowledged = new ArrayDeque<>();
 
@@ -50,13 +50,20 @@ final class OutboundConnection extends Connection {
     /** Header and body of the record that is being written, or null. */
     private ByteBuffer[] record;
 
+    private OutboundItem stepItem;
+    private OutboundItem stateItem;
+    /** The time of the handshake's last message. */
+    private long askedNs;
+
+    private long connectNs;
     private long recordCount;
     private long bytesProduced;
     private long bytesAcknowledged;
     private int idleTicks;
 
-    OutboundConnection(IoThread thread, Handshake handshake, Observer observer) {
+    OutboundConnection(IoThread thread, Handshake handshake, Observer observer, LongSupplier nanoClock) {
         super(thread);
+        this.nanoClock = nanoClock;
         this.handshake = handshake;
         this.observer = observer;
     }
@@ -71,6 +78,7 @@ final class OutboundConnection extends Connection {
                 throw new IOException("the name cannot be resolved");
             }
             attach(SocketChannel.open(), SelectionKey.OP_CONNECT);
+            askedNs = nanoClock.getAsLong();
             channel().connect(address);
             onReady();
         });
@@ -81,13 +89,12 @@ final class OutboundConnection extends Connection {
         thread.execute(this, () -> close("the link is not needed any more"));
     }
 
-    /** Queues an item. The connection must be open. Thread-safe. */
-    void send(OutboundItem item) {
-        (item.key.kind() == FrameKind.STATE ? stateItems : stepItems).add(item);
+    /** Signals that an item is waiting. Thread-safe. */
+    void wake() {
         if (writeScheduled.compareAndSet(false, true)) {
             thread.execute(this, () -> {
                 writeScheduled.set(false);
-                if (!isClosed()) {
+                if (state == State.OPEN && !isClosed()) {
                     write();
                 }
             });
@@ -100,6 +107,7 @@ final class OutboundConnection extends Connection {
             if (!channel().finishConnect()) {
                 return;
             }
+            connectNs = nanoClock.getAsLong() - askedNs;
             state = State.AWAITING_GREETING;
             setInterestOps(SelectionKey.OP_READ);
         }
@@ -113,16 +121,19 @@ final class OutboundConnection extends Connection {
 
     private void onMessage() throws IOException {
         if (state == State.AWAITING_GREETING) {
-            writeFully(handshake.request(input));
+            ByteBuffer request = handshake.request(input);
+            askedNs = nanoClock.getAsLong();
+            writeFully(request);
             input = ByteBuffer.allocate(Handshake.RESPONSE_BYTES);
             state = State.AWAITING_ANSWER;
         } else if (state == State.AWAITING_ANSWER) {
+            long answerNs = nanoClock.getAsLong() - askedNs;
             handshake.verifyResponse(input);
             cipher = handshake.createCipher();
             input = ByteBuffer.allocate(Long.BYTES);
             state = State.OPEN;
             idleTicks = 0;
-            observer.onOpen();
+            observer.onOpen(Math.min(connectNs, answerNs));
         } else {
             onAcknowledged(input.clear().getLong(0));
         }
@@ -135,7 +146,8 @@ final class OutboundConnection extends Connection {
         bytesAcknowledged = bytes;
         idleTicks = 0;
         while (!unacknowledged.isEmpty() && unacknowledged.peekFirst().endOffset <= bytes) {
-            observer.onDelivered(unacknowledged.removeFirst());
+            OutboundItem item = unacknowledged.removeFirst();
+            observer.onDelivered(item, nanoClock.getAsLong() - item.endNs);
         }
     }
 
@@ -157,16 +169,23 @@ final class OutboundConnection extends Connection {
     /** Returns false if nothing is queued. */
     private boolean nextRecord() {
         while (record == null) {
-            Queue<OutboundItem> queue = stepItems.isEmpty() ? stateItems : stepItems;
-            OutboundItem item = queue.peek();
-            if (item == null) {
+            stepItem = stepItem == null ? observer.take(false) : stepItem;
+            if (stepItem != null) {
+                stepItem = advance(stepItem);
+                continue;
+            }
+            stateItem = stateItem == null ? observer.take(true) : stateItem;
+            if (stateItem == null) {
                 return false;
             }
-            if (item.isCancelled() || buildRecord(item)) {
-                queue.remove();
-            }
+            stateItem = advance(stateItem);
         }
         return true;
+    }
+
+    /** Returns the item if it has further records, or else null. */
+    private OutboundItem advance(OutboundItem item) {
+        return item.isCancelled() || buildRecord(item) ? null : item;
     }
 
     /**
@@ -197,6 +216,7 @@ final class OutboundConnection extends Connection {
         item.sentBytes += length;
         if (item.sentBytes == total) {
             item.endOffset = bytesProduced;
+            item.endNs = nanoClock.getAsLong();
             unacknowledged.addLast(item);
         }
         return item.sentBytes == total;

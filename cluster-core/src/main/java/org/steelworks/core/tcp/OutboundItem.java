@@ -19,6 +19,12 @@ final class OutboundItem {
     /** The stream offset at which the item's last record ends. Accessed only on the connection's thread. */
     long endOffset;
 
+    /** The time at which the last record was built. Accessed only on the connection's thread. */
+    long endNs;
+
+    /** The connection that has taken the item, or null. */
+    volatile OutboundConnection connection;
+
     private volatile boolean cancelled;
 
     OutboundItem(FrameKey key, ByteBuffer bytes, TcpLink.SendCallback callback) {

@@ -1,20 +1,28 @@
 package org.steelworks.core.tcp;
 
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.frame.FrameKey;
+import org.steelworks.core.frame.FrameKind;
 
 /**
- * A set of parallel connections to one peer, each on its own I/O thread. The link is open only while all connections
- * are open. If one fails, the link drops its queued items and reconnects later. It never retransmits by itself. All
- * methods are non-blocking and must be called on the thread that owns the {@link TcpTransport}.
+ * A set of parallel connections to one peer, which take items from one queue. The link is open while its base
+ * connections are, each on its own I/O thread. If one of them fails, the link drops its queued items and reconnects
+ * later. It adds the connections that its {@link LinkWindow} asks for. If one of those fails, the link drops only that
+ * connection's items, and adds none for a minute. It never retransmits by itself. All methods are non-blocking and must
+ * be called on the thread that owns the {@link TcpTransport}.
  */
 public final class TcpLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpLink.class);
@@ -38,10 +46,21 @@ public final class TcpLink implements AutoCloseable {
     private final TcpTransport transport;
     private final String address;
     private final int streamId;
-    private final int laneCount;
+    private final int baseLanes;
+    private final LinkWindow window;
     private final List<Lane> lanes = new ArrayList<>();
-    private final Map<FrameKey, Queued> queued = new HashMap<>();
-    private int openLanes;
+    private final Map<FrameKey, OutboundItem> queued = new HashMap<>();
+    /** The times at which items were acknowledged, oldest first. It has only those of the last round trip. */
+    private final Map<FrameKey, Long> justDelivered = new LinkedHashMap<>();
+
+    /** Guards the items that no connection has taken yet, and {@link Lane#dropped}. */
+    private final Object lock = new Object();
+
+    private final Queue<OutboundItem> stepItems = new ArrayDeque<>();
+    private final Queue<OutboundItem> stateItems = new ArrayDeque<>();
+    private InetSocketAddress resolved;
+    private int openBaseLanes;
+    private long growAtNs;
     /** The time at which the link was last created, opened or lost. */
     private long lastStateChangeNs;
 
@@ -50,19 +69,28 @@ public final class TcpLink implements AutoCloseable {
     private String failure = "";
     private boolean closed;
 
-    private record Queued(OutboundItem item, Lane lane) {}
-
-    TcpLink(TcpTransport transport, String address, int streamId, int laneCount) {
+    TcpLink(TcpTransport transport, String address, int streamId, int baseLanes, LinkWindow window) {
         this.transport = transport;
         this.address = address;
         this.streamId = streamId;
-        this.laneCount = laneCount;
+        this.baseLanes = baseLanes;
+        this.window = window;
         this.lastStateChangeNs = transport.nowNs();
+        this.growAtNs = lastStateChangeNs;
         connect();
     }
 
     public boolean isOpen() {
-        return openLanes == laneCount;
+        return openBaseLanes == baseLanes;
+    }
+
+    /** See {@link LinkWindow#roundTripNs}. */
+    public long roundTripNs() {
+        return window.roundTripNs();
+    }
+
+    int connections() {
+        return lanes.size();
     }
 
     /** Returns the cause if the link has been down for several seconds, or else an empty string. */
@@ -75,9 +103,12 @@ public final class TcpLink implements AutoCloseable {
         return !failure.isEmpty();
     }
 
-    /** Whether the item is queued here, in a socket buffer or on the network. */
+    /**
+     * Whether the item is queued here, in a socket buffer or on the network. For a distant peer, that lasts one round trip
+     * beyond the acknowledgement, which may overtake a request that the peer sent before the item arrived.
+     */
     public boolean isInFlight(FrameKey key) {
-        return queued.containsKey(key);
+        return queued.containsKey(key) || justDelivered.containsKey(key);
     }
 
     public int queued() {
@@ -91,47 +122,78 @@ public final class TcpLink implements AutoCloseable {
      *     {@code callback} is called
      */
     public void send(FrameKey key, ByteBuffer bytes, SendCallback callback) {
-        Lane leastLoaded = lanes.get(0);
-        for (Lane lane : lanes) {
-            leastLoaded = lane.bytes < leastLoaded.bytes ? lane : leastLoaded;
+        if (queued.isEmpty()) {
+            window.onBusy(transport.nowNs());
         }
         OutboundItem item = new OutboundItem(key, bytes.slice(), callback);
-        queued.put(key, new Queued(item, leastLoaded));
-        leastLoaded.bytes += item.bytes.capacity();
-        leastLoaded.connection.send(item);
+        queued.put(key, item);
+        synchronized (lock) {
+            (key.kind() == FrameKind.STATE ? stateItems : stepItems).add(item);
+        }
+        lanes.forEach(lane -> lane.connection.wake());
     }
 
     /** Drops the items that match. */
     public void cancel(Predicate<FrameKey> filter) {
-        for (Queued entry : List.copyOf(queued.values())) {
-            if (filter.test(entry.item.key)) {
-                entry.item.cancel();
-                complete(entry, false);
+        cancelItems(item -> filter.test(item.key));
+    }
+
+    private void cancelItems(Predicate<OutboundItem> filter) {
+        for (OutboundItem item : List.copyOf(queued.values())) {
+            if (filter.test(item)) {
+                item.cancel();
+                complete(item, false);
             }
         }
     }
 
-    private void complete(Queued entry, boolean delivered) {
-        if (queued.remove(entry.item.key, entry)) {
-            entry.lane.bytes -= entry.item.bytes.capacity();
-            entry.item.callback.accept(delivered);
+    private void complete(OutboundItem item, boolean delivered) {
+        if (queued.remove(item.key, item)) {
+            if (delivered) {
+                window.onDelivered(item.bytes.capacity(), transport.nowNs());
+                justDelivered.put(item.key, transport.nowNs());
+            }
+            item.callback.accept(delivered);
         }
     }
 
-    /** Reconnects if the link is down and the retry delay has elapsed. */
+    /** Reconnects after the retry delay if the link is down, or else adjusts the number of connections. */
     public void doWork(long nowNs) {
         if (lanes.isEmpty() && !closed && nowNs - retryAtNs >= 0) {
             connect();
+        } else if (isOpen()) {
+            resize(nowNs);
+        }
+        Iterator<Long> times = justDelivered.values().iterator();
+        while (times.hasNext() && nowNs - times.next() >= roundTripNs()) {
+            times.remove();
+        }
+    }
+
+    private void resize(long nowNs) {
+        int wanted = Math.max(baseLanes, window.connections());
+        while (lanes.size() < wanted && nowNs - growAtNs >= 0 && transport.extraLanes.tryAcquire()) {
+            Lane lane = new Lane(true);
+            lanes.add(lane);
+            lane.connection.connect(resolved);
+        }
+        // The first round trips may have been measured on a busy machine. An idle link loses no item with a connection.
+        while (lanes.size() > wanted && queued.isEmpty()) {
+            lanes.get(lanes.size() - 1).drop();
         }
     }
 
     private void connect() {
-        for (int i = 0; i < laneCount; i++) {
-            lanes.add(new Lane());
+        for (int i = 0; i < baseLanes; i++) {
+            lanes.add(new Lane(false));
         }
-        List<OutboundConnection> connections =
-                lanes.stream().map(lane -> lane.connection).toList();
-        transport.resolve(address, resolved -> connections.forEach(connection -> connection.connect(resolved)));
+        List<Lane> connecting = List.copyOf(lanes);
+        transport.resolve(
+                address,
+                target -> connecting.forEach(lane -> {
+                    lane.post(() -> resolved = target);
+                    lane.connection.connect(target);
+                }));
     }
 
     private void fail(String reason) {
@@ -149,9 +211,12 @@ public final class TcpLink implements AutoCloseable {
     }
 
     private void disconnect() {
-        lanes.forEach(lane -> lane.connection.disconnect());
-        lanes.clear();
-        openLanes = 0;
+        List.copyOf(lanes).forEach(Lane::drop);
+        synchronized (lock) {
+            stepItems.clear();
+            stateItems.clear();
+        }
+        openBaseLanes = 0;
         cancel(key -> true);
     }
 
@@ -164,35 +229,73 @@ public final class TcpLink implements AutoCloseable {
     /** One connection. Its events are handled on the owner's thread, unless the link has dropped it by then. */
     private final class Lane implements OutboundConnection.Observer {
         private final OutboundConnection connection =
-                new OutboundConnection(transport.nextSender(), transport.handshake(streamId), this);
-        private long bytes;
+                new OutboundConnection(transport.nextSender(), transport.handshake(streamId), this, transport::nowNs);
+        private final boolean extra;
+
+        private boolean dropped;
+
+        Lane(boolean extra) {
+            this.extra = extra;
+        }
+
+        void drop() {
+            synchronized (lock) {
+                dropped = true;
+            }
+            connection.disconnect();
+            lanes.remove(this);
+            transport.extraLanes.release(extra ? 1 : 0);
+        }
+
+        @Override
+        public OutboundItem take(boolean optimizerState) {
+            synchronized (lock) {
+                OutboundItem item = dropped ? null : (optimizerState ? stateItems : stepItems).poll();
+                if (item != null) {
+                    item.connection = connection;
+                }
+                return item;
+            }
+        }
 
         private void post(Runnable event) {
             transport.post(() -> {
-                if (lanes.contains(this)) {
+                if (!dropped) {
                     event.run();
                 }
             });
         }
 
         @Override
-        public void onOpen() {
+        public void onOpen(long roundTripNs) {
             post(() -> {
-                openLanes++;
-                if (isOpen()) {
+                window.onRoundTrip(roundTripNs);
+                if (!extra && ++openBaseLanes == baseLanes) {
                     lastStateChangeNs = transport.nowNs();
                 }
             });
         }
 
         @Override
-        public void onDelivered(OutboundItem item) {
-            post(() -> complete(new Queued(item, this), true));
+        public void onDelivered(OutboundItem item, long roundTripNs) {
+            post(() -> {
+                window.onRoundTrip(roundTripNs);
+                complete(item, true);
+            });
         }
 
         @Override
         public void onClosed(String reason) {
-            post(() -> fail(reason));
+            post(() -> {
+                if (extra) {
+                    LOG.debug("a further TCP connection to {} is lost: {}", address, reason);
+                    growAtNs = transport.nowNs() + MAX_RETRY_NS;
+                    drop();
+                    cancelItems(item -> connection.equals(item.connection));
+                } else {
+                    fail(reason);
+                }
+            });
         }
     }
 }

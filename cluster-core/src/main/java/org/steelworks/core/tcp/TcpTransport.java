@@ -4,12 +4,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -31,6 +34,9 @@ import org.steelworks.core.frame.FrameKey;
 public final class TcpTransport implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
 
+    private static final int MAX_EXTRA_LANES = 128;
+    private static final long DEFAULT_BUFFER_BYTES = 4 << 20;
+
     /**
      * @param address the {@code host:port} to listen on
      * @param stream identifies this process among those that have used the port
@@ -46,6 +52,12 @@ public final class TcpTransport implements AutoCloseable {
             int maxConnections,
             Supplier<List<SecretKeySpec>> secrets,
             LongSupplier nanoClock) {}
+
+    /** The connections that all links together may still add for distance. This bounds the kernel's buffers. */
+    final Semaphore extraLanes = new Semaphore(MAX_EXTRA_LANES);
+
+    /** The peers are assumed to have this machine's limit for receiving. */
+    private final long bufferBytes = Math.min(bufferLimit("tcp_wmem"), bufferLimit("tcp_rmem"));
 
     private final Settings settings;
     /** Bounded by the queued items and the connections: a connection waits for the owner before each item. */
@@ -86,6 +98,17 @@ public final class TcpTransport implements AutoCloseable {
         listenerThread.execute(listener, listener::start);
     }
 
+    private static long bufferLimit(String sysctl) {
+        try {
+            return Long.parseLong(Files.readAllLines(Path.of("/proc/sys/net/ipv4", sysctl))
+                    .get(0)
+                    .split("\\s+", -1)[2]);
+        } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
+            LOG.debug("{} cannot be read, so Linux's default is assumed", sysctl, e);
+            return DEFAULT_BUFFER_BYTES;
+        }
+    }
+
     private static ServerSocketChannel tryBind(InetSocketAddress address) {
         try {
             return Listener.bind(address);
@@ -120,7 +143,7 @@ public final class TcpTransport implements AutoCloseable {
      * @param peers the number of peers that share the I/O threads
      */
     public TcpLink link(String address, int stream, int peers) {
-        return new TcpLink(this, address, stream, (threads.size() - 1) / peers + 1);
+        return new TcpLink(this, address, stream, (threads.size() - 1) / peers + 1, new LinkWindow(bufferBytes));
     }
 
     /** Runs the pending sink and send callbacks, and returns the number of events processed. */

@@ -26,15 +26,17 @@ final class FaultInjectingProxy implements AutoCloseable {
         REPEAT
     }
 
-    private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
+    private final ServerSocket server = new ServerSocket(0, 128, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final ByteArrayOutputStream captured = new ByteArrayOutputStream();
+    private volatile boolean furtherConnectionHasData;
 
     /** @param faultOffset the number of bytes that pass before the fault */
     FaultInjectingProxy(int targetPort, Fault fault, int faultOffset) throws IOException {
         start(() -> {
             for (Fault next = fault; !server.isClosed(); next = Fault.NONE) {
                 Socket from = server.accept();
+
                 Socket to = new Socket(InetAddress.getLoopbackAddress(), targetPort);
                 sockets.addAll(List.of(from, to));
                 Fault currentFault = next;
@@ -50,6 +52,21 @@ final class FaultInjectingProxy implements AutoCloseable {
 
     int port() {
         return server.getLocalPort();
+    }
+
+    boolean furtherConnectionHasData() {
+        return furtherConnectionHasData;
+    }
+
+    int connections() {
+        return sockets.size() / 2;
+    }
+
+    /** Closes the sender's side of all connections except the first. */
+    void closeFurtherConnections() throws IOException {
+        for (int i = 2; i < sockets.size(); i += 2) {
+            sockets.get(i).close();
+        }
     }
 
     /** Returns the bytes captured from senders. */
@@ -84,6 +101,9 @@ final class FaultInjectingProxy implements AutoCloseable {
                 return;
             }
             captured.write(buffer, 0, read);
+            if (read > Handshake.REQUEST_BYTES && !to.equals(sockets.get(1))) {
+                furtherConnectionHasData = true;
+            }
             to.getOutputStream().write(buffer, 0, read);
             left -= read;
             LockSupport.parkNanos(pauseNs);

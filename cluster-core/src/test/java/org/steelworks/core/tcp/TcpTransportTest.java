@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import javax.crypto.spec.SecretKeySpec;
@@ -43,6 +44,11 @@ class TcpTransportTest {
     private final List<TcpLink> links = new ArrayList<>();
     private final List<Boolean> deliveryResults = new ArrayList<>();
     private long clockOffsetNs;
+
+    /** If set, time stands still for the test's thread, and passes by this much at each reading of an I/O thread. */
+    private volatile Long roundTripNs;
+
+    private final AtomicLong ioClockNs = new AtomicLong();
 
     @AfterEach
     void closeAll() throws Exception {
@@ -294,6 +300,87 @@ class TcpTransportTest {
         assertThat(receiver.receivedItems.get(key(1))).isEqualTo(payload(10, 1));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "a"})
+    void shouldAddConnectionsOnlyWhileThePeerIsDistant(String secret) throws IOException {
+        Endpoint receiver = new Endpoint(secret, 1);
+        FaultInjectingProxy proxy = proxy(receiver, Fault.NONE, 0);
+        TcpLink link = distantLink(new Endpoint(secret, 1), proxy.port());
+        await(() -> proxy.connections() == 64);
+
+        for (int bucket = 1; bucket <= 16; bucket++) {
+            send(link, key(bucket), payload(ITEM_BYTES, bucket));
+        }
+        await(() -> link.queued() == 0 && receiver.receivedItems.size() == 17);
+        roundTripNs = 0L;
+        send(link, key(17), payload(10, 17));
+        await(() -> link.connections() == 1);
+        send(link, key(18), payload(10, 18));
+        await(() -> link.queued() == 0);
+
+        assertThat(deliveryResults).hasSize(19).containsOnly(true);
+        for (int bucket = 1; bucket <= 16; bucket++) {
+            assertThat(receiver.receivedItems.get(key(bucket))).isEqualTo(payload(ITEM_BYTES, bucket));
+        }
+    }
+
+    @Test
+    void shouldBoundTheConnectionsOfAllLinksAndPassOnThoseOfAClosedOne() throws IOException {
+        Endpoint sender = new Endpoint("", 1);
+        for (int i = 0; i < 3; i++) {
+            distantLink(sender, new Endpoint("", 1).port);
+        }
+        assertThat(links).extracting(TcpLink::connections).containsExactly(64, 64, 3);
+
+        links.get(0).close();
+
+        await(() -> links.get(2).connections() == 64);
+    }
+
+    @Test
+    void shouldDropOnlyTheItemsOfFurtherConnectionsThatFailAndGrowAgainAfterAMinute() throws IOException {
+        Endpoint receiver = new Endpoint("", 1);
+        FaultInjectingProxy proxy = proxy(receiver, Fault.NONE, 0);
+        TcpLink link = distantLink(new Endpoint("", 1), proxy.port());
+        await(() -> proxy.connections() == 64);
+
+        // A receiver that is not polled reads no body. Each item exceeds the buffers, so it needs its own connection.
+        endpoints.remove(receiver);
+        ByteBuffer large = ByteBuffer.allocateDirect(48 << 20);
+        send(link, key(-1), large);
+        send(link, key(-2), large);
+        await(proxy::furtherConnectionHasData);
+        proxy.closeFurtherConnections();
+        await(() -> link.connections() == 1);
+        endpoints.add(receiver);
+        send(link, key(1), payload(10, 1));
+        await(() -> link.queued() == 0);
+
+        assertThat(link.hasFailed()).isFalse();
+        assertThat(deliveryResults).hasSize(4).contains(false).endsWith(true);
+        link.doWork(TimeUnit.MINUTES.toNanos(1));
+        assertThat(link.connections()).isEqualTo(64);
+    }
+
+    @Test
+    void shouldCountAnItemAsInFlightForARoundTripAfterItsAcknowledgement() throws IOException {
+        TcpLink link = distantLink(new Endpoint("", 1), new Endpoint("", 1).port);
+
+        link.doWork(49_999_999);
+        assertThat(link.isInFlight(key(0))).isTrue();
+        link.doWork(50_000_000);
+        assertThat(link.isInFlight(key(0))).isFalse();
+    }
+
+    /** Opens a link with a round trip of 50 ms. Its first item takes no time, so it wants the most connections. */
+    private TcpLink distantLink(Endpoint from, int port) {
+        roundTripNs = 50_000_000L;
+        TcpLink link = openLink(from, port);
+        send(link, key(0), payload(1000, 0));
+        await(() -> link.queued() == 0);
+        return link;
+    }
+
     private FaultInjectingProxy proxy(Endpoint to, Fault fault, int faultOffset) throws IOException {
         FaultInjectingProxy proxy = new FaultInjectingProxy(to.port, fault, faultOffset);
         resources.add(proxy);
@@ -330,7 +417,12 @@ class TcpTransportTest {
     }
 
     private long nowNs() {
-        return System.nanoTime() + clockOffsetNs;
+        if (roundTripNs == null) {
+            return System.nanoTime() + clockOffsetNs;
+        }
+        return Thread.currentThread().getName().startsWith("steel-tcp-")
+                ? ioClockNs.addAndGet(roundTripNs)
+                : clockOffsetNs;
     }
 
     /** Returns the frame key of a bucket. The test receiver discards items with a negative bucket index. */
