@@ -18,8 +18,14 @@ import org.steelworks.core.generation.GenerationPlan;
  * delays its Prepared until one unit's state has arrived.
  */
 final class BackgroundStateFetcher {
-    /** The maximum number of concurrent state transfers, kept small so that they do not delay step traffic. */
-    static final int MAX_IN_FLIGHT = 2;
+    /** The concurrent state transfers from near peers, kept few so that they do not delay step traffic. */
+    private static final int NEAR_IN_FLIGHT = 2;
+
+    /** A transfer uses one connection, so each such part of the round trip allows one more. */
+    private static final long ROUND_TRIP_PER_TRANSFER_NS = 5_000_000;
+
+    /** A worker has buffers for this many. */
+    private static final int MAX_IN_FLIGHT = 8;
 
     static final int MAX_STEPS_WITHOUT_PROGRESS = 3;
     private static final long RETRY_INTERVAL_NS = 400_000_000L;
@@ -78,10 +84,9 @@ final class BackgroundStateFetcher {
      * @param needsState whether a bucket's weights are at that step, but its state is not
      */
     void requestStates(GenerationPlan plan, long decidedStep, IntPredicate needsState, StepPort port, long nowNs) {
+        long limit = Math.min(MAX_IN_FLIGHT, NEAR_IN_FLIGHT + port.roundTripNs() / ROUND_TRIP_PER_TRANSFER_NS);
         int inFlight = 0;
-        for (int b = missingBuckets.nextSetBit(0);
-                b >= 0 && inFlight < MAX_IN_FLIGHT;
-                b = missingBuckets.nextSetBit(b + 1)) {
+        for (int b = missingBuckets.nextSetBit(0); b >= 0 && inFlight < limit; b = missingBuckets.nextSetBit(b + 1)) {
             if (needsState.test(b)) {
                 inFlight++;
                 Long lastRequestNs = requestedAtNs.get(b);

@@ -16,6 +16,9 @@ final class BlockWindow {
     /** Leaves whose tokens are in memory, by step. */
     private final NavigableMap<Long, BitSet> receivedLeavesByStep = new TreeMap<>();
 
+    private boolean hasReceived;
+    private long quietSinceNs;
+
     BlockWindow(MemberContext context, MemberAudit audit, StepPort port) {
         this.audit = audit;
         this.context = context;
@@ -25,6 +28,17 @@ final class BlockWindow {
     void request() {
         long last = Math.min(context.plan().lastStep(), context.current().step + PREFETCH_STEPS);
         port.requestBlocks(context.generation(), context.current().step, last, context.leafRange(), audit.task());
+    }
+
+    /**
+     * Repeats the request if the current step lacks tokens. The feed then sends whole steps again, so a feed that has
+     * answered in this generation gets time for a long round trip.
+     */
+    void requestAgain(long nowNs) {
+        if (!hasCurrentStep() && (!hasReceived || nowNs - quietSinceNs >= ResendTimer.MAX_DELAY_NS)) {
+            quietSinceNs = nowNs;
+            request();
+        }
     }
 
     boolean hasCurrentStep() {
@@ -40,10 +54,12 @@ final class BlockWindow {
     }
 
     /** Returns false for a block outside the window, which is ignored. */
-    boolean add(long step, int leaf) {
+    boolean add(long step, int leaf, long nowNs) {
         boolean inWindow = step >= context.current().step && step <= context.current().step + PREFETCH_STEPS;
         if (inWindow) {
             receivedLeavesByStep.computeIfAbsent(step, s -> new BitSet()).set(leaf);
+            hasReceived = true;
+            quietSinceNs = nowNs;
         }
         return inWindow;
     }
@@ -54,5 +70,6 @@ final class BlockWindow {
 
     void clear() {
         receivedLeavesByStep.clear();
+        hasReceived = false;
     }
 }

@@ -59,7 +59,7 @@ public final class StepMachine {
     private final OutcomeRule outcomeRule;
     private final StepPort port;
     private final MemberContext context = new MemberContext();
-    private final ResendTimer resendTimer = new ResendTimer();
+    private final ResendTimer resendTimer;
     private final UnrecordedSteps unrecorded = new UnrecordedSteps();
     private final WeightDigests digests = new WeightDigests();
     private final ValidationTracker validation = new ValidationTracker();
@@ -90,6 +90,7 @@ public final class StepMachine {
         this.tree = new LeafTree(spec.leaves());
         this.outcomeRule = new OutcomeRule(spec);
         this.port = port;
+        this.resendTimer = new ResendTimer(port::roundTripNs);
         this.buckets = new BucketVersions(spec.units());
         this.progress = new StepProgress(buckets, unrecorded, validation, port);
         this.catchUp = new CatchUp(context, progress, buckets, resendTimer, port);
@@ -418,7 +419,7 @@ public final class StepMachine {
 
     /** Called when a leaf's tokens have arrived. */
     public void onBlock(long step, int leaf, long nowNs) {
-        if ((phase == Phase.STEPPING || phase == Phase.CATCHING_UP) && blocks.add(step, leaf)) {
+        if ((phase == Phase.STEPPING || phase == Phase.CATCHING_UP) && blocks.add(step, leaf, nowNs)) {
             tryCompute(nowNs);
         }
     }
@@ -782,9 +783,7 @@ public final class StepMachine {
         if (resendTimer.isDue(nowNs)) {
             resendTimer.onRequestSent(nowNs);
             admission.missing().sendRequests(port);
-            if (!blocks.hasCurrentStep()) {
-                blocks.request();
-            }
+            blocks.requestAgain(nowNs);
         }
         reports.resendStable(nowNs);
         audit.onTick(nowNs);

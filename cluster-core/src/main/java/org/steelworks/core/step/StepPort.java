@@ -108,6 +108,11 @@ public interface StepPort {
      */
     Progress progress();
 
+    /** Returns the round trip to the most distant peer, or 0 if all are near. */
+    default long roundTripNs() {
+        return 0;
+    }
+
     /** Sends a notice to the coordinator. */
     void report(StepNotice notice);
 }

@@ -9,7 +9,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ResendTimerTest {
     private static final long MS = 1_000_000;
 
-    private final ResendTimer timer = new ResendTimer();
+    private long roundTripNs;
+    private final ResendTimer timer = new ResendTimer(() -> roundTripNs);
+
+    @ParameterizedTest
+    @CsvSource({"50, 100", "200, 250", "5000, 400"})
+    void shouldAlsoWaitForARoundTripUpTo400Ms(long roundTripMs, long waitMs) {
+        roundTripNs = roundTripMs * MS;
+        timer.reset(0);
+
+        assertThat(timer.isDue(waitMs * MS - 1)).isFalse();
+        assertThat(timer.isDue(waitMs * MS)).isTrue();
+    }
 
     @ParameterizedTest
     @CsvSource({"0, 50", "1, 100", "2, 200", "3, 400", "4, 400", "9, 400"})

@@ -340,6 +340,11 @@ final class StepEngine implements StepPort {
     }
 
     @Override
+    public long roundTripNs() {
+        return dataPlane.roundTripNs();
+    }
+
+    @Override
     public void requestBlocks(long generation, long first, long last, LeafRange leaves, AuditTask audit) {
         blocks.setWindow(first, last, leaves, audit);
         for (long step = first; step <= last; step++) {
