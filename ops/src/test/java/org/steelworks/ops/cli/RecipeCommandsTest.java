@@ -387,7 +387,10 @@ class RecipeCommandsTest {
         assertThat(plan.path("scaling").findValuesAsText("workers")).containsExactly("2", "4", "8");
         assertThat(CliRun.of("plan", recipe, "--workers", 4, "--machines", 2, "--link", "1kbit")
                         .out())
-                .contains("busiest of 2 machines", "at 1kbit", "More than 1 machine would not help");
+                .contains("busiest of 2 machines", "at 1kbit", "More than 1 machine would not help")
+                .containsPattern("at most a tenth from train.global_batch: \\d{3,} with train.accumulate: \\d+")
+                .contains("A larger batch changes the training");
+        assertThat(network.at("/tenth_batch/global_batch").asLong()).isPositive();
         assertThat(CliRun.of("plan", recipe, "--workers", 2, "--machines", 3).err())
                 .contains("2 workers can be on 1 to 2 machines");
         assertThat(CliRun.of("plan", recipe, "--machines", 2, "--link", "fast").err())

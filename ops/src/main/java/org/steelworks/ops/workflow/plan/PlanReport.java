@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.steelworks.core.json.SnakeCase;
 import org.steelworks.ops.run.plan.BatchLayoutRule;
+import org.steelworks.ops.run.plan.NetworkShareRule;
 import org.steelworks.ops.run.tokens.TokenDescription;
 
 /**
@@ -87,7 +88,10 @@ public record PlanReport(
             Long hostMemoryBytes,
             Boolean fits) {}
 
-    /** @param betterBatch null if no other batch layout is known to be faster */
+    /**
+     * @param betterBatch null if no other batch layout is known to be faster
+     * @param tenthBatch null if the speed is unknown
+     */
     @SnakeCase
     @JsonInclude(JsonInclude.Include.NON_NULL)
     record Network(
@@ -99,7 +103,8 @@ public record PlanReport(
             long resultBytes,
             long allBytes,
             double stepSeconds,
-            BetterBatch betterBatch) {}
+            BetterBatch betterBatch,
+            NetworkShareRule.Batch tenthBatch) {}
 
     /** Values of two recipe keys, and their effect. The components that end in "now" are those of the recipe. */
     @SnakeCase

@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.steelworks.ops.lab.LinkRate;
 import org.steelworks.ops.run.files.Eta;
+import org.steelworks.ops.run.plan.NetworkShareRule;
 
 /** Prints a {@link PlanReport} as a table. */
 public final class PlanText {
@@ -116,6 +117,7 @@ public final class PlanText {
                         + network.machines()
                         + " machines: " + duration(network.stepSeconds()) + " at "
                         + new LinkRate(Math.round(linkRate * Byte.SIZE)));
+        printNetworkShare(out, network);
         if (network.betterBatch() != null) {
             printBetterBatch(out, network.betterBatch());
         }
@@ -127,6 +129,34 @@ public final class PlanText {
                 "data plane",
                 size((long) dataPlaneRate) + "/s per machine, encrypted (measured here)"
                         + (dataPlaneRate < linkRate ? "; this is slower than the link" : ""));
+    }
+
+    private static void printNetworkShare(PrintWriter out, PlanReport.Network network) {
+        NetworkShareRule.Batch batch = network.tenthBatch();
+        if (batch == null) {
+            row(
+                    out,
+                    "",
+                    "That is a tenth of a step of " + duration(10 * network.stepSeconds())
+                            + ". Run steel plan on a worker's machine for the batch of such a step.");
+        } else {
+            row(
+                    out,
+                    "",
+                    String.format(
+                            Locale.ROOT,
+                            "The network takes %.0f %% of a step. It takes at most a tenth from train.global_batch: %d with train.accumulate: %d (%s per step).",
+                            100 * batch.shareNow(),
+                            batch.globalBatch(),
+                            batch.accumulate(),
+                            duration(batch.stepSeconds())));
+        }
+        if (batch == null || batch.shareNow() > NetworkShareRule.SHARE) {
+            row(
+                    out,
+                    "",
+                    "A larger batch changes the training: the same tokens give fewer updates. Adjust train.steps, and tune the learning rate again.");
+        }
     }
 
     private static void printBetterBatch(PrintWriter out, PlanReport.BetterBatch batch) {

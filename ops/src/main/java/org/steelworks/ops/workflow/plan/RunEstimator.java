@@ -27,6 +27,7 @@ import org.steelworks.ops.run.data.SourceEpochs;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.BatchLayoutRule;
+import org.steelworks.ops.run.plan.NetworkShareRule;
 import org.steelworks.ops.run.plan.ThroughputProbe;
 import org.steelworks.ops.run.plan.TransportProbe;
 import org.steelworks.ops.run.plan.WorkerLayout;
@@ -116,7 +117,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                 network == null
                         ? null
                         : afterMachineLoss(run, layout.withoutOneMachine(), probe, network, freeGpuBytes),
-                network == null ? null : traffic(run, network),
+                network == null ? null : traffic(run, network, probe),
                 scaling,
                 throughput,
                 throughputUnknownReason,
@@ -212,7 +213,7 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
         return new NetworkPlan(link.bytesPerSecond(), TransportProbe.cpuSecondsPerByte(), Math.min(cores, threads));
     }
 
-    private PlanReport.Network traffic(RunSpec.Training run, NetworkPlan network) {
+    private PlanReport.Network traffic(RunSpec.Training run, NetworkPlan network, ThroughputProbe probe) {
         TrafficPlan traffic = layout.traffic(run);
         return new PlanReport.Network(
                 layout.machines(),
@@ -229,7 +230,19 @@ public record RunEstimator(WorkerLayout layout, LinkRate link, Optional<GpuBudge
                                 run.train().accumulate(),
                                 layout)
                         .map(PlanReport.BetterBatch::of)
-                        .orElse(null));
+                        .orElse(null),
+                probe == null ? null : tenthBatch(run.train(), network, probe));
+    }
+
+    private NetworkShareRule.Batch tenthBatch(TrainSpec train, NetworkPlan network, ThroughputProbe probe) {
+        ThroughputPlan alone = probe.plan(layout, null);
+        long leaves = (train.leaves() + layout.workers() - 1L) / layout.workers();
+        return NetworkShareRule.advise(
+                train.globalBatch(),
+                train.accumulate(),
+                alone.stepSeconds(),
+                leaves * alone.leafSeconds(),
+                probe.plan(layout, network).stepSeconds() - alone.stepSeconds());
     }
 
     /** Estimates the step time for one machine, and for 0.5, 1 and 2 times the planned number of machines. */

@@ -204,7 +204,7 @@ public final class ThroughputProbe {
     /**
      * Estimates the run's duration, assuming that no completion ends early.
      *
-     * @param network null for one machine
+     * @param network null to leave out the transfers between machines
      */
     public ThroughputPlan plan(WorkerLayout layout, NetworkPlan network) {
         return plan(layout, network, null);
@@ -241,7 +241,7 @@ public final class ThroughputProbe {
         pace = pace.withExtraLeafTime(
                 run.train().leafSequences() * generationSeconds * slowdown, evenLeaves, train.steps());
         pace = pace.withExtraStepTime((leaves - evenLeaves) * pace.leafSeconds(), train.steps());
-        if (layout.machines() > 1) {
+        if (network != null && layout.machines() > 1) {
             double networkSeconds = network.addedSeconds(
                     ranks == null ? layout.traffic(run) : layout.traffic(run, ranks),
                     pace.stepSeconds(),
