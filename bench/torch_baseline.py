@@ -29,7 +29,7 @@ import time
 SIZES = {
     "hidden": 512, "layers": 8, "heads": 8, "intermediate": 512, "experts": 6, "div": 4, "vocab": 32000,
     "seq": 512, "micro": 4, "accumulate": 2, "steps": 5, "threads": 2, "processes": 1, "mb": 64, "new_tokens": 64,
-    "texts": 1,
+    "texts": 1, "rounds": 40,
 }  # fmt: skip
 
 
@@ -221,13 +221,14 @@ def all_reduce(a):
     distributed.init_process_group("gloo")
     gradient = torch.ones(a.mb * (1 << 18))
     seconds = []
-    for _ in range(60):
+    for _ in range(a.rounds + a.rounds // 2):
         distributed.barrier()
         began = time.perf_counter()
         distributed.all_reduce(gradient)
         seconds.append(time.perf_counter() - began)
     if distributed.get_rank() == 0:
-        report(a, mb=a.mb, gb_per_second=round(gradient.nbytes / statistics.median(seconds[20:]) / 1e9, 3))
+        median = statistics.median(seconds[-a.rounds :])
+        report(a, mb=a.mb, seconds=median, gb_per_second=round(gradient.nbytes / median / 1e9, 3))
     distributed.barrier()
     distributed.destroy_process_group()
 
