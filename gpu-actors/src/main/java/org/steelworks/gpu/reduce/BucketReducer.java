@@ -19,6 +19,7 @@ import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.HostTraffic;
+import org.steelworks.gpu.tensor.PartThreads;
 
 /**
  * Reduces a gradient bucket: adds all members' partial sums (subtree roots) in leaf tree order, then divides once by
@@ -36,7 +37,7 @@ public final class BucketReducer implements AutoCloseable {
     private final ReducedMemory reduced;
     private final SumArithmetic arithmetic;
     private final int partBytes;
-    private final ReduceThreads pool;
+    private final PartThreads pool;
     /** Per-thread scratch buffers for partial sums. A thread's working set fits its L2 cache. */
     private final ThreadLocal<Deque<ByteBuffer>> scratchBuffers = ThreadLocal.withInitial(ArrayDeque::new);
 
@@ -51,7 +52,7 @@ public final class BucketReducer implements AutoCloseable {
         this.arithmetic =
                 roots.dtype() == DType.BF16 ? new Bfloat16Mean(tree.leaves()) : new GradientMean(tree.leaves());
         this.partBytes = GradientMean.PART_ELEMENTS * roots.dtype().bytes();
-        this.pool = new ReduceThreads(threads);
+        this.pool = new PartThreads("steel-reduce", threads);
     }
 
     /**

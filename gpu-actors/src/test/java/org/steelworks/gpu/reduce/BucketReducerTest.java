@@ -22,6 +22,7 @@ import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.BufferSource;
 import org.steelworks.core.tensor.DType;
+import org.steelworks.gpu.tensor.PartThreads;
 
 class BucketReducerTest {
     /** A model whose embedding spans more than one bucket. */
@@ -128,7 +129,7 @@ class BucketReducerTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 5})
     void shouldProcessEachPartOnceAndCompleteThemInOrder(int threads) {
-        try (ReduceThreads pool = new ReduceThreads(threads)) {
+        try (PartThreads pool = new PartThreads("test", threads)) {
             for (int parts : new int[] {0, 1, 2, 100}) {
                 AtomicIntegerArray callCounts = new AtomicIntegerArray(parts);
                 List<Integer> order = new ArrayList<>();
@@ -143,7 +144,7 @@ class BucketReducerTest {
 
     @Test
     void shouldRethrowOnlyAfterAllThreadsFinish() {
-        try (ReduceThreads pool = new ReduceThreads(4)) {
+        try (PartThreads pool = new PartThreads("test", 4)) {
             for (int failingPart = 0; failingPart < 50; failingPart++) {
                 int part = failingPart;
                 AtomicIntegerArray running = new AtomicIntegerArray(1);

@@ -1,4 +1,4 @@
-package org.steelworks.gpu.reduce;
+package org.steelworks.gpu.tensor;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -13,19 +13,22 @@ import java.util.function.IntConsumer;
  * Processes the parts of a bucket in parallel. The calling thread takes part and also runs the sequential step. Only
  * one thread may call it at a time.
  */
-final class ReduceThreads implements AutoCloseable {
+public final class PartThreads implements AutoCloseable {
     private final int workerCount;
     /** Null if only the calling thread is used. */
     private final ExecutorService threads;
 
-    /** @param threads the number of threads, including the caller */
-    ReduceThreads(int threads) {
+    /**
+     * @param name the prefix of the threads' names
+     * @param threads the number of threads, including the caller
+     */
+    public PartThreads(String name, int threads) {
         this.workerCount = threads - 1;
         AtomicInteger number = new AtomicInteger();
         this.threads = workerCount == 0
                 ? null
                 : Executors.newFixedThreadPool(workerCount, body -> {
-                    Thread thread = new Thread(body, "steel-reduce-" + number.incrementAndGet());
+                    Thread thread = new Thread(body, name + "-" + number.incrementAndGet());
                     thread.setDaemon(true);
                     return thread;
                 });
@@ -57,7 +60,7 @@ final class ReduceThreads implements AutoCloseable {
      * @param work runs once per part, on any thread
      * @param inOrder runs for each part after its work, in order, on the calling thread
      */
-    void run(int parts, IntConsumer work, IntConsumer inOrder) {
+    public void run(int parts, IntConsumer work, IntConsumer inOrder) {
         Round round = new Round(parts, work, new AtomicInteger(), new AtomicIntegerArray(parts));
         List<CompletableFuture<Void>> futures = new ArrayList<>();
         for (int i = 0; i < Math.min(workerCount, parts - 1); i++) {
