@@ -35,7 +35,7 @@
         <executions>
           <execution>
             <id>default-compile</id>
-            <configuration><excludes><exclude>**/SimdKernels.java</exclude></excludes></configuration>
+            <configuration><excludes><exclude>**/Simd*.java</exclude></excludes></configuration>
           </execution>
           <!-- The Vector API is an incubator module. javac always warns about that, and hides it from the release option. -->
           <execution>
@@ -43,7 +43,7 @@
             <phase>compile</phase>
             <goals><goal>compile</goal></goals>
             <configuration>
-              <includes><include>**/SimdKernels.java</include></includes>
+              <includes><include>**/Simd*.java</include></includes>
               <release combine.self="override"/>
               <source>17</source>
               <target>17</target>

@@ -1,15 +1,20 @@
 // Gives libtorch's CUDA operators their values. Each real operator runs first: it checks its arguments, allocates its
 // results and launches kernels, which are only counted. The operator's CPU form then fills in the results.
+#include <ATen/Parallel.h>
 #include <ATen/core/LegacyTypeDispatch.h>
 #include <ATen/core/dispatch/Dispatcher.h>
 #include <ATen/ops/from_blob.h>
 #include <c10/util/ScopeExit.h>
+#include <omp.h>
 
 #include <algorithm>
 #include <cstring>
 
 #include "attention.h"
 #include "hooks.h"
+
+// libtorch contains MKL, but not its headers.
+extern "C" int MKL_Set_Num_Threads_Local(int threads);
 
 namespace {
 
@@ -146,6 +151,23 @@ void attend(const c10::OperatorHandle& op, const Values& arguments, const Values
     compute_attention(op.schema(), on_host(arguments, false), views);
 }
 
+// A GPU's results do not depend on the host's threads, so the CPU forms always run on one.
+class OneThread {
+public:
+    OneThread() : openmp(omp_get_max_threads()), mkl(MKL_Set_Num_Threads_Local(1)) { omp_set_num_threads(1); }
+    OneThread(const OneThread&) = delete;
+    OneThread& operator=(const OneThread&) = delete;
+
+    ~OneThread() {
+        omp_set_num_threads(openmp);
+        MKL_Set_Num_Threads_Local(mkl);
+    }
+
+private:
+    int openmp;
+    int mkl;
+};
+
 // ---- Replacing the operators
 
 thread_local bool inside_operator = false;
@@ -182,6 +204,8 @@ private:
         cuda.callBoxed(op, keys, &stack);
         Values results = torch::jit::pop(stack, op.schema().returns().size());
         const at::AutoDispatchBelowADInplaceOrView without_autograd;
+        at::internal::lazy_init_num_threads();
+        const OneThread one_thread;
         if (method == Method::POISON) {
             poison(results[0]);
         } else if (method == Method::ATTENTION) {

@@ -5,7 +5,6 @@ import java.util.Map;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The numerics version, which fixes the order of a run's floating-point operations. All versions are mathematically
@@ -25,7 +24,7 @@ public enum Arithmetic {
     V3,
     /** SFT computes the common prefix of a micro-batch's examples once, and no padding. */
     V4,
-    /** A GPU run may use the fused kernels. */
+    /** The update is exactly specified. A GPU run does not depend on its hosts, and may use the fused kernels. */
     V5;
 
     /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
@@ -92,6 +91,14 @@ public enum Arithmetic {
     }
 
     /**
+     * Whether the update runs in Java, with the same bits on every CPU. The fingerprint of a GPU run then has no item about
+     * the host.
+     */
+    public boolean updatesExactly() {
+        return isAtLeast(V5);
+    }
+
+    /**
      * Runs before V3 did not record whether the LM head skipped masked tokens. This rule infers it and must never
      * change.
      */
@@ -106,16 +113,16 @@ public enum Arithmetic {
      *
      * @param objective null for pretraining
      */
-    public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective, TrainSpec.Device device) {
+    public Arithmetic forRun(ModelSpec model, ObjectiveSpec objective) {
         return switch (this) {
             case V1 -> V1;
             case V2 -> objective != null && objective.kind() != RunKind.SFT ? V2 : V1;
             case V3 ->
                 objective != null && objective.kind() == RunKind.SFT && !V2.skipsMaskedLogits(model)
                         ? V3
-                        : V2.forRun(model, objective, device);
-            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective, device);
-            case V5 -> device == TrainSpec.Device.CUDA ? V5 : V4.forRun(model, objective, device);
+                        : V2.forRun(model, objective);
+            case V4 -> objective != null && objective.kind() == RunKind.SFT ? V4 : V3.forRun(model, objective);
+            case V5 -> V5;
         };
     }
 

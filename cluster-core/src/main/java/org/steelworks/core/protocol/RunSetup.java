@@ -37,7 +37,7 @@ public record RunSetup(
         implements WireMessage {
 
     public RunSetup {
-        arithmetic = arithmetic.forRun(model, objective, train.device());
+        arithmetic = arithmetic.forRun(model, objective);
     }
     /** Creates a setup with one thread per worker. */
     public RunSetup(
@@ -87,11 +87,15 @@ public record RunSetup(
 
     /** The kernels that a worker must use, or AUTO if it chooses them. */
     public TrainSpec.Kernels kernels() {
-        return arithmetic.choosesKernels() ? train.kernels() : TrainSpec.Kernels.STOCK;
+        return choosesKernels() ? train.kernels() : TrainSpec.Kernels.STOCK;
     }
 
     public RunSetup withKernels(TrainSpec.Kernels kernels) {
-        return with(arithmetic.choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
+        return with(choosesKernels() ? train.withKernels(kernels) : train, arithmetic);
+    }
+
+    private boolean choosesKernels() {
+        return train.device() == TrainSpec.Device.CUDA && arithmetic.choosesKernels();
     }
 
     public RunSetup withArithmetic(Arithmetic newArithmetic) {

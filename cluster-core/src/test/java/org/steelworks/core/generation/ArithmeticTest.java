@@ -15,7 +15,6 @@ import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.TestModels;
 
 class ArithmeticTest {
@@ -30,21 +29,18 @@ class ArithmeticTest {
         "qwen2, DPO, V2, V2",
         "qwen2, GRPO, V2, V2"
     })
-    void shouldUpgradeTheVersionOnlyForAffectedNewRuns(
-            String family, RunKind kind, Arithmetic expectedForExistingRun, Arithmetic expectedForNewRun) {
+    void shouldNameTheOldestVersionWithEqualBits(
+            String family, RunKind kind, Arithmetic expectedForExistingRun, Arithmetic expectedWithV4) {
         ModelSpec model = dense(family);
         ObjectiveSpec objective =
                 kind == null ? null : RecipeReader.objective(kind, List.of()).withSampleLength(8);
 
-        assertThat(Arithmetic.V2.forRun(model, objective, TrainSpec.Device.CPU)).isEqualTo(expectedForExistingRun);
-        assertThat(Arithmetic.NEWEST.forRun(model, objective, TrainSpec.Device.CPU))
-                .isEqualTo(expectedForNewRun);
-        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective, TrainSpec.Device.CPU))
-                .isEqualTo(expectedForExistingRun);
-        assertThat(expectedForNewRun.inRequestedChapter().forRun(model, objective, TrainSpec.Device.CPU))
-                .isEqualTo(expectedForNewRun);
-        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(expectedForNewRun)))
-                .isEqualTo(expectedForNewRun);
+        assertThat(Arithmetic.V2.forRun(model, objective)).isEqualTo(expectedForExistingRun);
+        assertThat(Arithmetic.V4.forRun(model, objective)).isEqualTo(expectedWithV4);
+        assertThat(Arithmetic.V1.inRequestedChapter().forRun(model, objective)).isEqualTo(expectedForExistingRun);
+        assertThat(expectedWithV4.inRequestedChapter().forRun(model, objective)).isEqualTo(expectedWithV4);
+        assertThat(Arithmetic.of(new Fingerprint(Map.of()).with(expectedWithV4)))
+                .isEqualTo(expectedWithV4);
     }
 
     @Test
@@ -56,17 +52,15 @@ class ArithmeticTest {
         List<ModelSpec> models = List.of(qwen2, steel, dense("llama"), qwen2.withLora(LoraSpec.allLinear(qwen2, 2, 2)));
         ObjectiveSpec sft = new ObjectiveSpec(8, new ObjectiveSpec.Sft());
 
-        assertThat(models).allMatch(model -> Arithmetic.NEWEST
-                .forRun(model, sft, TrainSpec.Device.CPU)
-                .skipsMaskedLogits(model));
+        assertThat(models)
+                .allMatch(model -> Arithmetic.NEWEST.forRun(model, sft).skipsMaskedLogits(model));
         assertThat(models.stream().map(Arithmetic.V1::skipsMaskedLogits)).containsExactly(false, false, true, true);
     }
 
     @ParameterizedTest
     @CsvSource({"qwen2, V3", "llama, V1"})
     void shouldNotSharePrefixesInRunsPreparedWithV3(String family, Arithmetic expected) {
-        Arithmetic version = Arithmetic.V3.forRun(
-                dense(family), new ObjectiveSpec(8, new ObjectiveSpec.Sft()), TrainSpec.Device.CPU);
+        Arithmetic version = Arithmetic.V3.forRun(dense(family), new ObjectiveSpec(8, new ObjectiveSpec.Sft()));
 
         assertThat(version).isEqualTo(expected);
         assertThat(version.inRequestedChapter().sharesExamplePrefixes()).isFalse();
@@ -80,16 +74,15 @@ class ArithmeticTest {
     }
 
     @Test
-    void onlyNewGpuRunsChooseTheirKernels() {
+    void onlyNewRunsUpdateExactlyAndChooseTheirKernels() {
         ModelSpec model = dense("llama");
 
-        assertThat(Arithmetic.NEWEST.forRun(model, null, TrainSpec.Device.CUDA).choosesKernels())
-                .isTrue();
-        assertThat(Arithmetic.NEWEST.forRun(model, null, TrainSpec.Device.CPU)).isEqualTo(Arithmetic.V1);
-        assertThat(Arithmetic.V4
-                        .inRequestedChapter()
-                        .forRun(model, null, TrainSpec.Device.CUDA)
-                        .choosesKernels())
-                .isFalse();
+        assertThat(Arithmetic.NEWEST.forRun(model, null))
+                .matches(Arithmetic::updatesExactly)
+                .matches(Arithmetic::choosesKernels);
+        assertThat(List.of(Arithmetic.V1, Arithmetic.V2, Arithmetic.V3, Arithmetic.V4))
+                .map(stored -> stored.inRequestedChapter().forRun(model, null))
+                .noneMatch(Arithmetic::updatesExactly)
+                .noneMatch(Arithmetic::choosesKernels);
     }
 }

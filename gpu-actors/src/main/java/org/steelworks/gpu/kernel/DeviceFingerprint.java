@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceTensor;
 import org.steelworks.gpu.tensor.Placement;
@@ -21,6 +22,8 @@ public final class DeviceFingerprint {
     /** The key of the item that holds the number of intra-op threads. */
     public static final String THREADS = "threads";
 
+    private static final String TF32_VARIABLE = "TORCH_ALLOW_TF32_CUBLAS_OVERRIDE";
+
     /** Environment variables that change kernel dispatch in libtorch or its libraries. */
     private static final List<String> KERNEL_VARIABLES = List.of(
             "ATEN_CPU_CAPABILITY",
@@ -30,7 +33,7 @@ public final class DeviceFingerprint {
             "ONEDNN_MAX_CPU_ISA",
             "DNNL_MAX_CPU_ISA",
             "ONEDNN_DEFAULT_FPMATH_MODE",
-            "TORCH_ALLOW_TF32_CUBLAS_OVERRIDE");
+            TF32_VARIABLE);
 
     /** Further variables on ARM, where libtorch uses OpenBLAS and the Arm Compute Library instead of MKL. */
     private static final List<String> ARM_VARIABLES = List.of(
@@ -45,6 +48,15 @@ public final class DeviceFingerprint {
 
     /** Returns this machine's items in a fixed order. Device thread only. */
     public static Map<String, String> items(KernelLibrary library) {
+        return items(library, true);
+    }
+
+    /** Returns the items that a run with this arithmetic depends on. Device thread only. */
+    public static Map<String, String> items(KernelLibrary library, Arithmetic arithmetic) {
+        return items(library, library.memory().placement() != Placement.CUDA || !arithmetic.updatesExactly());
+    }
+
+    private static Map<String, String> items(KernelLibrary library, boolean withHost) {
         Map<String, String> items = new LinkedHashMap<>();
         items.put("libtorch", LibUtils.getVersion());
         items.put("libtorch.features", String.join("+", new TreeSet<>(JniUtils.getFeatures())));
@@ -58,6 +70,16 @@ public final class DeviceFingerprint {
             items.put("cuda.cublas", CudaDriver.cublasVersion());
             putVariables(items, CUDA_VARIABLES);
         }
+        if (withHost) {
+            putHost(items, library);
+        } else {
+            putVariables(items, List.of(TF32_VARIABLE));
+        }
+        items.put("kernels", library.source().digest());
+        return items;
+    }
+
+    private static void putHost(Map<String, String> items, KernelLibrary library) {
         items.put("cpu.capability", cpuCapability(library));
         CpuInfo cpu = CpuInfo.read();
         items.putAll(cpu.fingerprintItems());
@@ -66,8 +88,6 @@ public final class DeviceFingerprint {
             putVariables(items, ARM_VARIABLES);
         }
         items.put(THREADS, Integer.toString(library.threads()));
-        items.put("kernels", library.source().digest());
-        return items;
     }
 
     private static void putVariables(Map<String, String> items, List<String> variables) {

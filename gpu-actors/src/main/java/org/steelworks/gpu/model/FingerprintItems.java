@@ -31,7 +31,7 @@ public final class FingerprintItems {
             ObjectiveSpec objective,
             int length,
             Arithmetic arithmetic) {
-        Map<String, String> items = DeviceFingerprint.items(library);
+        Map<String, String> items = DeviceFingerprint.items(library, arithmetic);
         Placement placement = library.memory().placement();
         KernelEquivalences equivalences =
                 placement == Placement.CUDA ? KernelEquivalences.forGpu() : KernelEquivalences.forCpu();

@@ -1,10 +1,8 @@
 package org.steelworks.gpu.optim;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.spec.MuonSpec;
@@ -20,85 +18,60 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.gpu.tensor.TensorScope;
 
 /**
- * Muon for the matrices of the decoder layers, and AdamW for all other parameters. The Newton-Schulz iteration runs on
- * the run's device, and everything else on the host. Device thread only.
+ * Muon's update of the matrices of the decoder layers. The Newton-Schulz iteration runs on the run's device, and
+ * everything else on the host. Device thread only.
  */
-public final class Muon implements Optimizer {
+public final class Muon {
+
     /** The top-level kernels that Muon adds to a run. */
     public static final List<String> KERNELS = List.of("muon_direction", "muon_orthogonalize", "muon_update");
 
-    /** A range whose momentum is updated, and whose weights are not yet. */
-    private record Piece(UpdatePlan.Range range, ByteBuffer weights, DeviceTensor direction) {}
+    /** A range of a bucket with whole matrices of one shape, or with a part of one matrix. */
+    record Piece(Optimizer.BucketState state, UpdatePlan.Range range) {}
 
     private final KernelLibrary host;
     private final KernelLibrary compute;
     private final DeviceMemory memory;
+    private final HostUpdate hostUpdate;
     private final MuonSpec spec;
-    private final AdamW adamW;
     private final boolean iteratesInBf16;
 
-    Muon(KernelLibrary host, KernelLibrary compute, TrainSpec.Optimizer optimizer, TrainSpec.Precision precision) {
+    Muon(
+            KernelLibrary host,
+            KernelLibrary compute,
+            HostUpdate hostUpdate,
+            MuonSpec spec,
+            TrainSpec.Precision precision) {
         this.host = host;
         this.compute = compute;
         this.memory = host.memory();
-        this.spec = optimizer.muon();
-        this.adamW = new AdamW(host, optimizer);
+        this.hostUpdate = hostUpdate;
+        this.spec = spec;
         this.iteratesInBf16 =
                 compute.memory().placement() == Placement.CUDA && precision == TrainSpec.Precision.BF16_MIXED;
     }
 
-    @Override
-    public void update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan) {
-        try (TensorScope scope = new TensorScope()) {
-            List<Piece> pieces = new ArrayList<>();
-            for (int bucket : unit) {
-                BucketState state = states.apply(bucket);
-                for (UpdatePlan.Range range : plan.ranges(bucket)) {
-                    if (range.matrix() == null) {
-                        adamW.apply(state, step, List.of(range));
-                    } else {
-                        pieces.add(updateMomentum(state, range, step, scope));
-                    }
-                }
-            }
-            // Several buckets hold the pieces of one matrix. In a single bucket, each range holds whole matrices.
-            if (unit.length > 1) {
-                updateWeights(pieces, step);
-            } else {
-                pieces.forEach(piece -> updateWeights(List.of(piece), step));
-            }
-        }
-    }
-
-    private Piece updateMomentum(BucketState state, UpdatePlan.Range range, Step step, TensorScope scope) {
-        DeviceTensor settings = scope.own(memory.doubles(spec.momentum(), spec.nesterov() ? 1 : 0, step.clipFactor()));
-        DeviceTensor direction = host.kernel("muon_direction")
-                .call(
-                        range.view(state.gradient(), memory, scope),
-                        range.view(state.firstMoment(), memory, scope),
-                        settings);
-        return new Piece(range, state.weight(), scope.own(direction));
-    }
-
-    private void updateWeights(List<Piece> pieces, Step step) {
+    /** Updates pieces that together form whole matrices. */
+    void update(List<Piece> pieces, Optimizer.Step step) {
         UpdatePlan.Range first = pieces.get(0).range;
         Shape shape = first.matrix();
         double rate = step.learningRate() * first.lrScale();
         double adjustedRate = rate * spec.adjustment().factor(shape.extent(0), shape.extent(1));
         try (TensorScope scope = new TensorScope()) {
-            DeviceTensor update = scope.own(
-                    orthogonalize(pieces.stream().map(Piece::direction).toList(), shape));
+            List<DeviceTensor> directions = pieces.stream()
+                    .map(piece -> scope.own(hostUpdate.muonDirection(piece.state, piece.range, step)))
+                    .toList();
+            DeviceTensor update = scope.own(orthogonalize(directions, shape));
             int offset = 0;
             for (Piece piece : pieces) {
-                DeviceTensor settings = scope.own(memory.doubles(1 - rate * first.weightDecay(), adjustedRate, offset));
-                host.kernel("muon_update").run(piece.range.view(piece.weights, memory, scope), update, settings);
+                hostUpdate.muonWeights(
+                        piece.state, piece.range, update, offset, 1 - rate * first.weightDecay(), adjustedRate);
                 offset += piece.range.length();
             }
         }
     }
 
-    @Override
-    public List<Digest128> probe(UpdatePlan plan, int count) {
+    List<Digest128> probe(UpdatePlan plan, int count) {
         return IntStream.range(0, count)
                 .mapToObj(seed -> Digest128.combine(plan.muonInputs().stream()
                         .map(input -> probeInput(input, seed))

@@ -1,23 +1,56 @@
 package org.steelworks.gpu.optim;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.kernel.KernelLibrary;
+import org.steelworks.gpu.state.RunMemory;
+import org.steelworks.gpu.tensor.Placement;
 
-/** Updates master weights and optimizer state in place, in host memory. Device thread only. */
-public interface Optimizer {
+/**
+ * Updates master weights, their bf16 copy and the optimizer state in place, in host memory. Only the thread that owns
+ * the kernels may call it.
+ */
+public final class Optimizer implements AutoCloseable {
+
     /**
-     * A bucket's optimizer buffers. Each is a direct little-endian fp32 buffer of the bucket's length.
+     * A bucket's buffers. Each is direct and little-endian, and has the bucket's number of elements.
      *
-     * @param weight the master weights
-     * @param gradient the reduced gradient before clipping, which is only read
+     * @param weight the fp32 master weights
+     * @param gradient the reduced gradient before clipping, in fp32 or bf16. It is only read.
      * @param firstMoment Adam's first moment ({@code exp_avg}), or Muon's momentum
      * @param secondMoment Adam's second moment ({@code exp_avg_sq})
+     * @param bf16Weight the bf16 copy of the weights, or null if they have none
      */
-    record BucketState(ByteBuffer weight, ByteBuffer gradient, ByteBuffer firstMoment, ByteBuffer secondMoment) {}
+    public record BucketState(
+            ByteBuffer weight,
+            ByteBuffer gradient,
+            ByteBuffer firstMoment,
+            ByteBuffer secondMoment,
+            ByteBuffer bf16Weight) {
+
+        /** The state of a bucket of a run. */
+        public static BucketState of(RunMemory memory, int bucket, ByteBuffer gradient) {
+            return new BucketState(
+                    memory.weight(bucket),
+                    gradient,
+                    memory.firstMoment(bucket),
+                    memory.secondMoment(bucket),
+                    memory.hasBf16Copy(bucket) ? memory.computeWeight(bucket) : null);
+        }
+
+        boolean hasBf16Gradient() {
+            return gradient.remaining() < weight.remaining();
+        }
+
+        boolean hasBf16Weight() {
+            return bf16Weight != null;
+        }
+    }
 
     /**
      * The parameters of one optimizer step.
@@ -26,31 +59,66 @@ public interface Optimizer {
      * @param clipFactor scales the gradient in fp32 before the update
      * @param appliedSteps the number of earlier updates. The bias correction uses this value plus one.
      */
-    record Step(double learningRate, float clipFactor, long appliedSteps) {}
+    public record Step(double learningRate, float clipFactor, long appliedSteps) {}
+
+    private final HostUpdate update;
+    /** Null for AdamW. */
+    private final Muon muon;
 
     /**
-     * Creates a run's optimizer.
-     *
-     * @param host the CPU kernels
-     * @param compute the kernels of the run's device, which may be {@code host}
+     * @param host the CPU kernels. The update uses their number of threads.
+     * @param compute the kernels of the run's device, which may be {@code host}. Only Muon uses them.
      */
-    static Optimizer of(KernelLibrary host, KernelLibrary compute, TrainSpec train) {
-        return switch (train.optimizer().name()) {
-            case ADAMW -> new AdamW(host, train.optimizer());
-            case MUON -> new Muon(host, compute, train.optimizer(), train.precision());
-        };
+    public Optimizer(
+            KernelLibrary host,
+            KernelLibrary compute,
+            TrainSpec.Optimizer spec,
+            TrainSpec.Precision precision,
+            Arithmetic arithmetic) {
+        this.update = arithmetic.updatesExactly() ? new ExactUpdate(host, spec) : new LibtorchUpdate(host, spec);
+        this.muon = spec.muon() == null ? null : new Muon(host, compute, update, spec.muon(), precision);
+        if (arithmetic.updatesExactly() && compute.memory().placement() == Placement.CUDA) {
+            // A GPU waits for the update from the first step on.
+            AdamWChoice.warmUp();
+        }
     }
 
     /**
-     * Updates the buckets of one {@linkplain org.steelworks.core.bucket.UpdateUnits unit}. The result must not depend on
+     * Updates the buckets of one {@linkplain org.steelworks.core.bucket.UpdateUnits unit}. The result does not depend on
      * any other unit, because workers hold different ones.
      *
-     * @param states returns a bucket's buffers. The gradient is valid only until the next call.
+     * @return the bytes that AdamW read and wrote
      */
-    void update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan);
+    public long update(int[] unit, IntFunction<BucketState> states, Step step, UpdatePlan plan) {
+        long traffic = 0;
+        List<Muon.Piece> matrixPieces = new ArrayList<>();
+        for (int bucket : unit) {
+            BucketState state = states.apply(bucket);
+            for (UpdatePlan.Range range : plan.ranges(bucket)) {
+                if (range.matrix() == null) {
+                    update.adamW(state, range, step);
+                    traffic += (long) range.length() * update.trafficPerElement(state, step);
+                } else {
+                    matrixPieces.add(new Muon.Piece(state, range));
+                }
+            }
+        }
+        // Several buckets hold the pieces of one matrix. In a single bucket, each range holds whole matrices.
+        if (unit.length > 1) {
+            muon.update(matrixPieces, step);
+        } else {
+            matrixPieces.forEach(piece -> muon.update(List.of(piece), step));
+        }
+        return traffic;
+    }
 
     /** Runs the optimizer's device code on {@code count} fixed inputs, and digests each result. Empty if it has none. */
-    default List<Digest128> probe(UpdatePlan plan, int count) {
-        return List.of();
+    public List<Digest128> probe(UpdatePlan plan, int count) {
+        return muon == null ? List.of() : muon.probe(plan, count);
+    }
+
+    @Override
+    public void close() {
+        update.close();
     }
 }

@@ -11,6 +11,7 @@ import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterPiece;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.tensor.DType;
 import org.steelworks.core.tensor.Shape;
 import org.steelworks.gpu.tensor.DeviceMemory;
 import org.steelworks.gpu.tensor.DeviceTensor;
@@ -40,9 +41,12 @@ public final class UpdatePlan {
 
         /** Returns a tensor over this range of a bucket's fp32 buffer. */
         DeviceTensor view(ByteBuffer bucket, DeviceMemory memory, TensorScope scope) {
-            ByteBuffer slice = bucket.slice(bucket.position() + from * Float.BYTES, length * Float.BYTES)
+            return scope.own(memory.view(slice(bucket, DType.F32), length));
+        }
+
+        ByteBuffer slice(ByteBuffer bucket, DType dtype) {
+            return bucket.slice(bucket.position() + from * dtype.bytes(), length * dtype.bytes())
                     .order(ByteOrder.LITTLE_ENDIAN);
-            return scope.own(memory.view(slice, length));
         }
     }
 

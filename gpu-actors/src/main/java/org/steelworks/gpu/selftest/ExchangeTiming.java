@@ -5,11 +5,13 @@ import static org.steelworks.gpu.selftest.TrainingRate.STEEL_LLM;
 
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
@@ -23,11 +25,9 @@ import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.model.DeviceVectors;
 import org.steelworks.gpu.model.GradientSumTransfer;
 import org.steelworks.gpu.model.SteelDecoder;
-import org.steelworks.gpu.optim.AdamW;
-import org.steelworks.gpu.optim.GradientUpcast;
+import org.steelworks.gpu.optim.AdamWChoice;
 import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.optim.UpdatePlan;
-import org.steelworks.gpu.optim.WeightDowncast;
 import org.steelworks.gpu.reduce.BucketReducer;
 import org.steelworks.gpu.reduce.ReducedMemory;
 import org.steelworks.gpu.reduce.RootMemory;
@@ -153,24 +153,16 @@ public final class ExchangeTiming {
     }
 
     private StepPart hostUpdate(RunMemory memory, FlatVectors gradient) {
-        AdamW optimizer = new AdamW(host, ADAMW);
         UpdatePlan plan = UpdatePlan.of(SAMPLE, buckets, ADAMW);
-        GradientUpcast upcast = new GradientUpcast(host, SUMS);
-        WeightDowncast downcast = new WeightDowncast(host);
-        Optimizer.Step unclipped = new Optimizer.Step(3e-4, 1, 0);
-        double seconds = clock.seconds(
-                1,
-                () -> eachBucket(bucket -> {
-                    Optimizer.BucketState state = new Optimizer.BucketState(
-                            memory.weight(bucket),
-                            upcast.toFp32(gradient.bytes(buckets.bucket(bucket))),
-                            memory.firstMoment(bucket),
-                            memory.secondMoment(bucket));
-                    optimizer.apply(state, unclipped, plan.ranges(bucket));
-                    if (memory.hasBf16Copy(bucket)) {
-                        downcast.toBf16(memory.computeWeight(bucket), memory.weight(bucket));
-                    }
-                }));
+        Optimizer.Step clipped = new Optimizer.Step(3e-4, 0.5f, 0);
+        IntFunction<Optimizer.BucketState> states =
+                bucket -> Optimizer.BucketState.of(memory, bucket, gradient.bytes(buckets.bucket(bucket)));
+        AdamWChoice.awaitBest();
+        double seconds;
+        try (Optimizer optimizer = new Optimizer(host, host, ADAMW, precision, Arithmetic.NEWEST)) {
+            seconds = clock.seconds(
+                    1, () -> eachBucket(bucket -> optimizer.update(new int[] {bucket}, states, clipped, plan)));
+        }
         return scaled("host_update", "update on the host", seconds, table -> (double) UPDATE_BYTES * table.elements())
                 .times((double) ClusterSpec.CUDA_REPLICAS / WORKERS);
     }

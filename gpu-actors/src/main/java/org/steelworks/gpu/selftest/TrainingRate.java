@@ -82,8 +82,8 @@ public final class TrainingRate {
                 .toArray();
         MicroBatch batch = MicroBatch.ofBlocks(tokens, rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
-        Arithmetic pretraining = Arithmetic.NEWEST.forRun(weights.table().spec(), null, TrainSpec.Device.CUDA);
-        try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, pretraining);
+
+        try (SteelDecoder decoder = new SteelDecoder(library, weights.table(), precision, Arithmetic.NEWEST);
                 DeviceVectors deviceWeights = decoder.bindWithoutLoading(weights);
                 DeviceVectors gradient = decoder.deviceOnlyGradient()) {
             Consumer<SectionListener> pass = timer -> decoder.forwardBackward(

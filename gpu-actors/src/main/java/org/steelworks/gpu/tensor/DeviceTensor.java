@@ -1,6 +1,7 @@
 package org.steelworks.gpu.tensor;
 
 import ai.djl.pytorch.engine.PtNDArray;
+import java.nio.ByteBuffer;
 
 /**
  * A handle to a device tensor. Its owner must close it, and closing is idempotent. Closing the last handle of an
@@ -19,6 +20,11 @@ public final class DeviceTensor implements AutoCloseable {
     /** The dimensions, outermost first. */
     public long[] shape() {
         return array.getShape().getShape();
+    }
+
+    /** The memory of a contiguous host tensor, without a copy. It is valid until the tensor is closed. */
+    public ByteBuffer hostBytes() {
+        return array().toByteBuffer(true);
     }
 
     /** DJL's handle, for the kernel package. */

@@ -203,7 +203,7 @@ public final class RunDevice implements AutoCloseable {
         this.initialFreeBytes = ownShareOfMemory(compute);
         this.leaves = new LeafComputation(createGradientPool(setup), weights, roots, setup, createLeafWork(setup));
         this.reducer = new BucketReducer(new LeafTree(train.leaves()), roots, reduced, host.threads());
-        this.updater = new BucketUpdater(host, compute, train, memory, pins);
+        this.updater = new BucketUpdater(host, compute, setup, memory, pins);
         this.source = source;
         this.validationSequences = train.microBatch();
         this.ignoreIndex = train.ignoreIndex();
@@ -515,7 +515,9 @@ public final class RunDevice implements AutoCloseable {
         Bucket range = memory.buckets().bucket(bucket);
         if (fullState) {
             source.read(base, range, memory.weight(bucket), memory.firstMoment(bucket), memory.secondMoment(bucket));
-            updater.refreshBf16Weights(bucket);
+            if (memory.hasBf16Copy(bucket)) {
+                bf16Downcaster.toBf16(memory.computeWeight(bucket), memory.weight(bucket));
+            }
         } else if (memory.hasBf16Copy(bucket)) {
             ByteBuffer weights = AlignedBuffers.allocate(DType.F32, range.length());
             source.read(base, range, weights.duplicate().order(weights.order()), null, null);
@@ -528,6 +530,7 @@ public final class RunDevice implements AutoCloseable {
     @Override
     public void close() {
         reducer.close();
+        updater.close();
         reduced.close();
         leaves.close();
         setMachineWeights(null);

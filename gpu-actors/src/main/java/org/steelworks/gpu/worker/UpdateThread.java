@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.steelworks.core.generation.Decision;
-import org.steelworks.core.spec.TrainSpec;
+import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.tensor.HostTraffic;
 import org.steelworks.gpu.kernel.DeviceProgress;
 import org.steelworks.gpu.kernel.DeviceSettings;
@@ -27,13 +27,13 @@ final class UpdateThread implements AutoCloseable {
     private final AtomicInteger pendingTasks = new AtomicInteger();
 
     /** Starts the thread, and waits until it has loaded its kernels. */
-    UpdateThread(DeviceSettings settings, TrainSpec train, RunDevice runDevice) {
+    UpdateThread(DeviceSettings settings, RunSetup setup, RunDevice runDevice) {
         this.thread = DeviceThread.start("steel-update", settings);
         try {
             this.library = thread.call("load kernels", KernelLibrary::open);
             this.updater = thread.call(
                     "create the optimizer",
-                    () -> new BucketUpdater(library, library, train, runDevice.memory(), runDevice.pins()));
+                    () -> new BucketUpdater(library, library, setup, runDevice.memory(), runDevice.pins()));
         } catch (RuntimeException e) {
             thread.close();
             throw e;
@@ -81,6 +81,7 @@ final class UpdateThread implements AutoCloseable {
     public void close() {
         try (thread) {
             thread.call("close kernels", () -> {
+                updater.close();
                 library.close();
                 return null;
             });

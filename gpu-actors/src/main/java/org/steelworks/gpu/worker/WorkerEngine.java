@@ -267,8 +267,7 @@ public final class WorkerEngine implements AutoCloseable {
                             SystemMemory.limit(),
                             runDevice.initialFreeBytes()),
                     dependencies.overlapsUpdates(setup)
-                            ? new UpdateThread(
-                                    new DeviceSettings(host.threads(), DEVICE_QUEUE), setup.train(), runDevice)
+                            ? new UpdateThread(new DeviceSettings(host.threads(), DEVICE_QUEUE), setup, runDevice)
                             : null);
         } catch (RuntimeException e) {
             runDevice.close();

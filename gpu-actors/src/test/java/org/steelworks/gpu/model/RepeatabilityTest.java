@@ -13,13 +13,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.OnDevice;
 import org.steelworks.gpu.fixture.TinyModels;
 import org.steelworks.gpu.kernel.KernelLibrary;
 import org.steelworks.gpu.objective.CausalLmLoss;
-import org.steelworks.gpu.optim.AdamW;
 import org.steelworks.gpu.optim.Optimizer;
 import org.steelworks.gpu.optim.UpdatePlan;
 import org.steelworks.gpu.reduce.GradientMean;
@@ -41,9 +41,10 @@ class RepeatabilityTest {
         FlatVectors gradient = FlatVectors.zeros(table);
         FlatVectors expAvg = FlatVectors.zeros(table);
         FlatVectors expAvgSq = FlatVectors.zeros(table);
-        AdamW adamW = new AdamW(library, optimizer);
+
         GradientMean mean = new GradientMean(1);
-        try (SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
+        try (Optimizer adamW = new Optimizer(library, library, optimizer, TrainSpec.Precision.FP32, Arithmetic.NEWEST);
+                SteelDecoder decoder = new SteelDecoder(library, table, TrainSpec.Precision.FP32)) {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
             for (int step = 0; step < 2; step++) {
                 decoder.forwardBackward(
@@ -59,14 +60,16 @@ class RepeatabilityTest {
                     sha.update(Double.toHexString(mean.meanInto(
                                     gradient.bytes(bucket), gradient.bytes(bucket), GradientMean.NO_ADDEND, 0))
                             .getBytes(StandardCharsets.UTF_8));
-                    adamW.apply(
-                            new Optimizer.BucketState(
+                    adamW.update(
+                            new int[] {bucket.ordinal()},
+                            index -> new Optimizer.BucketState(
                                     weights.bytes(bucket),
                                     gradient.bytes(bucket),
                                     expAvg.bytes(bucket),
-                                    expAvgSq.bytes(bucket)),
+                                    expAvgSq.bytes(bucket),
+                                    null),
                             new Optimizer.Step(1e-3, 0.37f, step),
-                            decay.ranges(bucket.ordinal()));
+                            decay);
                     sha.update(weights.bytes(bucket));
                     sha.update(expAvgSq.bytes(bucket));
                 }

@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.AlignedBuffers;
 import org.steelworks.core.tensor.DType;
@@ -35,8 +36,9 @@ class AdamWTest {
         return values;
     }
 
-    @Test
-    void shouldMatchTheFormulaForOneUpdate() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldMatchTheFormulaForOneUpdate(boolean exact) {
         ByteBuffer weight = random(-1, 1);
         ByteBuffer gradient = random(-1, 1);
         ByteBuffer expAvg = random(-0.1, 0.1);
@@ -48,11 +50,18 @@ class AdamWTest {
         double learningRate = 3e-4;
         float clipScale = 0.4f;
         int previousSteps = 7;
-        OnDevice.run(library -> new AdamW(library, OPTIMIZER)
-                .apply(
-                        new Optimizer.BucketState(weight, gradient, expAvg, expAvgSq),
-                        new Optimizer.Step(learningRate, clipScale, previousSteps),
-                        List.of(new UpdatePlan.Range(0, 1024, 0.05), new UpdatePlan.Range(1024, N - 1024, 0))));
+        OnDevice.run(library -> {
+            try (HostUpdate update =
+                    exact ? new ExactUpdate(library, OPTIMIZER) : new LibtorchUpdate(library, OPTIMIZER)) {
+                for (UpdatePlan.Range range :
+                        List.of(new UpdatePlan.Range(0, 1024, 0.05), new UpdatePlan.Range(1024, N - 1024, 0))) {
+                    update.adamW(
+                            new Optimizer.BucketState(weight, gradient, expAvg, expAvgSq, null),
+                            range,
+                            new Optimizer.Step(learningRate, clipScale, previousSteps));
+                }
+            }
+        });
         assertThat(floats(gradient)).as("the gradient is only read").isEqualTo(g);
         for (int i = 0; i < N; i++) {
             double x = (double) g[i] * clipScale;

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.bucket.Bucket;
 import org.steelworks.core.bucket.BucketPlan;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.Parameter;
 import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -40,13 +41,18 @@ class MuonTest {
     @ParameterizedTest
     @ValueSource(strings = {"dense", "other_settings", "large", "experts", "lora"})
     void shouldFollowPyTorch(String name) {
+        assertFollowsPyTorch(name, Arithmetic.NEWEST);
+        assertFollowsPyTorch(name, Arithmetic.V4);
+    }
+
+    private static void assertFollowsPyTorch(String name, Arithmetic arithmetic) {
         ParameterTable table = ParameterTable.of(model(name));
         MuonSpec spec = name.equals("other_settings")
                 ? new MuonSpec(0.8, false, 7, MuonSpec.RateAdjustment.ORIGINAL)
                 : MuonSpec.DEFAULT;
         FlatVectors initial = FlatVectors.zeros(table);
         noise(initial, 0);
-        FlatVectors trained = train(table, spec, MuonTest::noise);
+        FlatVectors trained = train(table, spec, arithmetic, MuonTest::noise);
         JsonNode golden = GoldenFiles.json("trajectory/muon.json").get(name);
         assertThat(golden.get("bf16")).isNotEmpty();
         golden.get("bf16").fieldNames().forEachRemaining(parameter -> {
@@ -68,7 +74,7 @@ class MuonTest {
         ParameterTable table = ParameterTable.of(MuonSetups.model(FeedForwardSpec.swiGlu(5000)));
         List<Parameter> matrices =
                 table.parameters().stream().filter(table::isLayerMatrix).toList();
-        FlatVectors trained = train(table, MuonSpec.DEFAULT, (gradient, step) -> {
+        FlatVectors trained = train(table, MuonSpec.DEFAULT, Arithmetic.NEWEST, (gradient, step) -> {
             for (Parameter matrix : matrices) {
                 FloatBuffer values = values(gradient, matrix);
                 while (values.hasRemaining()) {
@@ -96,7 +102,7 @@ class MuonTest {
                                 new MuonSpec(0.8, false, iterations, MuonSpec.RateAdjustment.ORIGINAL),
                                 TrainSpec.Precision.FP32,
                                 TrainSpec.Device.CPU);
-                        return Optimizer.of(library, library, train)
+                        return new Optimizer(library, library, train.optimizer(), train.precision(), Arithmetic.NEWEST)
                                 .probe(
                                         UpdatePlan.of(
                                                 table,
@@ -121,7 +127,8 @@ class MuonTest {
         };
     }
 
-    private static FlatVectors train(ParameterTable table, MuonSpec spec, ObjIntConsumer<FlatVectors> fillGradient) {
+    private static FlatVectors train(
+            ParameterTable table, MuonSpec spec, Arithmetic arithmetic, ObjIntConsumer<FlatVectors> fillGradient) {
         TrainSpec train = MuonSetups.train(spec, TrainSpec.Precision.FP32, TrainSpec.Device.CPU);
         BucketPlan buckets = BucketPlan.of(table, train.optimizer().name());
         UpdatePlan plan = UpdatePlan.of(table, buckets, train.optimizer());
@@ -130,14 +137,14 @@ class MuonTest {
         FlatVectors first = FlatVectors.zeros(table);
         FlatVectors second = FlatVectors.zeros(table);
         List<Optimizer.BucketState> states = buckets.buckets().stream()
-                .map(b ->
-                        new Optimizer.BucketState(weights.bytes(b), gradient.bytes(b), first.bytes(b), second.bytes(b)))
+                .map(b -> new Optimizer.BucketState(
+                        weights.bytes(b), gradient.bytes(b), first.bytes(b), second.bytes(b), null))
                 .toList();
         List<int[]> units =
                 buckets.units().split(IntStream.range(0, buckets.size()).toArray());
         noise(weights, 0);
         OnDevice.run(library -> {
-            Optimizer optimizer = Optimizer.of(library, library, train);
+            Optimizer optimizer = new Optimizer(library, library, train.optimizer(), train.precision(), arithmetic);
             long openTensors = library.memory().openTensors();
             for (int step = 1; step <= MuonSetups.STEPS; step++) {
                 fillGradient.accept(gradient, step);

@@ -223,11 +223,7 @@ class CudaKernelsSystemTest {
         MicroBatch batch = MicroBatch.ofBlocks(new int[rows * (length + 1)], rows, length);
         CausalLmLoss loss = CausalLmLoss.plain(MicroBatch.NO_IGNORE_INDEX);
         OnDevice.gpu(set).run(gpu -> {
-            try (SteelDecoder decoder = new SteelDecoder(
-                            gpu,
-                            table,
-                            BF16_MIXED,
-                            Arithmetic.NEWEST.forRun(table.spec(), null, TrainSpec.Device.CUDA));
+            try (SteelDecoder decoder = new SteelDecoder(gpu, table, BF16_MIXED, Arithmetic.NEWEST);
                     DeviceVectors weights = decoder.bind(TrainingRate.weights(table, BF16_MIXED));
                     DeviceVectors gradients = decoder.deviceOnlyGradient()) {
                 StandIn.resetCounters();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.example.MarkedToken;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.model.ParameterTable;
@@ -68,7 +69,7 @@ class KernelCompatibilityTest {
     @ParameterizedTest
     @MethodSource("runs")
     void shouldBeBitIdenticalToTheFingerprintedKernels(String variant, TrainSpec.Precision precision) {
-        RunSetup setup = SeparateDeviceMemoryTest.setup(variant, precision);
+        RunSetup setup = SeparateDeviceMemoryTest.setup(variant, precision).withArithmetic(Arithmetic.V1);
         OnDevice.run(library -> {
             List<Object> expected = SeparateDeviceMemoryTest.train(library, library, setup);
             String kernelDigest = kernelDigest(library, setup);
@@ -80,10 +81,10 @@ class KernelCompatibilityTest {
         });
     }
 
-    @Test
-    void shouldFingerprintEveryKernelThatLoraUses() {
-        RunSetup setup = SeparateDeviceMemoryTest.setup(
-                "raw_raw_gqa2" + SeparateDeviceMemoryTest.LORA, TrainSpec.Precision.BF16_MIXED);
+    @ParameterizedTest
+    @ValueSource(strings = {"raw_raw_gqa2", "softmoe_v3_senet", "raw_raw_gqa2" + SeparateDeviceMemoryTest.LORA})
+    void shouldFingerprintEveryKernelThatANewRunUses(String variant) {
+        RunSetup setup = SeparateDeviceMemoryTest.setup(variant, TrainSpec.Precision.BF16_MIXED);
         OnDevice.run(library -> assertThat(train(fingerprintedKernels(setup), setup))
                 .isEqualTo(SeparateDeviceMemoryTest.train(library, library, setup)));
     }

@@ -7,14 +7,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.FloatBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,6 +24,7 @@ import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.spec.FeedForwardSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.tensor.Bfloat16;
+import org.steelworks.gpu.fixture.InstalledJdks;
 
 /** Tests that the CPU decoder's logits are bit-identical for any chunk size, thread count, SIMD width and JDK. */
 class CpuDecoderDeterminismTest {
@@ -140,16 +139,7 @@ class CpuDecoderDeterminismTest {
     @Test
     @Tag("long")
     void shouldGiveTheStoredDigestForEveryVectorWidthAndJdk() throws Exception {
-        Set<Path> jdks = new TreeSet<>(Set.of(THIS_JDK.toRealPath()));
-        try (Stream<Path> folders = Files.list(THIS_JDK.getParent())) {
-            for (Path jdk : folders.filter(folder -> Files.exists(folder.resolve("release")))
-                    .toList()) {
-                if (Files.readString(jdk.resolve("release")).matches("(?s).*JAVA_VERSION=\"(1[7-9]|[2-9]\\d)\\D.*")) {
-                    jdks.add(jdk.toRealPath());
-                }
-            }
-        }
-        for (Path jdk : jdks) {
+        for (Path jdk : InstalledJdks.all()) {
             assertThat(runInChildProcess(jdk, "-XX:TieredStopAtLevel=1")).endsWith("[1] [" + EXPECTED_DIGEST + "]");
             assertThat(runInChildProcess(jdk, "-XX:MaxVectorSize=16")).endsWith("[4] [" + EXPECTED_DIGEST + "]");
             boolean x86 = System.getProperty("os.arch").equals("amd64");

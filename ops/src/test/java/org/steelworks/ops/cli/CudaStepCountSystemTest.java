@@ -54,8 +54,8 @@ class CudaStepCountSystemTest {
         // Four leaves are cast into sums (4 + 2 bytes). Four are cast first, and seven additions take 3 x 2 each.
         assertCount(step, "/part_gb/leaf_sums", (4 * 6 + 4 * 6 + 7 * 6) * PARAMETERS);
         assertCount(step, "/part_gb/host_sums", (8 + 1) * gradientGb);
-        // Each of two holders upcasts (2 + 4 bytes), runs AdamW (7 x 4) and rounds the matrices (4 + 2).
-        double updateGb = 34 * PARAMETERS + 6 * (PARAMETERS - EMBEDDING);
+        // A holder reads the gradient (2 bytes), reads and writes three values (6 x 4), and writes the matrices (2).
+        double updateGb = 26 * PARAMETERS + 2 * (PARAMETERS - EMBEDDING);
         assertCount(step, "/part_gb/update", updateGb);
         assertCount(step, "/part_gb/replica_update", updateGb);
         assertThat(step.requiredAt("/part_seconds/replica_update").asDouble()).isZero();

@@ -10,10 +10,11 @@ import java.util.TreeSet;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.DataSpec.ShardSource;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The recipe settings that must not change during a run: all except {@code checkpoint}, {@code cluster}, {@code track}
- * and file locations. The worker thread count is included because it is part of the fingerprint. File contents are checked by
+ * and file locations. The thread count of a CPU run is included because it is part of the fingerprint. File contents are checked by
  * the recipe digest and the step ledger, not here.
  *
  * @param values the text of each setting, sorted by dotted key
@@ -77,6 +78,10 @@ public record FixedRecipeKeys(Map<String, String> values) {
     public List<String> differences(FixedRecipeKeys run) {
         Set<String> keys = new TreeSet<>(values.keySet());
         keys.addAll(run.values.keySet());
+        if (TrainSpec.Device.CUDA.key().equals(run.values.get("train.device"))) {
+            // Only the GPU runs of earlier releases depend on it, and their fingerprint refuses another count.
+            keys.remove(THREADS);
+        }
         List<String> differences = new ArrayList<>();
         for (String key : keys) {
             String requested = values.getOrDefault(key, "not given");

@@ -187,7 +187,8 @@ final class JobKeys {
                 new ScalarTypes.IntegerType(1, 1024),
                 builtIn(1L),
                 CONFIGURES_WORKERS,
-                "CPU threads per worker. Results depend on this number. With train.device cuda, the default is "
+                "CPU threads per worker. Results on a CPU depend on this number. With train.device cuda, the"
+                        + " default is "
                         + ClusterSpec.CUDA_THREADS + ".");
         key(
                 "cluster.other_machines",

@@ -15,7 +15,6 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
@@ -116,8 +115,7 @@ class KernelEquivalencesTest {
         for (String variant : List.of("raw_raw", "softmoe_v3_senet")) {
             ModelSpec base = GoldenFiles.spec(variant);
             ModelSpec model = base.withLora(LoraSpec.allLinear(base, 2, 2));
-            List<String> kernels =
-                    TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective, TrainSpec.Device.CPU));
+            List<String> kernels = TrainingKernels.of(model, objective, Arithmetic.V2.forRun(model, objective));
 
             assertThat(KernelEquivalences.forCpu().name(current, kernels))
                     .as(

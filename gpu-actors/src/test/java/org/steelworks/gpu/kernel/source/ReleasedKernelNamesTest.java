@@ -16,7 +16,6 @@ import org.steelworks.core.spec.LoraSpec;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
-import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.fixture.GoldenFiles;
 import org.steelworks.gpu.fixture.KeptKernels;
 import org.steelworks.gpu.kernel.KernelLibrary;
@@ -42,8 +41,7 @@ class ReleasedKernelNamesTest {
                             ? null
                             : RecipeReader.objective(kind, List.of()).withSampleLength(8);
                     for (Arithmetic version : Arithmetic.values()) {
-                        sets.add(new TreeSet<>(TrainingKernels.of(
-                                model, objective, version.forRun(model, objective, TrainSpec.Device.CPU))));
+                        sets.add(new TreeSet<>(TrainingKernels.of(model, objective, version.forRun(model, objective))));
                     }
                 }
             }

@@ -59,8 +59,8 @@ public final class LocalTraining {
     @Option(
             names = "--threads",
             paramLabel = "T",
-            description = "Compute threads per worker. The thread count affects the numerical results, so it is part of"
-                    + " the run's fingerprint.")
+            description = "Compute threads per worker. On a CPU, the thread count affects the numerical results, so it"
+                    + " is part of the run's fingerprint.")
     private Integer threads;
 
     @Option(names = "--port", paramLabel = "P", description = "Port of the dashboard (default: any free port).")

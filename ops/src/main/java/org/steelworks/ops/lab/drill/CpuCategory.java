@@ -5,7 +5,7 @@ import org.steelworks.core.spec.Keyed;
 
 /** Classifies the CPU time of a node's or worker's thread by the thread's name. */
 public enum CpuCategory implements Keyed {
-    KERNELS("kernels", "steel-device", "steel-reduce"),
+    KERNELS("kernels", "steel-device", "steel-reduce", "steel-update"),
     /** The "/" prefix matches the thread of a shared Aeron media driver, which is named after the driver's folder. */
     DATA_PLANE("data plane", "steel-agent", "steel-tcp", "feed-", "/", "driver-", "sender", "receiver"),
     COMPILERS("JVM compilers", "C1 Compiler", "C2 Compiler"),

@@ -24,7 +24,7 @@ public final class FirstArithmetic {
         if (spec.fork() != null || RunInputCopies.hasStarted(dir)) {
             return;
         }
-        write(Arithmetic.NEWEST.forRun(spec.model().spec(), null, spec.train().device()), dir);
+        write(Arithmetic.NEWEST, dir);
     }
 
     public static void write(Arithmetic version, Path dir) throws IOException {

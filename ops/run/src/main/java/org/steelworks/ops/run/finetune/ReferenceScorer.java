@@ -82,8 +82,9 @@ public final class ReferenceScorer implements RowScorer, AutoCloseable {
                 try {
                     FlatVectors loaded = model.weights();
                     loaded.buffers().forEach(buffer -> identity.put(buffer.duplicate()));
-                    identity.put(StandardCharsets.UTF_8.encode(model.spec() + " " + settings + " " + Arithmetic.NEWEST
-                            + " " + DeviceFingerprint.items(library)));
+                    identity.put(StandardCharsets.UTF_8.encode(
+                            model.spec() + " " + settings.precision() + " " + library.set() + " " + Arithmetic.NEWEST
+                                    + " " + DeviceFingerprint.items(library, Arithmetic.NEWEST)));
                     return decoder.bind(loaded);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
