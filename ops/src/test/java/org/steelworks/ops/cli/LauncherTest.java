@@ -33,7 +33,11 @@ class LauncherTest {
     void install() throws IOException {
         dir = temporary.toRealPath();
         String launcher = Files.readString(Path.of(System.getProperty("steel.home"), "steel"));
-        write("steel", launcher.replace("/proc/", dir + "/proc/").replace("/sys/", dir + "/sys/"));
+        write(
+                "steel",
+                launcher.replace("/proc/", dir + "/proc/")
+                        .replace("/sys/", dir + "/sys/")
+                        .replace("/usr/local/", dir + "/usr/local/"));
         write("lib/classpath", "@/classpath");
         write("lib/archives/place", dir + "/lib " + dir + "/jdk");
         write("jdk/release", "JAVA_VERSION=\"17.0.1\"\n");
@@ -118,6 +122,18 @@ class LauncherTest {
 
         environment.put("STEEL_CUDA_DIR", "/a:b");
         assertThat(jvmFlags(2, "version")).containsExactly("/toolkit/lib64");
+    }
+
+    @Test
+    void shouldSearchTheFolderInWhichGkeMountsTheDriver() throws Exception {
+        writeExecutable("jdk/bin/java", "echo \"$LD_LIBRARY_PATH\" | tr : '\\n'");
+        String driver =
+                write("usr/local/nvidia/lib64/libcuda.so.1", "").getParent().toString();
+        environment.put("STEEL_CUDA_DIR", "/a:b");
+        assertThat(jvmFlags(2, "node")).containsExactly(driver);
+
+        environment.putAll(Map.of("LD_LIBRARY_PATH", "/own", "STEEL_CUDA_DIR", "/cuda"));
+        assertThat(jvmFlags(2, "node")).endsWith("/own", driver);
     }
 
     @Test
