@@ -13,7 +13,7 @@ import org.steelworks.ops.lab.Lab;
 
 /**
  * A private single-node Slurm cluster on a {@link Lab} machine. It stops when the lab is closed. Jobs in partition
- * {@code urgent} preempt those in the default partition.
+ * {@code urgent} preempt those in the default partition. Two ordinary device files stand for GPUs.
  */
 final class SlurmCluster {
     private static final String CONFIGURATION =
@@ -35,7 +35,8 @@ final class SlurmCluster {
             SlurmdParameters=config_overrides
             PreemptType=preempt/partition_prio
             PreemptMode=CANCEL
-            NodeName=n1 NodeHostname=HOST NodeAddr=127.0.0.1 CPUs=8
+            GresTypes=gpu
+            NodeName=n1 NodeHostname=HOST NodeAddr=127.0.0.1 CPUs=8 Gres=gpu:2
             PartitionName=normal Nodes=ALL Default=YES PriorityTier=1 GraceTime=60
             PartitionName=urgent Nodes=ALL PriorityTier=2
             """;
@@ -45,6 +46,7 @@ final class SlurmCluster {
             set -e
             PATH=$PATH:/usr/sbin
             mkdir state spool
+            printf 'Name=gpu File=%s Flags=nvidia_gpu_env\\n' /dev/zero /dev/full >gres.conf
             sed -i "s/HOST/$(hostname -s)/; s|DIR|$PWD|" slurm.conf
             (umask 077 && head -c 128 /dev/urandom >munge.key)
             munged --force --socket="$PWD/munge.socket" --key-file="$PWD/munge.key" --pid-file="$PWD/munged.pid" \

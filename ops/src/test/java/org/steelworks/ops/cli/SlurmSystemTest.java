@@ -76,6 +76,24 @@ class SlurmSystemTest {
         }
     }
 
+    @Test
+    void shouldShowANodeOnlyTheGpusOfItsJob() throws Exception {
+        try (Lab network = new Lab(dir.resolve("machines"))) {
+            slurm = new SlurmCluster(network, network.add());
+            Path steel = Files.writeString(
+                    slurm.folder().resolve("steel"), "#!/bin/sh\necho \"sees [${CUDA_VISIBLE_DEVICES-all}]\"\n");
+            assertThat(steel.toFile().setExecutable(true)).isTrue();
+
+            assertThat(outputOfJob("--gpus-per-node=2")).contains("sees [0,1]");
+            assertThat(outputOfJob("--nodes=1")).contains("sees []");
+        }
+    }
+
+    private String outputOfJob(String option) throws Exception {
+        String job = slurm.run("env", "STEEL=./steel", "sbatch", "--parsable", "--wait", option, SCRIPT, "steel");
+        return Files.readString(slurm.folder().resolve("slurm-" + job + ".out"));
+    }
+
     private static void awaitResumed(WatchedRun run, TrainedRun trained) throws Exception {
         long before = trained.steps();
         run.pollUntil("it trains again", () -> run.step() > before);
