@@ -58,7 +58,7 @@ public record AeronSettings(
         String bind) {
     private static final int MIN_TERM_BYTES = 64 << 10;
     private static final int MAX_MTU = 65_504;
-    private static final int MIN_MTU = 256;
+    static final int MIN_MTU = 256;
     private static final int MAX_TCP_THREADS = 64;
     private static final int CPUS_PER_TCP_THREAD = 4;
     private static final int DEFAULT_MAX_TCP_THREADS = 4;

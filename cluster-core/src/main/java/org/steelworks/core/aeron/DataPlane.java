@@ -52,7 +52,12 @@ public final class DataPlane implements Agent, AutoCloseable {
         Endpoint bound = client.resolve(inbox);
         String routerAddress =
                 isWorker && !bound.udp().isEmpty() ? MachineRouter.addressOf(context.driverFolder()) : "";
-        this.endpoint = new Endpoint(bound.machine(), bound.stream(), bound.udp(), routerAddress);
+        this.endpoint = new Endpoint(
+                bound.machine(),
+                bound.stream(),
+                bound.udp(),
+                routerAddress,
+                DataPort.frameBytes(bound.udp(), context.settings()));
         this.clock = context.nanoClock();
         ChunkSink sink = routerAddress.isEmpty()
                 ? context.sink()

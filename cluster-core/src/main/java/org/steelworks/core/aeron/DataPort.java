@@ -20,6 +20,15 @@ final class DataPort {
         return settings.bind().isEmpty() ? advertised : settings.bind() + portSuffix(advertised);
     }
 
+    /** Returns the largest UDP frame of a process at an advertised {@code host:port}, or 0 without an address. */
+    static int frameBytes(String advertised, AeronSettings settings) {
+        if (advertised.isEmpty()) {
+            return 0;
+        }
+        String host = advertised.substring(0, advertised.lastIndexOf(':'));
+        return InterfaceMtu.frameBytes(settings.udpMtuBytes(), InterfaceMtu.of(host, settings.bind()));
+    }
+
     /** The port of {@code host:port}, with its colon. */
     static String portSuffix(String address) {
         return address.substring(address.lastIndexOf(':'));

@@ -10,8 +10,9 @@ import java.util.regex.Pattern;
  * @param udp {@code host:port}, or empty for local traffic only; port 0 lets the kernel choose
  * @param router the {@code host:port} of the {@link MachineRouter} that delivers small items to this worker, or empty
  *     if there is none. Absent in older journals
+ * @param frameBytes the largest UDP frame that reaches the process, or 0 if it is unknown, as in older journals
  */
-public record Endpoint(String machine, int stream, String udp, String router) {
+public record Endpoint(String machine, int stream, String udp, String router, int frameBytes) {
     private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._\\[\\]:-]{1,255}:[0-9]{1,5}");
 
     public Endpoint {
@@ -21,6 +22,10 @@ public record Endpoint(String machine, int stream, String udp, String router) {
         }
         requireAddressOrEmpty(udp);
         requireAddressOrEmpty(router);
+    }
+
+    public Endpoint(String machine, int stream, String udp, String router) {
+        this(machine, stream, udp, router, 0);
     }
 
     /** Creates an endpoint without a router. */

@@ -58,7 +58,7 @@ final class FrameSender {
                 endpoint,
                 isWorker && !route.shared()
                         ? new PeerRoute.Channels(
-                                StreamPlan.smallRoute(endpoint, context.settings()),
+                                StreamPlan.smallRoute(localEndpoint, endpoint, context.settings()),
                                 route,
                                 StreamPlan.isRouted(localEndpoint, endpoint))
                         : new PeerRoute.Channels(route, null, false));
@@ -68,7 +68,7 @@ final class FrameSender {
     void connectForRouting(PeerId peer, Endpoint endpoint) {
         StreamPlan.Route route = endpoint.udp().isEmpty()
                 ? StreamPlan.localRouterRoute(endpoint.stream())
-                : StreamPlan.smallRoute(endpoint, context.settings());
+                : StreamPlan.smallRoute(localEndpoint, endpoint, context.settings());
         connect(peer, endpoint, new PeerRoute.Channels(route, null, false));
     }
 

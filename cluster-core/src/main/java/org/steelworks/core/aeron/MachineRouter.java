@@ -178,7 +178,8 @@ final class MachineRouter implements Agent, ChunkSink {
 
     private void keepOpen(String address, boolean forWorker) {
         PeerId router = router(address);
-        keepOpen(router, new Endpoint(address, StreamPlan.ROUTER_STREAM, address));
+        // Routers know only each other's addresses, and not their MTUs.
+        keepOpen(router, new Endpoint(address, StreamPlan.ROUTER_STREAM, address, "", InterfaceMtu.SAFE_FRAME_BYTES));
         if (forWorker) {
             toGreet.add(router);
         } else {

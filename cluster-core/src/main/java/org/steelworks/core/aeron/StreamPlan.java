@@ -1,5 +1,7 @@
 package org.steelworks.core.aeron;
 
+import java.util.stream.IntStream;
+
 /** Chooses the Aeron channel between two processes, and estimates the shared memory that streams need. */
 public final class StreamPlan {
     /**
@@ -49,7 +51,7 @@ public final class StreamPlan {
             throw new IllegalArgumentException("stream " + peer.stream() + " on machine " + peer.machine()
                     + " cannot be reached from machine " + local.machine() + ": it has no udp address");
         }
-        String channel = udpChannel(peer, settings.udpTermBytes(), settings.udpMtuBytes());
+        String channel = udpChannel(local, peer, settings.udpTermBytes(), settings.udpMtuBytes());
         String reason = sameMachine
                 ? "steel.aeron.force-udp is on"
                 : "machine " + peer.machine() + " is not machine " + local.machine();
@@ -73,12 +75,15 @@ public final class StreamPlan {
     }
 
     /** Returns the small-buffer route to another machine, for routers and workers. */
-    static Route smallRoute(Endpoint peer, AeronSettings settings) {
-        String channel = udpChannel(peer, SMALL_TERM_BYTES, Math.min(SMALL_MTU, settings.udpMtuBytes()));
+    static Route smallRoute(Endpoint local, Endpoint peer, AeronSettings settings) {
+        String channel = udpChannel(local, peer, SMALL_TERM_BYTES, Math.min(SMALL_MTU, settings.udpMtuBytes()));
         return new Route(channel, peer.stream(), false, "bulk items take another link");
     }
 
-    private static String udpChannel(Endpoint peer, int termBytes, int mtuBytes) {
+    private static String udpChannel(Endpoint local, Endpoint peer, int termBytes, int maxFrameBytes) {
+        int mtuBytes = IntStream.of(local.frameBytes(), peer.frameBytes())
+                .filter(bytes -> bytes > 0)
+                .reduce(maxFrameBytes, Math::min);
         return "aeron:udp?endpoint=" + peer.udp() + "|term-length=" + termBytes + "|mtu=" + mtuBytes;
     }
 

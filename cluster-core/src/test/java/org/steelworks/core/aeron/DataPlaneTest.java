@@ -105,6 +105,23 @@ class DataPlaneTest {
     }
 
     @Test
+    void shouldSendFramesThatFitTheReceiver() {
+        startDriver("force-udp = on");
+        TestPeer sender = peer("a", 1, LinkFaults.NONE);
+        settings = TestPeer.settings(folder, "force-udp = on", "udp-mtu = 1024");
+        TestPeer receiver = peer("b", 2, LinkFaults.NONE);
+        TestPeer.connect(sender, receiver);
+        ByteBuffer payload = randomBytes(100 * 1024, 1);
+        receiver.expect(reducedKey(0), payload.capacity());
+
+        sender.send(receiver, reducedKey(0), payload);
+        await("the item", () -> receiver.hasReceived(reducedKey(0)), sender, receiver);
+
+        assertThat(receiver.received(reducedKey(0))).isEqualTo(payload);
+        assertThat(sender.plane().counters().get(Counter.FRAMES_OUT)).isGreaterThan(100);
+    }
+
+    @Test
     void shouldDropAnInvalidatedItemAndAcceptItsResend() {
         startDriver();
         TestPeer sender = peer("a", 1, LinkFaults.NONE);

@@ -3,8 +3,11 @@ package org.steelworks.core.aeron;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -26,6 +29,33 @@ class StreamPlanTest {
                         3,
                         false,
                         "machine m2 is not machine m1"));
+    }
+
+    @Test
+    void shouldFitFramesToTheInterfacesOfBothMachines() {
+        Endpoint overlay = new Endpoint("m1", 1, "10.0.0.1:40100", "", InterfaceMtu.frameBytes(8192, 1400));
+        Endpoint jumbo = new Endpoint("m2", 1, "10.0.0.2:40100", "", InterfaceMtu.frameBytes(8192, 9000));
+
+        // 1400 less 28 bytes of headers is 42 x 32 + 28.
+        assertThat(List.of(
+                        StreamPlan.route(overlay, jumbo, SETTINGS),
+                        StreamPlan.route(jumbo, overlay, SETTINGS),
+                        StreamPlan.smallRoute(overlay, jumbo, SETTINGS),
+                        StreamPlan.smallRoute(jumbo, overlay, SETTINGS)))
+                .allMatch(route -> route.channel().endsWith("|mtu=1344"));
+        assertThat(StreamPlan.route(jumbo, LOCAL, SETTINGS).channel()).endsWith("|mtu=8192");
+    }
+
+    @Test
+    void shouldReadTheMtuOfTheInterfaceOnWhichANodeListens() throws IOException {
+        int loopback = Integer.parseInt(
+                Files.readString(Path.of("/sys/class/net/lo/mtu")).strip());
+
+        assertThat(InterfaceMtu.of("127.0.0.1", "")).isEqualTo(loopback);
+        assertThat(InterfaceMtu.of("127.0.0.1", "0.0.0.0")).isEqualTo(loopback);
+        assertThat(InterfaceMtu.of("192.0.2.7", "127.0.0.1")).isEqualTo(loopback);
+        assertThat(InterfaceMtu.of("192.0.2.7", "0.0.0.0")).isBetween(1, loopback);
+        assertThat(InterfaceMtu.of("192.0.2.7", "")).isZero();
     }
 
     @Test

@@ -3,7 +3,6 @@ package org.steelworks.ops.admin.doctor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.StandardSocketOptions;
 import java.net.UnknownHostException;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.steelworks.core.aeron.AeronSettings;
+import org.steelworks.core.aeron.InterfaceMtu;
 import org.steelworks.core.aeron.StreamPlan;
 import org.steelworks.ops.admin.join.Enrolment;
 import org.steelworks.ops.admin.join.EnrolmentOptions;
@@ -140,7 +140,7 @@ public final class JoinCheck {
                     loopback,
                     ports(this, listenHost, location),
                     controlProbes,
-                    mtu(listenHost, location),
+                    InterfaceMtu.of(host, bind),
                     new JoinFacts.Requirements(
                             aeron.udpMtuBytes(),
                             aeron.folder(),
@@ -195,17 +195,6 @@ public final class JoinCheck {
             }
         }
         return results;
-    }
-
-    private static int mtu(String listenHost, HostLocation location) throws IOException {
-        boolean onlyInterface =
-                listenHost.equals("0.0.0.0") && location.localAddresses().size() == 1;
-        if (!location.local() && !onlyInterface) {
-            return 0;
-        }
-        String address = onlyInterface ? location.localAddresses().get(0) : listenHost;
-        NetworkInterface network = NetworkInterface.getByInetAddress(InetAddress.getByName(address));
-        return network == null ? 0 : network.getMTU();
     }
 
     private static long freeBytes(Path folder) throws IOException {

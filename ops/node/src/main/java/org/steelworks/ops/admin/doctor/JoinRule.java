@@ -6,6 +6,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.steelworks.core.aeron.InterfaceMtu;
 import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.ops.admin.join.HostLocation;
 import org.steelworks.ops.admin.join.LoopbackRule;
@@ -13,8 +14,6 @@ import org.steelworks.ops.platform.machine.ByteSize;
 
 /** Predicts the problems that a machine will have when it joins, with advice for each. */
 final class JoinRule {
-    /** The size of the IPv4 and UDP headers in bytes. */
-    private static final int HEADER_BYTES = 28;
 
     /** How far the local time may precede the join file's creation time without a warning. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
@@ -240,8 +239,12 @@ final class JoinRule {
     }
 
     private static Finding mtu(int mtu, JoinFacts.Requirements requirements) {
-        int packet = requirements.maxDatagramBytes() + HEADER_BYTES;
-        String requirementText = "steel.aeron.udp-mtu makes packets of " + packet;
+        int frame = InterfaceMtu.frameBytes(requirements.maxDatagramBytes(), mtu);
+        int packet = frame + InterfaceMtu.HEADER_BYTES;
+        String requirementText = (frame < requirements.maxDatagramBytes()
+                        ? "the node lowers steel.aeron.udp-mtu, and"
+                        : "steel.aeron.udp-mtu")
+                + " makes packets of " + packet;
         if (mtu == 0) {
             return Finding.warning(
                     "MTU",
@@ -252,7 +255,7 @@ final class JoinRule {
                 ? Finding.missing(
                         "MTU",
                         "the interface accepts packets of " + mtu + " bytes, and " + requirementText,
-                        "raise the interface's MTU, or lower steel.aeron.udp-mtu on all machines")
+                        "raise the interface's MTU")
                 : Finding.ok("MTU", mtu + " bytes; " + requirementText);
     }
 

@@ -171,9 +171,12 @@ class JoinRuleTest {
 
     @Test
     void shouldCheckDataPlaneRequirements() {
+        mtu = 283;
+        assertThat(onlyProblem().description()).contains("packets of 283 bytes", "makes packets of 284");
         mtu = 1435;
-        assertThat(onlyProblem().description()).contains("packets of 1435 bytes", "makes packets of 1436");
-        mtu = 1436;
+        assertThat(findings())
+                .contains(Finding.ok(
+                        "MTU", "1435 bytes; the node lowers steel.aeron.udp-mtu, and makes packets of 1404"));
 
         sharedMemoryFreeBytes = 39L << 20;
         assertThat(onlyProblem().description())
