@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
@@ -23,7 +24,24 @@ namespace {
 
 constexpr int DEVICES = 8;
 nvmlDevice_st devices[DEVICES];
+constexpr int INSTANCES = 7;
+nvmlDevice_st instances[DEVICES * INSTANCES];
 std::atomic<bool> initialized;
+
+// The place of a MIG instance in `instances`, or -1 for a whole GPU.
+int instance_of(nvmlDevice_t device) {
+    for (int i = 0; i < DEVICES * INSTANCES; i++) {
+        if (device == &instances[i]) {
+            return i;
+        }
+    }
+    return -1;
+}
+
+std::string instance_uuid(int place) {
+    return "MIG-0" + std::to_string(place / INSTANCES) + "0" + std::to_string(place % INSTANCES) +
+           "f2f3-f4f5-f6f7-f8f9-fafbfcfdfeff";
+}
 
 std::string file_of(const std::string& kind, nvmlDevice_t device) {
     const char* folder = getenv("STAND_IN_FOLDER");
@@ -81,7 +99,54 @@ EXPORT nvmlReturn_t nvmlDeviceGetHandleByUUID(const char* uuid, nvmlDevice_t* de
             return answer(*device);
         }
     }
+    for (int i = 0; i < DEVICES * INSTANCES; i++) {
+        if (uuid == instance_uuid(i)) {
+            *device = &instances[i];
+            return NVML_SUCCESS;
+        }
+    }
     return NVML_ERROR_NOT_FOUND;
+}
+
+EXPORT nvmlReturn_t nvmlDeviceGetMaxMigDeviceCount(nvmlDevice_t device, unsigned* count) {
+    *count = value(device, "mig") ? INSTANCES : 0;
+    return answer(device);
+}
+
+EXPORT nvmlReturn_t nvmlDeviceGetMigDeviceHandleByIndex(nvmlDevice_t device, unsigned index, nvmlDevice_t* instance) {
+    if ((value(device, "mig") >> index & 1) == 0) {
+        return NVML_ERROR_NOT_FOUND;
+    }
+    *instance = &instances[(device - devices) * INSTANCES + index];
+    return NVML_SUCCESS;
+}
+
+EXPORT nvmlReturn_t nvmlDeviceGetDeviceHandleFromMigDeviceHandle(nvmlDevice_t instance, nvmlDevice_t* device) {
+    if (instance_of(instance) < 0) {
+        return NVML_ERROR_INVALID_ARGUMENT;
+    }
+    *device = &devices[instance_of(instance) / INSTANCES];
+    return NVML_SUCCESS;
+}
+
+// Steelworks asks only for the UUIDs of MIG instances.
+EXPORT nvmlReturn_t nvmlDeviceGetUUID(nvmlDevice_t device, char* uuid, unsigned length) {
+    if (instance_of(device) < 0) {
+        return NVML_ERROR_NOT_SUPPORTED;
+    }
+    const int needed = snprintf(uuid, length, "%s", instance_uuid(instance_of(device)).c_str());
+    return static_cast<unsigned>(needed) < length ? NVML_SUCCESS : NVML_ERROR_INSUFFICIENT_SIZE;
+}
+
+EXPORT nvmlReturn_t nvmlDeviceGetFieldValues(nvmlDevice_t device, int count, nvmlFieldValue_t* fields) {
+    static_assert(sizeof(*fields) == 40, "NvmlDevice passes ten ints");
+    for (int i = 0; i < count; i++) {
+        const bool known = fields[i].fieldId == NVML_FI_DEV_GET_GPU_RECOVERY_ACTION && !value(device, "consumer");
+        fields[i].nvmlReturn = known ? NVML_SUCCESS : NVML_ERROR_NOT_SUPPORTED;
+        fields[i].valueType = NVML_VALUE_TYPE_UNSIGNED_INT;
+        fields[i].value.uiVal = value(device, "recovery");
+    }
+    return answer(device);
 }
 
 // NVML's order need not be CUDA's, so the stand-in reverses it.
@@ -101,11 +166,12 @@ EXPORT nvmlReturn_t nvmlDeviceGetMemoryInfo_v2(nvmlDevice_t device, nvmlMemory_v
         return NVML_ERROR_ARGUMENT_VERSION_MISMATCH;
     }
     const Settings settings = read_settings();
-    memory->total = settings.card.memory_bytes;
+    const bool whole = instance_of(device) < 0;
+    memory->total = settings.card.memory_bytes / (whole ? 1 : 8);
     memory->reserved = 0;
     memory->used = settings.foreign_bytes;
     memory->free = memory->total - memory->used;
-    return answer(device);
+    return whole ? answer(device) : NVML_SUCCESS;
 }
 
 EXPORT nvmlReturn_t nvmlDeviceGetTemperature(nvmlDevice_t device, nvmlTemperatureSensors_t sensor, unsigned* celsius) {

@@ -72,7 +72,7 @@ record GpuSection(Html html, Words words, Sections sections) {
             return words.reason(Reason.plain(gpu.problem()));
         }
         if (gpu.showsDamage()) {
-            return text("gpu.advice.errors");
+            return text(Boolean.TRUE.equals(gpu.needsRecovery()) ? "gpu.advice.recovery" : "gpu.advice.errors");
         }
         return NeedsAttention.throttled(gpu) ? text("gpu.advice.throttled") : "–";
     }
@@ -81,7 +81,7 @@ record GpuSection(Html html, Words words, Sections sections) {
     private static String identity(GpuHealth gpu) {
         String number = gpu.index() == null ? "" : gpu.index() + ": ";
         return new Html()
-                .element("code", number + gpu.uuid().replaceFirst("^(GPU-[^-]+).*", "$1"), "title", gpu.uuid())
+                .element("code", number + gpu.uuid().replaceFirst("^(\\w+-[^-]+).*", "$1"), "title", gpu.uuid())
                 .toString();
     }
 

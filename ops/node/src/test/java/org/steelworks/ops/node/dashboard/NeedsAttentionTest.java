@@ -29,7 +29,7 @@ class NeedsAttentionTest {
     }
 
     private static GpuHealth gpu(List<GpuHealth.Throttle> throttling, Long uncorrected, List<GpuHealth.Xid> xids) {
-        return new GpuHealth("GPU-5a", 0, 60, throttling, null, uncorrected, xids, null);
+        return new GpuHealth("GPU-5a", 0, 60, throttling, null, uncorrected, xids, null, null);
     }
 
     private static ActorView coordinator(ActorView.State state) {

@@ -581,7 +581,7 @@ class AlertRuleTest {
 
     @Test
     void shouldAlertOnlyOnXidErrorsThatNoProgramCauses() {
-        List<NodeFigures.Device> gpus = Stream.of(13, 79)
+        List<NodeFigures.Device> gpus = Stream.of(8, 13, 63, 79, 92, 93, 94, 121)
                 .map(code -> new NodeFigures.Device(
                         "cuda:" + code,
                         0,

@@ -8,11 +8,15 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+import org.steelworks.core.io.Daemons;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 
@@ -27,6 +31,9 @@ public record CudaDevices(List<String> names) {
     private static final Pattern DEVICE_FILE = Pattern.compile("nvidia(\\d+)");
     private static final Pattern UUID = Pattern.compile("(?m)^GPU UUID:\\s*(GPU-[0-9a-f-]+)\\s*$");
     private static final Pattern MINOR = Pattern.compile("(?m)^Device Minor:\\s*(\\d+)\\s*$");
+
+    /** NVML takes seconds to wake each idle GPU, and never answers for one that hangs. */
+    private static final int NVML_WAIT_SECONDS = 30;
 
     private static final AtomicReference<CudaDevices> CACHED = new AtomicReference<>(new CudaDevices(List.of()));
 
@@ -64,13 +71,36 @@ public record CudaDevices(List<String> names) {
             Map<Integer, String> uuids = uuidsByMinor(driverInfoDir);
             return new CudaDevices(
                     uuids.keySet().containsAll(minors)
-                            ? minors.stream().map(uuids::get).toList()
+                            ? withInstances(minors.stream().map(uuids::get).toList())
                             : IntStream.range(0, minors.size())
                                     .mapToObj(String::valueOf)
                                     .toList());
         } catch (IOException e) {
             throw new UncheckedIOException(deviceFiles + " cannot be listed to find NVIDIA devices", e);
         }
+    }
+
+    /** Replaces each GPU by its MIG instances, if it has some. With the GPU's UUID, all workers would share the first. */
+    private static List<String> withInstances(List<String> gpus) {
+        List<CompletableFuture<List<String>>> answers = gpus.stream()
+                .map(gpu -> CompletableFuture.supplyAsync(
+                                new NvmlDevice(gpu, gpu)::migInstances, task -> Daemons.named("steel-nvml")
+                                        .newThread(task)
+                                        .start())
+                        .orTimeout(NVML_WAIT_SECONDS, TimeUnit.SECONDS)
+                        .handle((instances, failure) -> {
+                            if (failure != null) {
+                                LoggerFactory.getLogger(CudaDevices.class)
+                                        .warn(
+                                                "NVML does not list the MIG instances of {} ({}): if it has some, name them in {}",
+                                                gpu,
+                                                failure.toString(),
+                                                VARIABLE);
+                            }
+                            return failure != null || instances.isEmpty() ? List.of(gpu) : instances;
+                        }))
+                .toList();
+        return answers.stream().flatMap(answer -> answer.join().stream()).toList();
     }
 
     private static Map<Integer, String> uuidsByMinor(Path driverInfoDir) {
@@ -96,7 +126,7 @@ public record CudaDevices(List<String> names) {
      * because NVML ignores {@code CUDA_VISIBLE_DEVICES} and has its own order.
      */
     List<String> uuids() {
-        if (names.stream().allMatch(name -> name.matches("GPU-[0-9a-f-]{36}"))) {
+        if (names.stream().allMatch(name -> name.matches("(GPU|MIG)-[0-9a-f-]{36}"))) {
             return names;
         }
         try {

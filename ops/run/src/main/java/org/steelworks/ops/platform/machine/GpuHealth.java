@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param eccCorrected corrected memory errors since the driver was loaded
  * @param eccUncorrected uncorrected memory errors since the driver was loaded
  * @param xids the Xid errors since the node started, by code
+ * @param needsRecovery whether the driver asks for a reset, a reboot or a drain
  * @param problem why supported values are missing, or null
  */
 public record GpuHealth(
@@ -24,10 +25,11 @@ public record GpuHealth(
         Long eccCorrected,
         Long eccUncorrected,
         List<Xid> xids,
+        Boolean needsRecovery,
         String problem) {
 
-    /** A faulty or killed program causes these Xid errors on a healthy GPU. */
-    private static final Set<Integer> APPLICATION_XIDS = Set.of(13, 31, 43, 45, 68, 109);
+    /** Programs cause these Xid errors, or the driver has handled them. Used only without the driver's own verdict. */
+    private static final Set<Integer> HARMLESS_XIDS = Set.of(8, 13, 31, 43, 45, 63, 68, 92, 93, 94, 109, 121);
 
     /** A cause of reduced clocks. An idle GPU and configured clocks do not count. */
     public enum Throttle {
@@ -61,11 +63,13 @@ public record GpuHealth(
 
     /** A GPU of which no current value is known. */
     public static GpuHealth unreadable(String uuid, List<Xid> xids, String problem) {
-        return new GpuHealth(uuid, null, null, null, null, null, xids, problem);
+        return new GpuHealth(uuid, null, null, null, null, null, xids, null, problem);
     }
 
     public boolean showsDamage() {
         return (eccUncorrected != null && eccUncorrected > 0)
-                || (xids != null && xids.stream().anyMatch(xid -> !APPLICATION_XIDS.contains(xid.code())));
+                || (needsRecovery != null
+                        ? needsRecovery
+                        : xids != null && xids.stream().anyMatch(xid -> !HARMLESS_XIDS.contains(xid.code())));
     }
 }

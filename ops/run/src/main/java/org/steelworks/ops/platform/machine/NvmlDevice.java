@@ -1,9 +1,12 @@
 package org.steelworks.ops.platform.machine;
 
+import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
@@ -28,6 +31,11 @@ final class NvmlDevice {
     private static final int VOLATILE_ECC = 0;
     private static final long EVENT_XID = 0x8;
     private static final int UNKNOWN_XID = 999;
+    private static final int FIELD_RECOVERY_ACTION = 230;
+    /** The recovery actions "none" and "recover the IMEX domain", which leave the GPU usable. */
+    private static final Set<Integer> NO_RECOVERY = Set.of(0, 5);
+
+    private static final int UUID_BYTES = 96;
     /** The version and size of {@code nvmlMemory_v2_t}. */
     private static final long MEMORY_V2 = (2L << 24) | 40;
     /** A flood of errors must not prevent a reading. The remaining events wait for the next one. */
@@ -38,7 +46,11 @@ final class NvmlDevice {
     private final Map<Integer, GpuHealth.Xid> xids = new ConcurrentSkipListMap<>();
     private NativeLibrary library;
     private boolean initialized;
+    /** The whole GPU. */
     private Pointer handle;
+    /** The MIG instance, or the whole GPU. */
+    private Pointer instance;
+
     private volatile Pointer events;
     private volatile long memoryTotal;
     /** The first failure of the current reading. */
@@ -61,7 +73,7 @@ final class NvmlDevice {
         query("nvmlDeviceGetUtilizationRates", handle, utilization);
         // nvmlMemory_v2_t: version, total, reserved, free, used
         long[] memory = {MEMORY_V2, 0, 0, 0, 0};
-        if (query("nvmlDeviceGetMemoryInfo_v2", handle, memory)) {
+        if (query("nvmlDeviceGetMemoryInfo_v2", instance, memory)) {
             memoryTotal = memory[1];
         }
         GpuHealth health = new GpuHealth(
@@ -72,6 +84,7 @@ final class NvmlDevice {
                 eccErrors(ECC_CORRECTED),
                 eccErrors(ECC_UNCORRECTED),
                 xidsSoFar(),
+                needsRecovery(),
                 problem);
         return new NodeFigures.Device(name, utilization[0] / 100.0, memoryTotal, memory[4], health);
     }
@@ -92,9 +105,37 @@ final class NvmlDevice {
         initialized = initialized || require("nvmlInit_v2");
         Pointer[] found = new Pointer[1];
         if (initialized && require("nvmlDeviceGetHandleByUUID", uuid, found)) {
-            handle = found[0];
+            instance = found[0];
+            if (!uuid.startsWith("MIG-") || require("nvmlDeviceGetDeviceHandleFromMigDeviceHandle", instance, found)) {
+                handle = found[0];
+            }
         }
         return handle != null;
+    }
+
+    /** Returns the UUIDs of the GPU's MIG instances that this process may use. May hang like {@link #read}. */
+    List<String> migInstances() {
+        List<String> uuids = new ArrayList<>();
+        int[] count = new int[1];
+        if (open() && query("nvmlDeviceGetMaxMigDeviceCount", handle, count)) {
+            for (int i = 0; i < count[0]; i++) {
+                Pointer[] found = new Pointer[1];
+                byte[] text = new byte[UUID_BYTES];
+                if (query("nvmlDeviceGetMigDeviceHandleByIndex", handle, i, found)
+                        && query("nvmlDeviceGetUUID", found[0], text, text.length)) {
+                    uuids.add(Native.toString(text));
+                }
+            }
+        }
+        return uuids;
+    }
+
+    /** Drivers before 565 lack the field. */
+    private Boolean needsRecovery() {
+        // nvmlFieldValue_t: fieldId, scopeId, two 64-bit times, valueType, nvmlReturn, 64-bit value
+        int[] field = {FIELD_RECOVERY_ACTION, 0, 0, 0, 0, 0, 0, 0, 0, 0};
+        boolean known = call("nvmlDeviceGetFieldValues", handle, 1, field) == SUCCESS && field[7] == SUCCESS;
+        return known ? !NO_RECOVERY.contains(field[8]) : null;
     }
 
     private Integer index() {

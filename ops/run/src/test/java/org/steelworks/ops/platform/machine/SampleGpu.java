@@ -13,6 +13,7 @@ public final class SampleGpu {
             4L,
             0L,
             List.of(new GpuHealth.Xid(45, 2, 1000)),
+            null,
             null);
 
     private SampleGpu() {}
