@@ -49,6 +49,10 @@ workers:
   # Worker processes of a pod without GPUs.
   cpuProcesses: 1
   runtimeClassName: ""
+  # The disk space of a pod, for copies of models and parts of checkpoints. It is requested from the host's disk, unless
+  # resources names ephemeral-storage. With a storageClass, each pod gets a volume of this size instead.
+  storage: 10Gi
+  storageClass: ""
   # The remaining keys are as for control.
   resources:
     requests: {cpu: "1", memory: 8Gi}
@@ -62,6 +66,17 @@ workers:
 
 # Admits only this release's pods to all ports except that of the API.
 networkPolicy: true
+
+# A route of the Gateway API, version 1.4 or newer.
+gateway:
+  # The host name of the API and the dashboard. Without it, there is no route.
+  host: ""
+  # The Gateway, its namespace if that is not the release's, and its HTTPS listener. Without one, all listeners serve.
+  name: ""
+  namespace: ""
+  listener: ""
+  # A ConfigMap whose key ca.crt has the cluster's ca.pem.
+  caConfigMap: ""
 
 ingress:
   # The host name of the API and the dashboard. Without it, there is no Ingress.

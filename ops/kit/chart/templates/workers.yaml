@@ -4,6 +4,12 @@
 {{- if $gpus }}
 {{- $resources = merge $resources (dict "limits" (dict "nvidia.com/gpu" $gpus)) }}
 {{- end }}
+{{- /* helm upgrade --reuse-values lacks the keys that are newer than the release. */}}
+{{- $storage := .Values.workers.storage | default "10Gi" }}
+{{- /* A kubelet that is short of disk space first evicts the pods that use more than they request. */}}
+{{- if not (or .Values.workers.storageClass (dig "limits" "ephemeral-storage" "" $resources)) }}
+{{- $resources = merge $resources (dict "requests" (dict "ephemeral-storage" $storage)) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -53,7 +59,18 @@ spec:
           volumeMounts:
             {{- include "steelworks.mounts" $pod | nindent 12 }}
       volumes:
+        {{- with .Values.workers.storageClass }}
+        - name: state
+          ephemeral:
+            volumeClaimTemplate:
+              spec:
+                accessModes: [ReadWriteOnce]
+                storageClassName: {{ quote . }}
+                resources:
+                  requests: {storage: {{ quote $storage }}}
+        {{- else }}
         - {name: state, emptyDir: {}}
+        {{- end }}
         {{- include "steelworks.volumes" $pod | nindent 8 }}
 ---
 apiVersion: policy/v1

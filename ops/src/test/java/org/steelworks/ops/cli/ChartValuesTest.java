@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +66,9 @@ class ChartValuesTest {
                     --set control.env.POD_IP=other                     | POD_IP
                     --set gracePeriodSeconds=0                         | /gracePeriodSeconds
                     --set ingress.host=https://steel.example           | /ingress/host
+                    --set gateway.host=steel.example                   | gateway.name
+                    --set gateway.host=a.example,gateway.name=public   | gateway.caConfigMap
+                    --set workers.storage=lots                         | /workers/storage
                     --set join.existingSecret=files                    | either the Secret or the files
                     --set-file join.control=steel-certs/workers.invite | join.control is not
                     --set-file join.invitation=steel-certs/node-1.join | join.invitation is not
@@ -138,6 +143,101 @@ class ChartValuesTest {
         guide.run(command("workers.replicas=0") + " --force-conflicts --set networkPolicy=false");
         assertThat(field("deployment steel-workers", "/spec/replicas")).isEqualTo("0");
         assertThat(guide.run("kubectl get networkpolicy -o name")).isEmpty();
+    }
+
+    @Test
+    void shouldReserveTheDiskOfAWorker() throws IOException {
+        String request = "/spec/template/spec/containers/0/resources/requests/ephemeral-storage";
+        assertThat(workers("").at(request).asText()).isEqualTo("10Gi");
+        assertThat(workers("--set workers.resources.requests.ephemeral-storage=3Gi")
+                        .at(request)
+                        .asText())
+                .isEqualTo("3Gi");
+        assertThat(workers("--set workers.resources.limits.ephemeral-storage=3Gi")
+                        .at(request)
+                        .isMissingNode())
+                .isTrue();
+        // helm upgrade --reuse-values lacks the keys that are newer than the release.
+        assertThat(workers("--set workers.storage=null,workers.storageClass=null,gateway=null")
+                        .at(request)
+                        .asText())
+                .isEqualTo("10Gi");
+
+        JsonNode workers = workers("--set workers.storage=2Ti,workers.storageClass=fast");
+        JsonNode claim = workers.at("/spec/template/spec/volumes/0/ephemeral/volumeClaimTemplate/spec");
+        assertThat(claim.path("storageClassName").asText()).isEqualTo("fast");
+        assertThat(claim.at("/resources/requests/storage").asText()).isEqualTo("2Ti");
+        assertThat(workers.at(request).isMissingNode()).isTrue();
+    }
+
+    private JsonNode workers(String options) throws IOException {
+        return render("workers.yaml", options).get("Deployment");
+    }
+
+    /** The Gateway API is no part of the API server, so its kinds get definitions that accept every field. */
+    @Test
+    void shouldRouteAGatewayToTheApiOverTls() throws IOException {
+        for (Map.Entry<String, String> kind : Map.of(
+                        "HTTPRoute", "httproutes", "BackendTLSPolicy", "backendtlspolicies")
+                .entrySet()) {
+            api.apply(
+                    """
+                    apiVersion: apiextensions.k8s.io/v1
+                    kind: CustomResourceDefinition
+                    metadata:
+                      name: %2$s.gateway.networking.k8s.io
+                      annotations: {api-approved.kubernetes.io: unapproved}
+                    spec:
+                      group: gateway.networking.k8s.io
+                      scope: Namespaced
+                      names: {kind: %1$s, plural: %2$s}
+                      versions:
+                        - name: v1
+                          served: true
+                          storage: true
+                          schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+                    """
+                            .formatted(kind.getKey(), kind.getValue()));
+        }
+        guide.run("kubectl wait --for=condition=Established crd --all");
+        Files.writeString(guide.dir().resolve("ca.pem"), "the authority");
+        guide.run(command("create configmap"));
+        guide.saveValues("gateway.yaml", "gateway:");
+
+        Map<String, JsonNode> objects = render("gateway.yaml", "-f gateway.yaml");
+
+        JsonNode service = objects.get("Service");
+        JsonNode route = objects.get("HTTPRoute").path("spec");
+        JsonNode policy = objects.get("BackendTLSPolicy").path("spec");
+        assertThat(service.at("/spec/selector/app.kubernetes.io~1component").asText())
+                .isEqualTo("control");
+        assertThat(List.of(route.at("/rules/0/backendRefs/0/name"), policy.at("/targetRefs/0/name")))
+                .containsOnly(service.at("/metadata/name"));
+        assertThat(route.at("/rules/0/backendRefs/0/port")).isEqualTo(service.at("/spec/ports/0/port"));
+        assertThat(route.at("/rules/0/timeouts/request").asText()).isEqualTo("0s");
+        assertThat(route.at("/hostnames/0").asText()).isEqualTo("steel.example.com");
+        assertThat(route.at("/parentRefs/0"))
+                .map(JsonNode::asText)
+                .containsExactlyInAnyOrder("public", "gateways", "https");
+        assertThat(policy.at("/validation/hostname").asText()).isEqualTo("steel-control");
+        assertThat(field(
+                        "configmap "
+                                + policy.at("/validation/caCertificateRefs/0/name")
+                                        .asText(),
+                        "/data/ca.crt"))
+                .isEqualTo("the authority");
+    }
+
+    /** Returns the objects of one template by their kind, as the API server would store them. */
+    private Map<String, JsonNode> render(String template, String options) throws IOException {
+        guide.run(install().replace("helm install", "helm template") + " " + options + " -s templates/" + template
+                + " | sed 's/name: steel-workers/name: trial/' >objects.yaml");
+        return Steel.JSON
+                .readerFor(JsonNode.class)
+                .<JsonNode>readValues(guide.run("kubectl create --dry-run=server -o json -f objects.yaml"))
+                .readAll()
+                .stream()
+                .collect(Collectors.toMap(object -> object.path("kind").asText(), object -> object));
     }
 
     @Test

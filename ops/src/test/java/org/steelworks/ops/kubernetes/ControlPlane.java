@@ -197,7 +197,7 @@ public final class ControlPlane implements AutoCloseable {
                 kind: Node
                 metadata: {name: %1$s, labels: {kubernetes.io/hostname: %1$s, nvidia.com/gpu.product: %2$s}}
                 spec: {taints: [%3$s]}
-                status: {allocatable: {cpu: 64, memory: 512Gi, pods: 110, nvidia.com/gpu: %4$d}}
+                status: {allocatable: {cpu: 64, memory: 512Gi, ephemeral-storage: 1Ti, pods: 110, nvidia.com/gpu: %4$d}}
                 """
                         .formatted(
                                 name,

@@ -41,7 +41,7 @@ final class PodFields {
             """
             /(affinity|nodeSelector|tolerations)/.*
             /(schedulerName|priority|preemptionPolicy|serviceAccount|serviceAccountName|subdomain)=.*
-            /containers/resources/requests/(cpu|memory)=.*
+            /containers/resources/requests/(cpu|memory|ephemeral-storage)=.*
             """;
 
     /** These need a container runtime, and have no effect here. The guide says so. */
