@@ -74,6 +74,7 @@ class KubernetesSystemTest {
                     evaluateOnSharedVolume(token);
                     submitFromOutside(recipe, token);
                     replacePods();
+                    detachGpus();
                     killPods();
                     reinstall();
                     stopWithoutAlerts();
@@ -167,6 +168,14 @@ class KubernetesSystemTest {
 
         assertThat(pods.exitCodes()).hasSize(4).containsOnly(0);
         awaitNoAlert();
+    }
+
+    private void detachGpus() throws IOException {
+        Path log = pods.detachGpus(workers().get(0));
+        awaitThat("the restarted node names the cause", () -> Files.readString(log)
+                .contains("access to the GPUs"));
+        awaitTraining("detached GPUs");
+        assertThat(log).content().containsSubsequence("Restart the container", "The workers have left their runs");
     }
 
     private void killPods() throws IOException {

@@ -17,7 +17,7 @@ import java.util.Map;
  * modes and links that a kubelet gives them.
  */
 final class PodMounts {
-    /** The launcher and the node read the memory limit from these files. Nothing enforces it. */
+    /** The launcher and the node read the memory limit from these files. Nothing enforces it. An empty file stands for the device of NVIDIA's driver. */
     private static final String ROOT_SCRIPT =
             """
             mkdir root
@@ -31,9 +31,13 @@ final class PodMounts {
                 touch root/dev/$device
                 mount --bind /dev/$device root/dev/$device
             done
+            install -m 666 /dev/null nvidiactl
+            touch root/dev/nvidiactl
+            mount --bind nvidiactl root/dev/nvidiactl
             mount -t sysfs -o ro sysfs root/sys
             mkdir -p cgroup/memory
             echo "$memory" | tee cgroup/memory.max >cgroup/memory/memory.limit_in_bytes
+            echo 1 >cgroup/memory.oom.group
             mount --bind -o ro cgroup root/sys/fs/cgroup
             """;
 

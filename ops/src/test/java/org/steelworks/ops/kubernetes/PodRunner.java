@@ -2,6 +2,7 @@ package org.steelworks.ops.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -181,6 +182,13 @@ public final class PodRunner implements AutoCloseable {
     public synchronized void killContainer(String pod) {
         killed.add(pod(pod));
         pod(pod).killContainer();
+    }
+
+    /** Denies a pod the device of NVIDIA's driver for good, and returns its log. Its container may then exit once. */
+    public synchronized Path detachGpus(String pod) throws IOException {
+        killed.add(pod(pod));
+        Files.setPosixFilePermissions(pod(pod).log().resolveSibling("nvidiactl"), Set.of());
+        return pod(pod).log();
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.steelworks.ops.admin.hosts.HealthPort;
@@ -304,6 +305,7 @@ public final class NodeCommand implements Callable<Integer> {
             Consumer<LocalNode> onStarted)
             throws IOException, InterruptedException, ExecutionException {
         try (LocalNode node = LocalNode.start(settings.options(), tokens);
+                PlatformWatch unusedWatch = watch(() -> true, console::warn);
                 HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             onStarted.accept(node);
@@ -334,7 +336,10 @@ public final class NodeCommand implements Callable<Integer> {
 
     private int runWorkerNode(NodeFile settings, CompletableFuture<Integer> shutdown)
             throws IOException, InterruptedException, ExecutionException {
+        // A health port shows that a platform will restart the node. It drains first, so no state is lost.
+        Consumer<String> onGpusLost = healthPort == null ? console::warn : stopWithError(shutdown);
         try (JoinedNode node = JoinedNode.start(settings);
+                PlatformWatch unusedWatch = watch(node::reachesControlNode, onGpusLost);
                 HealthPort unusedPort = openHealthPort(settings, () -> Readiness.of(node.system(), settings.name()));
                 ReadinessSocket unused = ReadinessSocket.open(() -> Readiness.of(node.system(), settings.name()))) {
             PrintWriter out = spec.commandLine().getOut();
@@ -348,6 +353,10 @@ public final class NodeCommand implements Callable<Integer> {
             }
             return exitCode;
         }
+    }
+
+    private PlatformWatch watch(BooleanSupplier reachesControl, Consumer<String> onGpusLost) {
+        return new PlatformWatch(Path.of("/"), System.getenv(), reachesControl, console::warn, onGpusLost).start();
     }
 
     /** Returns null without {@code --health-port}. */

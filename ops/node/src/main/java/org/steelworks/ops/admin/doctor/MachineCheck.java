@@ -20,6 +20,7 @@ import org.steelworks.gpu.tensor.Placement;
 import org.steelworks.ops.platform.machine.ByteSize;
 import org.steelworks.ops.platform.machine.CudaDevices;
 import org.steelworks.ops.platform.machine.MachineFacts;
+import org.steelworks.ops.platform.machine.OomScore;
 
 /** The checks of {@code steel doctor}. Each returns a {@link Finding}, with advice if there is a problem. */
 public final class MachineCheck {
@@ -53,6 +54,8 @@ public final class MachineCheck {
         findings.add(java());
         findings.add(new Finding("cores", Finding.State.OK, Integer.toString(machine.cores()), ""));
         findings.add(memory(machine));
+        OomScore.groupKill(Path.of("/"))
+                .ifPresent(found -> findings.add(Finding.warning("OOM kill", found, OomScore.GROUP_KILL_ADVICE)));
         findings.add(checkFreeSpace(
                 "/dev/shm",
                 Path.of("/dev/shm"),

@@ -208,7 +208,7 @@ public final class JoinedNode implements AutoCloseable {
      * @return false if the wait was abandoned because the node is cut off from its cluster or does not respond
      */
     public boolean drain() throws InterruptedException {
-        while (isMember() && canReachControlNode()) {
+        while (reachesControlNode()) {
             try {
                 if (WorkerControl.leave(node.system(), node.settings().name())
                         .toCompletableFuture()
@@ -224,11 +224,13 @@ public final class JoinedNode implements AutoCloseable {
         return false;
     }
 
-    private boolean canReachControlNode() {
+    /** Whether the node is a member, and a control node answers it. */
+    public boolean reachesControlNode() {
         var cluster = Cluster.get(node.system()).state();
-        return StreamSupport.stream(cluster.getMembers().spliterator(), false)
-                .anyMatch(member ->
-                        member.hasRole("control") && !cluster.getUnreachable().contains(member));
+        return isMember()
+                && StreamSupport.stream(cluster.getMembers().spliterator(), false)
+                        .anyMatch(member -> member.hasRole("control")
+                                && !cluster.getUnreachable().contains(member));
     }
 
     /** Leaves the cluster, and waits for the shutdown to complete. */
