@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.steelworks.core.device.DeviceKind;
 
 /**
  * Queries NVIDIA's driver and cuBLAS for properties that DJL does not expose. Methods without a device argument use the
@@ -74,8 +75,17 @@ public final class CudaDriver {
 
     /** The device name, such as {@code NVIDIA H800}. */
     public static String deviceName() {
+        return deviceName(device());
+    }
+
+    /** The kind of a visible GPU. */
+    public static DeviceKind kind(int ordinal) {
+        return DeviceKind.ofGpu(deviceName(device(ordinal)), attribute(MULTIPROCESSORS, device(ordinal)));
+    }
+
+    private static String deviceName(int device) {
         byte[] name = new byte[256];
-        callChecked("cuDeviceGetName", name, name.length, device());
+        callChecked("cuDeviceGetName", name, name.length, device);
         return new String(name, StandardCharsets.UTF_8).split("\0", 2)[0];
     }
 

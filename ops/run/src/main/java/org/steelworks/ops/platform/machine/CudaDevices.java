@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.gpu.kernel.CpuInfo;
 import org.steelworks.gpu.tensor.CudaDriver;
 import org.steelworks.gpu.tensor.DeviceMissingException;
 
@@ -141,6 +143,28 @@ public record CudaDevices(List<String> names) {
     public String uuidOf(int slot, int slots) {
         List<String> uuids = names.isEmpty() || slotsOnDeviceOf(slot, slots) > 1 ? List.of() : uuids();
         return uuids.size() == names.size() && !uuids.isEmpty() ? uuids.get(slot % uuids.size()) : "";
+    }
+
+    /** Returns the kind of a slot's CPU and GPU. Blocks on the driver. */
+    public DeviceKind kindOf(int slot) {
+        CpuInfo cpu = CpuInfo.read();
+        DeviceKind host =
+                DeviceKind.of(cpu.fingerprintItems()).with(new DeviceKind(Map.of(DeviceKind.CPU_NAME, cpu.name())));
+        return anyUsable() ? host.with(gpuOf(slot)) : host;
+    }
+
+    private DeviceKind gpuOf(int slot) {
+        // CUDA may show a process only one MIG instance. A worker on an unlike instance corrects its slot's kind.
+        int index = names.isEmpty() || names.get(slot % names.size()).startsWith("MIG-") ? 0 : slot % names.size();
+        try {
+            if (CudaDriver.unavailableReason().isEmpty()) {
+                int byUuid = names.isEmpty() ? -1 : CudaDriver.uuids().indexOf(names.get(index));
+                return CudaDriver.kind(byUuid < 0 ? index : byUuid);
+            }
+        } catch (DeviceMissingException e) {
+            // a worker reports the driver's error when a run needs the device
+        }
+        return DeviceKind.ofGpu("unknown GPU", 0);
     }
 
     /** Whether workers have a GPU. WSL has one device file for all its GPUs. */
