@@ -4,47 +4,63 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToIntFunction;
+import java.util.Set;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.reason.Reason;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.Capacity;
 import org.steelworks.core.schedule.Demand;
 import org.steelworks.core.schedule.DeviceRule;
 import org.steelworks.core.schedule.Grants;
+import org.steelworks.core.schedule.KindRule;
+import org.steelworks.core.schedule.Needs;
 import org.steelworks.core.schedule.Policy;
-import org.steelworks.core.spec.TrainSpec;
 
 /** Applies the {@link Policy} to the jobs, and tells the runs their grants. Runs in the scheduler's actor. */
 final class Allocator {
     /** Nodes return one by one after a restart or a partition. No run gives way for missing workers until then. */
     private static final long SETTLING_MS = 10_000;
 
-    /** What a recipe's text says about the job's workers. */
-    private record Needs(String recipe, int usableWorkers, boolean gpu) {}
+    /** @param unfit see {@link KindRule.Facts} */
+    private record Known(String recipe, Needs needs, Set<DeviceKind> unfit) {}
 
     private final JobSettings settings;
     private final ActiveRuns runs;
     private final JobWatch watch;
     private final Clock clock;
-    private final Map<JobId, Needs> needs = new HashMap<>();
+    private final DeviceKeeper devices;
+    private final boolean joinable;
+    private final Map<JobId, Known> known = new HashMap<>();
     private Capacity capacity;
     private long countedMs;
     private boolean waitsForTime;
 
-    Allocator(JobSettings settings, ActiveRuns runs, JobWatch watch, Clock clock) {
+    /** @param joinable see {@link RunLauncher#isJoinable} */
+    Allocator(
+            JobSettings settings,
+            ActiveRuns runs,
+            DeviceKeeper devices,
+            JobWatch watch,
+            boolean joinable,
+            Clock clock) {
+        this.devices = devices;
+        this.joinable = joinable;
         this.settings = settings;
         this.runs = runs;
         this.watch = watch;
         this.clock = clock;
-        this.capacity = new Capacity(0, 0, settings.maxRunning());
+        this.capacity = new Capacity(Map.of(), settings.maxRunning());
         this.countedMs = clock.millis();
     }
 
     void onCounted(JobScheduler.WorkersCounted counted) {
-        Capacity next = new Capacity(counted.workers(), counted.gpus(), settings.maxRunning());
+        Capacity next = new Capacity(counted.workers(), settings.maxRunning());
         if (!next.equals(capacity)) {
             capacity = next;
             countedMs = clock.millis();
@@ -61,40 +77,69 @@ final class Allocator {
      * journalled. A request to pause is not journalled, because the next scheduler comes to the same decision.
      */
     List<JobEvent> decide(JobTable table) {
-        needs.keySet()
+        known.keySet()
                 .removeIf(id -> table.find(id) == null || table.find(id).state().ended());
         List<Demand> jobs = table.all().stream()
                 .filter(job -> !job.state().ended())
                 .map(job -> demand(table, job))
                 .toList();
         List<Demand> running = jobs.stream().filter(job -> job.run() != null).toList();
-        announceGrants(running);
+        waitsForTime = false;
+        List<JobEvent> kindChange = changeKind(table, running);
+        if (!kindChange.isEmpty()) {
+            return kindChange;
+        }
+        announceGrants(table, running);
         Grants grants = settings.policy().decide(jobs, capacity);
-        boolean settling = Math.abs(clock.millis() - countedMs) < SETTLING_MS
-                && running.stream().mapToInt(job -> job.run().granted()).sum() > capacity.workers();
+        boolean settling = !isSettled() && DeviceRule.hasLostWorkers(running, capacity);
         if (settling) {
             grants.resized().clear();
             grants.paused().clear();
             running.forEach(job -> grants.reasons().remove(job.job()));
         }
-        waitsForTime =
+        waitsForTime |=
                 settling || !grants.deferred().isEmpty() || !grants.paused().isEmpty();
+        List<JobEvent> events = explainKinds(table, jobs, grants.reasons());
         watch.waitReasons(grants.reasons());
         running.forEach(job -> prepareChange(job, grants));
-        return events(table, grants);
+        events.addAll(events(table, grants));
+        return events;
     }
 
-    private void announceGrants(List<Demand> running) {
-        Map<JobId, Integer> gpus = DeviceRule.gpusOfCpuJobs(running, capacity);
-        for (Demand job : running) {
-            RunSlot slot = runs.find(job.job());
-            int workers = job.run().granted();
-            if (slot != null && job.size().gpu()) {
-                slot.scale(new RunCommand.Scale(workers, workers));
-            } else if (slot != null && workers > 0) {
-                slot.scale(new RunCommand.Scale(workers, gpus.getOrDefault(job.job(), RunCommand.Scale.ANY)));
+    private boolean isSettled() {
+        return Math.abs(clock.millis() - countedMs) >= SETTLING_MS;
+    }
+
+    private void announceGrants(JobTable table, List<Demand> running) {
+        Map<JobId, Map<DeviceKind, Integer>> limits = DeviceRule.limits(running, capacity, this::membersIn);
+        for (Demand demand : running) {
+            Job job = table.find(demand.job());
+            RunSlot slot = runs.find(job.id());
+            if (slot == null || slot.hasReleasedWorkers() || !job.needsDevices()) {
+                continue;
             }
+            if (job.workers() > 0 || (demand.kind().hasGpu() && settings.policy() == Policy.SHARE)) {
+                slot.scale(new RunCommand.Scale(job.workers()));
+            }
+            DeviceKind own = table.ownKind(job.id());
+            slot.confine(new RunCommand.Slots(
+                    limits.get(job.id()).entrySet().stream()
+                            .map(limit -> new RunCommand.Pool(
+                                    limit.getKey(), devices.slotsOf(limit.getKey()), limit.getValue()))
+                            .toList(),
+                    own != null && own.excludes(demand.kind()),
+                    kindRule(table, job).hasAlternativeTo(demand.kind())));
         }
+    }
+
+    private int membersIn(JobId job, DeviceKind pool) {
+        RunSlot slot = runs.find(job);
+        return slot == null || slot.group() == null
+                ? 0
+                : (int) slot.group().members().stream()
+                        .map(devices::kindOf)
+                        .filter(pool::equals)
+                        .count();
     }
 
     private void prepareChange(Demand job, Grants grants) {
@@ -116,6 +161,9 @@ final class Allocator {
         List<JobEvent> events = new ArrayList<>();
         for (Grants.Start start : grants.starts()) {
             String id = start.job().value();
+            if (!start.kind().equals(table.chosenKind(start.job(), DeviceKind.ANY))) {
+                events.add(new JobEvent.KindChosen(fence, now, id, start.kind()));
+            }
             events.add(new JobEvent.Launched(
                     fence, now, id, table.find(start.job()).attempt() + 1, start.workers()));
             if (!start.overtaken().isEmpty()) {
@@ -141,7 +189,7 @@ final class Allocator {
                 job.ownerName(), job.owner() == null ? 0 : job.owner().workers());
         if (slot != null && slot.hasReleasedWorkers()) {
             Demand.Run leaving = new Demand.Run(0, 0, Demand.Phase.LEAVING, job.overtaken());
-            Demand.Size nothing = new Demand.Size(0, 0, false, false);
+            Demand.Size nothing = new Demand.Size(0, 0, DeviceKind.ANY, false);
             return new Demand(
                     job.id(), owner, job.priority(), job.order(), nothing, job.exempt(), job.place(), leaving);
         }
@@ -153,7 +201,7 @@ final class Allocator {
                         job.overtaken())
                 : null;
         return new Demand(
-                job.id(), owner, job.priority(), job.order(), size(job, slot), job.exempt(), job.place(), run);
+                job.id(), owner, job.priority(), job.order(), size(table, job, slot), job.exempt(), job.place(), run);
     }
 
     /** Until a run has found its workers again after a failover, the journal says how many it has. */
@@ -176,35 +224,142 @@ final class Allocator {
         return slot != null && slot.hold().holds(clock.millis()) ? Demand.Phase.HOLDING : Demand.Phase.ELASTIC;
     }
 
-    private Demand.Size size(Job job, RunSlot slot) {
-        if (settings.policy() == Policy.QUEUE) {
-            return new Demand.Size(job.minWorkers(), job.maxWorkers(), false, job.countsAsRun());
+    private Demand.Size size(JobTable table, Job job, RunSlot slot) {
+        Needs need = needs(table, job);
+        KindRule rule = kindRule(table, job);
+        List<DeviceKind> kinds =
+                job.state().active() ? List.of(table.chosenKind(job.id(), need.anyKind())) : rule.options();
+        if (!job.state().active() && !rule.shortage().isEmpty()) {
+            // Even a job that is granted no worker stays in the queue.
+            int min = Math.max(1, job.minWorkers());
+            return new Demand.Size(min, min, kinds, job.countsAsRun());
+        } else if (settings.policy() == Policy.QUEUE) {
+            return new Demand.Size(job.minWorkers(), job.maxWorkers(), kinds, job.countsAsRun());
         }
-        Needs need = needs.compute(
-                job.id(), (id, known) -> known != null && known.recipe().equals(job.recipe()) ? known : needs(job));
         int max = job.isTraining() ? Math.min(need.usableWorkers(), job.maxWorkers()) : need.usableWorkers();
         int usable = Math.min(max, slot == null ? max : slot.limits().usableWorkers());
         // An idle evaluation must not keep out the paused run that it follows.
         boolean idle = slot != null && slot.limits().usableWorkers() == 0;
         return new Demand.Size(
-                Math.min(usable, Math.max(1, job.minWorkers())), usable, need.gpu(), job.countsAsRun() && !idle);
+                Math.min(usable, Math.max(1, job.minWorkers())), usable, kinds, job.countsAsRun() && !idle);
     }
 
-    private static Needs needs(Job job) {
+    private Needs needs(JobTable table, Job job) {
+        return known.compute(
+                        job.id(),
+                        (id, old) -> old != null && old.recipe().equals(job.recipe())
+                                ? old
+                                : new Known(job.recipe(), readNeeds(table, job), new HashSet<>()))
+                .needs();
+    }
+
+    private static Needs readNeeds(JobTable table, Job job) {
         try {
-            Map<String, String> values =
-                    RecipeReader.yamlValuesByKey(job.recipe(), ActiveRuns.RECIPE_FILE, Path.of(job.dir()));
-            ToIntFunction<String> number = key -> Integer.parseInt(values.get(key));
-            boolean gpu = values.getOrDefault(job.isTraining() ? "train.device" : "eval.device", "")
-                    .contains(TrainSpec.Device.CUDA.key());
-            if (job.isTraining()) {
-                int leafSequences = number.applyAsInt("train.micro_batch") * number.applyAsInt("train.accumulate");
-                return new Needs(job.recipe(), number.applyAsInt("train.global_batch") / leafSequences, gpu);
-            }
-            return new Needs(job.recipe(), gpu ? number.applyAsInt("cluster.workers.max") : 0, gpu);
+            return Needs.of(
+                    job.isTraining(),
+                    RecipeReader.yamlValuesByKey(job.recipe(), ActiveRuns.RECIPE_FILE, Path.of(job.dir())),
+                    job.dir(),
+                    table::kindOfFolder);
         } catch (RecipeException | NumberFormatException e) {
             // The job reports the invalid recipe when it starts.
-            return new Needs(job.recipe(), job.maxWorkers(), false);
+            return new Needs(job.isTraining(), job.maxWorkers(), false, "", false, DeviceKind.ANY);
         }
+    }
+
+    // ---- kinds of device
+
+    private KindRule kindRule(JobTable table, Job job) {
+        Needs need = needs(table, job);
+        DeviceKind own = table.ownKind(job.id());
+        // Where no machine can join, the run itself refuses other workers, and fails with the difference.
+        KindRule.Move move = job.newChapter()
+                ? KindRule.Move.IF_SHORT
+                : need.movesByItself() || !joinable ? KindRule.Move.IF_GONE : KindRule.Move.NEVER;
+        int needed = job.state() == JobState.RUNNING ? 1 : Math.max(1, job.minWorkers());
+        return new KindRule(
+                new KindRule.Facts(job.id(), need, own, known.get(job.id()).unfit(), needed, move), capacity);
+    }
+
+    /** See {@link KindRule#shortage}. */
+    Reason shortage(JobTable table, Job job) {
+        return job.state().ended() || job.state() == JobState.STOPPING
+                ? Reason.NONE
+                : kindRule(table, job).shortage();
+    }
+
+    boolean waitsForOwnKind(JobTable table, Job job) {
+        return job.isTraining()
+                && table.ownKind(job.id()) != null
+                && !shortage(table, job).isEmpty();
+    }
+
+    /** Returns the events that give one run another kind, if its own fingerprint or the cluster demands that. */
+    private List<JobEvent> changeKind(JobTable table, List<Demand> running) {
+        for (Demand demand : running) {
+            Job job = table.find(demand.job());
+            RunSlot slot = runs.find(job.id());
+            if (slot == null || !slot.isAlive() || slot.hasReleasedWorkers()) {
+                continue;
+            }
+            if (slot.takeUnfit()) {
+                known.get(job.id()).unfit().add(demand.kind());
+            }
+            DeviceKind next = nextKind(table, demand, running);
+            if (next.equals(demand.kind())) {
+                continue;
+            }
+            JobEvent chosen = new JobEvent.KindChosen(
+                    table.fence(), clock.millis(), job.id().value(), next);
+            if (!next.excludes(demand.kind())) {
+                return List.of(chosen);
+            }
+            if (job.state() == JobState.STARTING) {
+                slot.pause(ReasonCode.PAUSED_FOR_KIND.of());
+            }
+            return List.of(
+                    chosen,
+                    new JobEvent.Narrowed(
+                            table.fence(), clock.millis(), job.id().value(), 0));
+        }
+        return List.of();
+    }
+
+    private DeviceKind nextKind(JobTable table, Demand job, List<Demand> running) {
+        KindRule rule = kindRule(table, table.find(job.job()));
+        DeviceKind own = rule.job().own();
+        List<DeviceKind> options = rule.options();
+        DeviceKind best =
+                options.contains(job.kind()) ? job.kind() : DeviceRule.freest(job.on(options), running, capacity);
+        if (capacity.workers(best) < rule.job().needed()) {
+            return own == null ? job.kind() : own;
+        }
+        // A run of an earlier release has no kind until it has read its fingerprint.
+        boolean reads = own == null && !best.excludes(job.kind());
+        waitsForTime |= !isSettled() && !best.equals(job.kind());
+        return best.equals(own) || (isSettled() && !reads) ? best : job.kind();
+    }
+
+    /** Names the kinds in the reasons, and returns the failures of the jobs whose kind can never come. */
+    private List<JobEvent> explainKinds(JobTable table, List<Demand> jobs, Map<JobId, Reason> reasons) {
+        List<JobEvent> failures = new ArrayList<>();
+        for (Demand demand : jobs) {
+            Job job = table.find(demand.job());
+            Reason shortage = shortage(table, job);
+            if (!shortage.isEmpty()) {
+                reasons.put(job.id(), shortage);
+            } else if (demand.run() == null) {
+                reasons.computeIfPresent(
+                        job.id(),
+                        (id, reason) -> reason.and(kindRule(table, job).restriction()));
+            }
+            if (!shortage.isEmpty() && !joinable && demand.run() == null) {
+                waitsForTime = true;
+                if (isSettled()) {
+                    failures.add(JobEvent.Failed.of(
+                            table.fence(), clock.millis(), job.id().value(), job.step(), shortage));
+                }
+            }
+        }
+        return failures;
     }
 }

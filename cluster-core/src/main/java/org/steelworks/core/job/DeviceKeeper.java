@@ -16,15 +16,17 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.device.DeviceEvent;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.protocol.SlotProtocol;
 
 /**
  * Keeps the cluster's {@link DeviceRecord}. It journals what runs, slots and operators say about devices, and passes the
- * record on to the runs and the slots. Runs in the scheduler's actor.
+ * record on to the runs and the slots. It also counts the slots by their kind. Runs in the scheduler's actor.
  */
 final class DeviceKeeper {
     /** Clean audits are collected for this long, so that a job with frequent audits cannot flood the journal. */
@@ -32,7 +34,7 @@ final class DeviceKeeper {
     /** Messages between nodes can be lost. */
     private static final long INSPECTION_INTERVAL_MS = 5_000;
 
-    record SlotsListed(Set<ActorRef<SlotProtocol.ToSlot>> slots) implements JobScheduler.Internal {}
+    record SlotsListed(Receptionist.Listing listing) implements JobScheduler.Internal {}
 
     record SlotInspected(SlotProtocol.Inspected answer) implements JobScheduler.Internal {}
 
@@ -48,7 +50,16 @@ final class DeviceKeeper {
 
     private final Map<String, Long> cleanMs = new TreeMap<>();
     private final Map<ActorRef<SlotProtocol.ToSlot>, DeviceRecord.Present> present = new HashMap<>();
+    private final ActorRef<JobScheduler.Command> scheduler;
+    private final Map<ActorRef<SlotProtocol.ToSlot>, DeviceKind> kinds = new HashMap<>();
     private Set<ActorRef<SlotProtocol.ToSlot>> slots = Set.of();
+    /** The reachable slots that runs may claim. */
+    private Set<ActorRef<SlotProtocol.ToSlot>> inService = Set.of();
+
+    private Map<DeviceKind, Map<ActorRef<SlotProtocol.ToSlot>, Integer>> pools = Map.of();
+    private Map<String, DeviceKind> kindsByWorker = Map.of();
+    private Map<DeviceKind, Integer> counts = Map.of();
+    private boolean countDue;
     private DeviceReport announced = DeviceReport.EMPTY;
     private long auditsWrittenMs;
     private long inspectedMs;
@@ -57,23 +68,66 @@ final class DeviceKeeper {
         this.runs = runs;
         this.clock = clock;
         this.answers = context.messageAdapter(SlotProtocol.Inspected.class, SlotInspected::new);
-        ActorRef<JobScheduler.Command> self = context.getSelf();
+        this.scheduler = context.getSelf();
         // An actor has one adapter for each class of message, and the scheduler's is taken.
-        context.getSystem()
-                .receptionist()
-                .tell(Receptionist.subscribe(
-                        SlotProtocol.ALL_KEY, context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
-                            self.tell(new SlotsListed(listing.getAllServiceInstances(SlotProtocol.ALL_KEY)));
-                            return Behaviors.same();
-                        }))));
+        ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
+            scheduler.tell(new SlotsListed(listing));
+            return Behaviors.same();
+        }));
+        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.ALL_KEY, listings));
+        context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
     }
 
     // ---- observations
 
     void onListed(SlotsListed listed) {
-        slots = listed.slots();
-        present.keySet().retainAll(slots);
-        inspect(slot -> !present.containsKey(slot));
+        if (listed.listing().isForKey(SlotProtocol.KEY)) {
+            inService = listed.listing().getServiceInstances(SlotProtocol.KEY);
+        } else {
+            slots = listed.listing().getAllServiceInstances(SlotProtocol.ALL_KEY);
+            present.keySet().retainAll(slots);
+            kinds.keySet().retainAll(slots);
+            inspect(slot -> !present.containsKey(slot));
+        }
+        countWhenKnown();
+    }
+
+    /** Slots that appear together are counted together, so that a job can choose among them. The next tick ends the wait. */
+    private void countWhenKnown() {
+        countDue = true;
+        if (kinds.keySet().containsAll(inService)) {
+            count();
+        }
+    }
+
+    private void count() {
+        Map<DeviceKind, Map<ActorRef<SlotProtocol.ToSlot>, Integer>> nextPools = new HashMap<>();
+        Map<DeviceKind, Integer> nextCounts = new HashMap<>();
+        kindsByWorker = new HashMap<>();
+        kinds.forEach((slot, kind) -> {
+            String worker = present.get(slot).worker();
+            nextPools
+                    .computeIfAbsent(kind, key -> new HashMap<>())
+                    .put(slot, WorkerId.parse(worker).slot());
+            nextCounts.merge(kind, inService.contains(slot) ? 1 : 0, Integer::sum);
+            kindsByWorker.put(worker, kind);
+        });
+        if (!nextPools.equals(pools) || !nextCounts.equals(counts)) {
+            pools = nextPools;
+            counts = nextCounts;
+            scheduler.tell(new JobScheduler.WorkersCounted(counts));
+        }
+        countDue = false;
+    }
+
+    /** The slots of one kind with their numbers, whether or not they are in service. */
+    Map<ActorRef<SlotProtocol.ToSlot>, Integer> slotsOf(DeviceKind pool) {
+        return pools.getOrDefault(pool, Map.of());
+    }
+
+    /** Null if the worker's slot has not reported its kind. */
+    DeviceKind kindOf(String worker) {
+        return kindsByWorker.get(worker);
     }
 
     private void inspect(Predicate<ActorRef<SlotProtocol.ToSlot>> filter) {
@@ -85,6 +139,11 @@ final class DeviceKeeper {
         if (Math.abs(clock.millis() - inspectedMs) >= INSPECTION_INTERVAL_MS) {
             inspectedMs = clock.millis();
             inspect(slot -> true);
+        } else {
+            inspect(slot -> inService.contains(slot) && !present.containsKey(slot));
+        }
+        if (countDue) {
+            count();
         }
         return areAuditsDue();
     }
@@ -93,6 +152,9 @@ final class DeviceKeeper {
         DeviceRecord.Present device = answer.device();
         if (slots.contains(answer.slot())) {
             present.put(answer.slot(), device);
+            if (!answer.kind().equals(kinds.put(answer.slot(), answer.kind()))) {
+                countWhenKnown();
+            }
         }
         observations.put(
                 device.worker(),

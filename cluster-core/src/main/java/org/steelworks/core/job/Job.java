@@ -68,6 +68,11 @@ record Job(
         return RunKind.ofJob(kind) != RunKind.PIPELINE;
     }
 
+    /** Whether the job computes on the devices of worker slots, with or without a grant. */
+    boolean needsDevices() {
+        return countsAsRun() && RunKind.ofJob(kind) != RunKind.PREPARE;
+    }
+
     static Job of(JobEvent.Submitted event, long order) {
         return new Job(
                 new JobId(event.job()),

@@ -17,7 +17,7 @@ import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
 
 /** Dispatches a change request to the matching rule. Only {@link #read} opens the files that a recipe names. */
-record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Clock clock) {
+record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launcher, Allocator allocator, Clock clock) {
 
     /** The recipe that {@link #decide} needs for a change; null if it needs none. */
     RecipeSource source(JobTable table, JobScheduler.Change change) {
@@ -76,7 +76,13 @@ record JobChanges(JobSettings settings, RecipeReader recipes, RunLauncher launch
         } else if (change instanceof JobScheduler.Stop stop) {
             return ChangeRule.stop(table, stop, now);
         } else if (change instanceof JobScheduler.Resume resume) {
-            return ChangeRule.resume(table, resume, now);
+            Job job = table.find(resume.job());
+            return resume.newChapter() && job != null && allocator.waitsForOwnKind(table, job)
+                    ? new ChangeRule.Change(
+                            job,
+                            new JobEvent.Resumed(table.fence(), now, job.id().value(), true),
+                            null)
+                    : ChangeRule.resume(table, resume, now);
         } else if (change instanceof JobScheduler.Delete delete) {
             return ChangeRule.delete(table, delete, now);
         } else if (change instanceof JobScheduler.FilesDeleted deleted) {

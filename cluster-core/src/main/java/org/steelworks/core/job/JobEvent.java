@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import org.steelworks.core.device.DeviceEvent;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 
@@ -172,6 +173,12 @@ public sealed interface JobEvent {
 
     /** The job started before these jobs, which were ahead of it. */
     record Overtook(long fence, long atMs, String job, List<String> others) implements JobEvent {}
+
+    /** The scheduler gives the job's run only workers of this kind. */
+    record KindChosen(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {}
+
+    /** A copy of the kind in the job's fingerprint, as its run has reported it. */
+    record KindFound(long fence, long atMs, String job, DeviceKind kind) implements JobEvent {}
 
     record Exempted(long fence, long atMs, String job, boolean exempt) implements JobEvent {}
 

@@ -226,6 +226,8 @@ final class JobRequests {
                     }
                     if (event instanceof JobEvent.Limited && runs.find(id) != null) {
                         runs.find(id).hold().release();
+                    } else if (event instanceof JobEvent.Resumed) {
+                        runs.remove(id);
                     } else if (event instanceof JobEvent.Stopped && before.isPaused() && before.isTraining()) {
                         changes.launcher().stoppedWhilePaused(id, Path.of(before.dir()), table.fence());
                     }
@@ -306,6 +308,12 @@ final class JobRequests {
     }
 
     JobView view(JobId id) {
-        return watch.view(table.find(id), table.latestGeneration(id), table.trust(id), runs.find(id));
+        Job job = table.find(id);
+        return watch.view(
+                job,
+                table.latestGeneration(id),
+                table.trust(id),
+                runs.find(id),
+                changes.allocator().shortage(table, job));
     }
 }

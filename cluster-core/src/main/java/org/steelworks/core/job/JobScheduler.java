@@ -17,6 +17,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
 import org.apache.pekko.cluster.typed.SingletonActor;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -145,7 +146,7 @@ public final class JobScheduler {
     public record Stop(JobId job, ActorRef<JobAnswer> replyTo) implements Change, JobMessage {}
 
     /**
-     * Queue a stopped or failed job again.
+     * Queue a stopped or failed job again. With {@code newChapter}, a job that waits for its kind of device qualifies too.
      *
      * @param newChapter whether it may continue on workers with a different fingerprint
      * @param limitedBy the token whose limits apply, or null for an operator
@@ -228,8 +229,8 @@ public final class JobScheduler {
     /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** Reports the cluster's current number of workers, and how many of them have a GPU. */
-    public record WorkersCounted(int workers, int gpus) implements Command, JobMessage {}
+    /** Reports how many workers of each kind are in service. The scheduler's {@link DeviceKeeper} counts them. */
+    public record WorkersCounted(Map<DeviceKind, Integer> workers) implements Command {}
 
     /**
      * Creates the scheduler's behaviour, which restarts with backoff after a failure.

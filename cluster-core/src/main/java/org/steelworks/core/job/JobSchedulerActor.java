@@ -92,7 +92,8 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 new ActiveRuns(context, recipes, launcher, settings.database().shared());
         this.records = new RunJournalEvents(runs, clock);
         this.startTracker = new StartTracker(runs, clock);
-        this.allocator = new Allocator(settings, runs, watch, clock);
+        this.devices = new DeviceKeeper(context, runs, clock);
+        this.allocator = new Allocator(settings, runs, devices, watch, launcher.isJoinable(), clock);
         this.journal = new JournalLink(
                 context,
                 timers,
@@ -100,14 +101,14 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 clock,
                 context.messageAdapter(JobJournal.Reply.class, FromJournal::new));
         this.requests = new JobRequests(
-                new JobChanges(settings, recipes, launcher, clock),
+                new JobChanges(settings, recipes, launcher, allocator, clock),
                 journal,
                 runs,
                 watch,
                 clock,
                 () -> queueChanged = true,
                 context);
-        this.devices = new DeviceKeeper(context, runs, clock);
+
         this.reviews = new JobReviews(launcher, runs, clock, context.getSelf());
         this.notices = context.spawnAnonymous(NoticePublisher.create());
         context.getSystem()
@@ -283,6 +284,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 && !startWrite(reviews.nextWrite(table, watch::changed))
                 && !recordStarts()
                 && !startWrite(records.nextRegroupWrite(table, watch::changed))
+                && !startWrite(records.nextKindWrite(table, () -> queueChanged = true))
                 && !recordEnds()
                 && !recordFirstSteps()
                 && !restart()) {
@@ -449,6 +451,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         }
         write(events, () -> {
             table.active().forEach(job -> watch.changed(job.id()));
+            events.stream()
+                    .filter(JobEvent.Failed.class::isInstance)
+                    .forEach(failed -> watch.changed(new JobId(((JobEvent.Failed) failed).job())));
             queueChanged = true;
         });
         return true;
@@ -522,6 +527,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
             }
             queueChanged |= updated.update() instanceof RunUpdate.Regrouped
                     || updated.update() instanceof RunUpdate.Limits
+                    || updated.update() instanceof RunUpdate.Unfit
                     || updated.update() instanceof RunUpdate.Released;
         }
         return reconcile();

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
@@ -39,6 +40,8 @@ final class JobTable {
     private final WorkerHours workerHours = new WorkerHours();
     private final DeviceRecord devices = new DeviceRecord();
     private final Map<JobId, Trust> trust = new HashMap<>();
+    private final Map<JobId, DeviceKind> chosenKinds = new HashMap<>();
+    private final Map<JobId, DeviceKind> ownKinds = new HashMap<>();
     /** The jobs that had succeeded and were resumed, until their first step. */
     private final Set<JobId> repairs = new HashSet<>();
 
@@ -73,6 +76,24 @@ final class JobTable {
 
     Trust trust(JobId id) {
         return trust.getOrDefault(id, Trust.UNKNOWN);
+    }
+
+    /** See {@link JobEvent.KindChosen}. */
+    DeviceKind chosenKind(JobId id, DeviceKind otherwise) {
+        return chosenKinds.getOrDefault(id, otherwise);
+    }
+
+    /** See {@link JobEvent.KindFound}. Null if no run of the job has reported one. */
+    DeviceKind ownKind(JobId id) {
+        return ownKinds.get(id);
+    }
+
+    /** The own kind of the last job in a folder, or {@link DeviceKind#ANY}. */
+    DeviceKind kindOfFolder(String folder) {
+        return jobs.values().stream()
+                .filter(job -> job.dir().equals(folder) && ownKinds.containsKey(job.id()))
+                .map(job -> ownKinds.get(job.id()))
+                .reduce(DeviceKind.ANY, (earlier, later) -> later);
     }
 
     boolean isRepair(JobId id) {
@@ -176,6 +197,8 @@ final class JobTable {
                     .ifPresent(job -> ownersOfDeletedJobs.put(job.dir(), job.ownerName()));
             overtakers.remove(deletedId);
             trust.remove(deletedId);
+            chosenKinds.remove(deletedId);
+            ownKinds.remove(deletedId);
             repairs.remove(deletedId);
             devices.forgetJob(deleted.job());
             latestGenerations.remove(deletedId);
@@ -220,6 +243,10 @@ final class JobTable {
     private void applyDeviceEvent(JobEvent event) {
         if (event instanceof JobEvent.DevicesChanged changed) {
             devices.apply(changed.change());
+        } else if (event instanceof JobEvent.KindChosen chosen) {
+            chosenKinds.put(new JobId(chosen.job()), chosen.kind());
+        } else if (event instanceof JobEvent.KindFound found) {
+            ownKinds.put(new JobId(found.job()), found.kind());
         } else if (event instanceof JobEvent.Assessed assessed && find(new JobId(assessed.job())) != null) {
             trust.put(new JobId(assessed.job()), assessed.trust());
         } else if (event instanceof JobEvent.Resumed resumed) {

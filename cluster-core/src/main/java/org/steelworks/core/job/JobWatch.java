@@ -11,6 +11,7 @@ import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.schedule.KindRule;
 
 /**
  * Builds {@link JobView}s, tracks why queued jobs are waiting, and publishes changed jobs to watchers in periodic
@@ -124,21 +125,27 @@ final class JobWatch {
      *
      * @param journalled its newest generation in the journal, or null
      * @param slot its run, or null
+     * @param shortage see {@link KindRule#shortage}
      */
-    JobView view(Job job, JobEvent.Regrouped journalled, Trust assessed, RunSlot slot) {
+    JobView view(Job job, JobEvent.Regrouped journalled, Trust assessed, RunSlot slot, Reason shortage) {
         RunUpdate.Progress progress = slot == null ? null : slot.progress();
         RunUpdate.UnitProgress unitProgress = slot == null ? null : slot.unitProgress();
         Reason waitReason = slot == null ? Reason.NONE : slot.waitReason();
         boolean released = slot != null && slot.hasReleasedWorkers();
         Reason reason = job.reason();
         if (job.state() == JobState.QUEUED) {
-            Reason wait = waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of());
-            reason = job.isPaused() ? reason.withDetail(wait) : wait;
+            Reason wait =
+                    shortage.isEmpty() ? waitReasons.getOrDefault(job.id(), ReasonCode.JOB_STARTS.of()) : shortage;
+            reason = job.isPaused() && shortage.isEmpty() && !reason.is(ReasonCode.PAUSED_FOR_KIND)
+                    ? reason.withDetail(wait)
+                    : wait;
         } else if (slot != null && slot.crash() != null) {
             reason = ReasonCode.RESTART_PENDING.of();
         } else if (slot != null && slot.isPausing() && job.state() != JobState.STOPPING) {
             reason = slot.pauseReason()
                     .withDetail(released && !waitReason.isEmpty() ? waitReason : ReasonCode.STOP_SAVES.of());
+        } else if (!shortage.isEmpty()) {
+            reason = shortage;
         } else if (job.state().active() && !waitReason.isEmpty()) {
             reason = waitReason;
         } else if (job.state() == JobState.RUNNING && unitProgress != null) {

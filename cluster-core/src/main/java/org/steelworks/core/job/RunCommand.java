@@ -3,7 +3,9 @@ package org.steelworks.core.job;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
+import org.steelworks.core.protocol.SlotProtocol;
 
 /** A local message from the job scheduler to a run. A repeated command has no effect or is rejected as a duplicate. */
 public sealed interface RunCommand {
@@ -33,18 +35,24 @@ public sealed interface RunCommand {
     /** The cluster's record of devices, without its disputes. It is sent to a training run unless it is empty. */
     record Devices(DeviceReport report) implements Setting {}
 
-    /**
-     * Use this many workers from the next generation on.
-     *
-     * @param gpus exactly how many of them have a GPU, or {@link #ANY}
-     */
-    record Scale(int workers, int gpus) implements Setting {
-        public static final int ANY = -1;
+    /** Use this many workers from the next generation on. */
+    record Scale(int workers) implements Setting {}
 
-        public Scale(int workers) {
-            this(workers, ANY);
-        }
-    }
+    /**
+     * Use only these slots. The scheduler sends this at once to each job that needs devices.
+     *
+     * @param moves whether the scheduler knows that they lack the kind of the run's fingerprint
+     * @param hasAlternative whether the run reports {@link RunUpdate.Unfit} instead of failing if they all refuse it
+     */
+    record Slots(List<Pool> pools, boolean moves, boolean hasAlternative) implements Setting {}
+
+    /**
+     * The slots of one kind.
+     *
+     * @param slots each slot's number on its node
+     * @param limit how many of them the run may hold
+     */
+    record Pool(DeviceKind kind, Map<ActorRef<SlotProtocol.ToSlot>, Integer> slots, int limit) {}
 
     /** Change the training data as soon as possible. */
     sealed interface ChangeData extends RunCommand {

@@ -4,6 +4,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 
@@ -40,6 +41,20 @@ record RunJournalEvents(ActiveRuns runs, Clock clock) {
                         onWritten.accept(id);
                     },
                     null);
+        }
+        return null;
+    }
+
+    /** Returns a journal write for the first run whose kind of device is not yet recorded, or null. */
+    JournalLink.Write nextKindWrite(JobTable table, Runnable onWritten) {
+        for (JobId id : runs.jobs()) {
+            DeviceKind kind = runs.find(id).foundKind();
+            if (kind != null && table.find(id) != null && !kind.equals(table.ownKind(id))) {
+                return new JournalLink.Write(
+                        List.of(new JobEvent.KindFound(table.fence(), clock.millis(), id.value(), kind)),
+                        onWritten,
+                        null);
+            }
         }
         return null;
     }

@@ -35,6 +35,11 @@ public interface RunLauncher {
         return source.readWith(recipes);
     }
 
+    /** Whether other machines can join the cluster. If not, no job waits for a kind of device that it lacks. */
+    default boolean isJoinable() {
+        return true;
+    }
+
     /** The threads on which recipes are read. */
     default Executor recipeThreads() {
         return RecipeReadResult.EXECUTOR;

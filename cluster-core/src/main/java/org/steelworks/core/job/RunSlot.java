@@ -1,6 +1,7 @@
 package org.steelworks.core.job;
 
 import org.apache.pekko.actor.typed.ActorRef;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
@@ -29,6 +30,9 @@ final class RunSlot {
     private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private JobView.Results results;
     private RunCommand.Scale scale;
+    private RunCommand.Slots slots;
+    private DeviceKind foundKind;
+    private boolean unfit;
     private Reason pauseReason = Reason.NONE;
     private boolean pausing;
     private boolean released;
@@ -104,6 +108,10 @@ final class RunSlot {
             pausing &= next.canSave();
         } else if (update instanceof RunUpdate.Released) {
             released = true;
+        } else if (update instanceof RunUpdate.KindFound found) {
+            foundKind = found.kind().equals(DeviceKind.ANY) ? null : found.kind();
+        } else if (update instanceof RunUpdate.Unfit) {
+            unfit = true;
         } else if (update instanceof RunUpdate.Assessed next) {
             trust = next.trust();
         } else if (update instanceof RunUpdate.Measured next) {
@@ -141,6 +149,26 @@ final class RunSlot {
             scale = next;
             actor.tell(next);
         }
+    }
+
+    /** Tells the run its slots, unless it knows them. */
+    void confine(RunCommand.Slots next) {
+        if (isAlive() && !next.equals(slots)) {
+            slots = next;
+            actor.tell(next);
+        }
+    }
+
+    /** Null if the run has reported none. */
+    DeviceKind foundKind() {
+        return foundKind;
+    }
+
+    /** Returns whether the run has reported {@link RunUpdate.Unfit} since the last call. */
+    boolean takeUnfit() {
+        boolean reported = unfit;
+        unfit = false;
+        return reported;
     }
 
     /** Tells the run the cluster's record of devices, unless it knows it. */

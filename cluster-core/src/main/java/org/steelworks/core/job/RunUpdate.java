@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
@@ -58,6 +59,12 @@ public sealed interface RunUpdate {
 
     /** The run has released its workers for good, but its result has to wait for its files or their mirror. */
     record Released() implements RunUpdate {}
+
+    /** The kind of device in the run's fingerprint. Sent when the run has read or taken one, and on each change. */
+    record KindFound(DeviceKind kind) implements RunUpdate {}
+
+    /** Every worker of the job's kind has refused it. See {@link RunCommand.Slots#hasAlternative}. */
+    record Unfit() implements RunUpdate {}
 
     /** An observation for the cluster's record of devices. */
     sealed interface AboutDevices extends RunUpdate {}

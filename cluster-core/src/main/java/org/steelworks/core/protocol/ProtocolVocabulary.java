@@ -2,6 +2,7 @@ package org.steelworks.core.protocol;
 
 import java.util.List;
 import org.steelworks.core.bucket.SavedBucket;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.digest.Digest128;
@@ -157,6 +158,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 SlotProtocol.Inspect.class,
                 SlotProtocol.Inspected.class,
                 DeviceRecord.Present.class,
-                Exclusion.class);
+                Exclusion.class,
+                DeviceKind.class);
     }
 }

@@ -2,6 +2,7 @@ package org.steelworks.core.protocol;
 
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.generation.Member;
@@ -21,18 +22,7 @@ public final class SlotProtocol {
     /** The receptionist key of every slot, whether or not it is in service. */
     public static final ServiceKey<ToSlot> ALL_KEY = ServiceKey.create(ToSlot.class, "all-worker-slots");
 
-    private static final String GPU_SLOT = "gpu-slot";
-
     private SlotProtocol() {}
-
-    /** A slot's actor name states its device kind, so that the receptionist's listing has it too. */
-    public static String actorName(boolean hasGpu) {
-        return hasGpu ? GPU_SLOT : "slot";
-    }
-
-    public static boolean hasGpu(ActorRef<ToSlot> slot) {
-        return slot.path().name().startsWith(GPU_SLOT);
-    }
 
     /** A message to a slot. */
     public sealed interface ToSlot extends WireMessage {}
@@ -63,7 +53,7 @@ public final class SlotProtocol {
     /** Releases the slot from the run. */
     public record Release(RunId run, String reason) implements ToSlot {}
 
-    /** The scheduler asks for a slot's device. The slot answers now, and after each change of its exclusion. */
+    /** The scheduler asks for a slot's device. The slot answers now, and after each change of its exclusion or kind. */
     public record Inspect(ActorRef<Inspected> replyTo) implements ToSlot {}
 
     /**
@@ -74,7 +64,8 @@ public final class SlotProtocol {
     public record Exclude(Exclusion expected, Exclusion next) implements ToSlot {}
 
     /** The answer to {@link Inspect}. */
-    public record Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device) implements WireMessage {}
+    public record Inspected(ActorRef<ToSlot> slot, DeviceRecord.Present device, DeviceKind kind)
+            implements WireMessage {}
 
     /** A message from a slot. */
     public sealed interface FromSlot extends WireMessage {}

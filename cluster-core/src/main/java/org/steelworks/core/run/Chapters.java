@@ -2,6 +2,7 @@ package org.steelworks.core.run;
 
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Chapter;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.protocol.RunSetup;
@@ -61,6 +62,13 @@ final class Chapters {
 
     Chapter current() {
         return chapter;
+    }
+
+    /** The kind of device in the fingerprint. Any kind while there is none. */
+    DeviceKind kind() {
+        return chapter.fingerprint() == null
+                ? DeviceKind.ANY
+                : DeviceKind.of(chapter.fingerprint().items());
     }
 
     /**

@@ -214,6 +214,8 @@ final class RunDriver implements CoordinatorPort {
     void onSchedulerCommand(RunCommand command) {
         if (command instanceof RunCommand.Scale scale) {
             roster.onScale(scale);
+        } else if (command instanceof RunCommand.Slots granted) {
+            roster.onGranted(granted);
         } else if (command instanceof RunCommand.Devices news && !life.hasResult()) {
             devices.onReport(news.report()).forEach(stateMachine.verdicts()::admit);
             roster.clearRefusals();
@@ -304,15 +306,24 @@ final class RunDriver implements CoordinatorPort {
         if (stateMachine.phase() == CoordinatorMachine.Phase.WAITING && life.admitsWorkers()) {
             switchFingerprintIfAllowed();
         }
-        roster.persistentRefusals().ifPresent(refusals -> failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals)));
+        roster.persistentRefusals().ifPresent(this::onAllRefused);
         stateMachine.onTick(nowNs());
         reports.onTick();
+        reports.reportKind(chapters.kind());
         stops.pauseWhenDue(nowNs());
         if (nowNs() - timesShownNs >= TIMES_INTERVAL_NS
                 && !stateMachine.balance().times().equals(shownTimes)) {
             timesShownNs = nowNs();
             shownTimes = stateMachine.balance().times();
             ports.showTimes(shownTimes);
+        }
+    }
+
+    private void onAllRefused(Reason refusals) {
+        if (roster.hasAlternative()) {
+            environment.report(new RunUpdate.Unfit());
+        } else {
+            failWithoutSaving(ReasonCode.ALL_REFUSED.of(refusals));
         }
     }
 
@@ -398,6 +409,8 @@ final class RunDriver implements CoordinatorPort {
         chapters.mismatchedWorkers().clearRequest();
         durableStep = Math.max(durableStep, progress.step());
         devices.onRecorded(progress.step());
+        // A step ends the request for a new chapter, so the scheduler must know the new kind before it.
+        reports.reportKind(chapters.kind());
         reports.onRecorded(progress);
         stateMachine.onRecorded(progress.step(), nowNs());
         journalWhenRecorded();
@@ -712,6 +725,7 @@ final class RunDriver implements CoordinatorPort {
         if (life.hasResult()) {
             return;
         }
+        reports.reportKind(chapters.kind());
         life.onResult(update);
         if (life.releasesWorkers()) {
             devices.onEnd(Math.max(step, durableStep));

@@ -1,6 +1,7 @@
 package org.steelworks.core.run;
 
 import java.util.List;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.Reason;
@@ -19,6 +20,7 @@ final class RunReports {
     private RunUpdate.Limits limits = RunUpdate.Limits.NONE;
     private RunUpdate.Regrouped membership;
     private long membershipChanges;
+    private DeviceKind kind = DeviceKind.ANY;
     private Reason waitReason = Reason.NONE;
     private long withoutWorkersSinceNs = -1;
     /** What the run's slots were waiting for at the last tick. */
@@ -73,6 +75,13 @@ final class RunReports {
         if (!life.hasResult() && !current.equals(limits)) {
             limits = current;
             environment.report(current);
+        }
+    }
+
+    void reportKind(DeviceKind current) {
+        if (!current.equals(kind)) {
+            kind = current;
+            environment.report(new RunUpdate.KindFound(kind));
         }
     }
 

@@ -3,6 +3,7 @@ package org.steelworks.core.run;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -12,9 +13,10 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -42,6 +44,8 @@ final class SlotTable {
     /** How long a newly claimed slot, or that of an expelled member, may have no member before a spare is claimed. */
     static final long ABSENCE_TIMEOUT_NS = 10_000_000_000L;
 
+    private static final RunCommand.Pool EVERY_SLOT = new RunCommand.Pool(DeviceKind.ANY, Map.of(), Integer.MAX_VALUE);
+
     private enum ClaimState {
         FREE,
         REQUESTED,
@@ -52,7 +56,9 @@ final class SlotTable {
 
     private final class Slot {
         private final ActorRef<ToSlot> ref;
-        private final boolean hasGpu;
+        /** Null while the run may not use the slot. */
+        private RunCommand.Pool pool;
+
         private ClaimState claim = ClaimState.FREE;
         private long lastClaimSentNs;
         private long stateSinceNs;
@@ -76,7 +82,7 @@ final class SlotTable {
 
         Slot(ActorRef<ToSlot> ref) {
             this.ref = ref;
-            this.hasGpu = SlotProtocol.hasGpu(ref);
+            this.pool = poolOf(ref);
         }
 
         /** @param next the process that now runs in the slot, or null */
@@ -109,7 +115,7 @@ final class SlotTable {
         }
 
         boolean hasGpu() {
-            return hasGpu;
+            return pool != null && pool.kind().hasGpu();
         }
 
         boolean countsTowardsLimit(long nowNs) {
@@ -125,20 +131,39 @@ final class SlotTable {
     private List<Slot> sortedSlots = List.of();
 
     private double peakFlops = Double.NaN;
-    private int maxWithGpu = Integer.MAX_VALUE;
-    private int maxWithoutGpu = Integer.MAX_VALUE;
+    /** Null for a run without a scheduler, which may use every slot. */
+    private List<RunCommand.Pool> pools;
 
-    /** Limits the slots of each device kind, in addition to the limit on all slots. */
-    void limitKinds(int withGpu, int withoutGpu) {
-        maxWithGpu = withGpu;
-        maxWithoutGpu = withoutGpu;
+    private int beyondLimits;
+
+    /**
+     * Confines the run to the slots of these pools.
+     *
+     * @param beyond how many slots it may hold beyond each pool's limit
+     */
+    void confine(List<RunCommand.Pool> next, int beyond) {
+        beyondLimits = beyond;
+        if (!next.equals(pools)) {
+            pools = next;
+            slots.values().forEach(slot -> slot.pool = poolOf(slot.ref));
+        }
     }
 
-    /** Returns a filter that accepts slots until their kind has reached its limit. */
+    private RunCommand.Pool poolOf(ActorRef<ToSlot> ref) {
+        return pools == null
+                ? EVERY_SLOT
+                : pools.stream()
+                        .filter(pool -> pool.slots().containsKey(ref))
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** Returns a filter that accepts slots until their pool has reached its limit. */
     private Predicate<Slot> withinKindLimits(List<Slot> kept) {
-        int withGpu = (int) kept.stream().filter(Slot::hasGpu).count();
-        int[] room = {maxWithoutGpu - (kept.size() - withGpu), maxWithGpu - withGpu};
-        return slot -> room[slot.hasGpu() ? 1 : 0]-- > 0;
+        Map<RunCommand.Pool, Integer> counts = new IdentityHashMap<>();
+        kept.forEach(slot -> counts.merge(slot.pool, 1, Integer::sum));
+        return slot ->
+                slot.pool != null && counts.merge(slot.pool, 1, Integer::sum) - beyondLimits <= slot.pool.limit();
     }
 
     private static Map<Address, Long> countByMachine(Stream<Slot> slots) {
@@ -423,9 +448,8 @@ final class SlotTable {
 
     /** The number of slots that the run has not refused. Unlimited while it has refused none. */
     int usableCount() {
-        long refused = slots.values().stream()
-                .filter(slot -> slot.claim == ClaimState.REFUSED)
-                .count();
+        long refused =
+                usableKinds().filter(slot -> slot.claim == ClaimState.REFUSED).count();
         return refused == 0
                 ? Integer.MAX_VALUE
                 : (int) Math.max(
@@ -436,7 +460,7 @@ final class SlotTable {
     }
 
     private Stream<Slot> usableKinds() {
-        return slots.values().stream().filter(slot -> slot.hasGpu() || maxWithoutGpu > 0);
+        return slots.values().stream().filter(slot -> slot.pool != null);
     }
 
     int heldCount() {
@@ -447,7 +471,8 @@ final class SlotTable {
 
     /** Returns the reasons if every slot is refused, otherwise an empty reason. */
     Reason refusalsIfAllRefused() {
-        boolean all = usableKinds().allMatch(slot -> slot.claim == ClaimState.REFUSED);
+        boolean all =
+                usableKinds().findAny().isPresent() && usableKinds().allMatch(slot -> slot.claim == ClaimState.REFUSED);
         return all ? refusals() : Reason.NONE;
     }
 
@@ -462,7 +487,7 @@ final class SlotTable {
         }
         Reason refusals = refusals();
         return ReasonCode.WAITS_FOR_WORKERS
-                .of(memberCount(), slots.size(), needed)
+                .of(memberCount(), usableKinds().count(), needed)
                 .and(refusals.isEmpty() ? refusals : ReasonCode.REFUSED.of(refusals));
     }
 }

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
@@ -49,7 +50,9 @@ final class WorkerRoster {
 
     private boolean borrowsVoter;
     private int maxWorkers;
-    private int gpus = RunCommand.Scale.ANY;
+    /** Null for a run without a scheduler. */
+    private RunCommand.Slots granted;
+
     private long allRefusedSinceNs = -1;
 
     WorkerRoster(
@@ -84,7 +87,7 @@ final class WorkerRoster {
 
     void onScale(RunCommand.Scale scale) {
         int next = clampWorkerCount(scale.workers());
-        gpus = scale.gpus();
+
         if (next > maxWorkers && next >= slots.memberCount()) {
             machine.departures().onShrinkCancelled(nowNs());
         }
@@ -93,6 +96,24 @@ final class WorkerRoster {
             maxWorkers = next;
             claim();
         }
+    }
+
+    void onGranted(RunCommand.Slots next) {
+        granted = next;
+        claim();
+    }
+
+    /** See {@link RunCommand.Slots#hasAlternative}. */
+    boolean hasAlternative() {
+        return granted != null && granted.hasAlternative();
+    }
+
+    /** The scheduler may have chosen the pools before it learned the run's own kind. */
+    private List<RunCommand.Pool> usablePools() {
+        DeviceKind own = chapters.kind();
+        return granted.pools().stream()
+                .filter(pool -> granted.moves() || own.includes(pool.kind()))
+                .toList();
     }
 
     private int clampWorkerCount(int workers) {
@@ -116,7 +137,7 @@ final class WorkerRoster {
         }
         long now = nowNs();
         Set<WorkerId> holders = machine.possibleHolders();
-        boolean onGpus = assignment.setup().train().device() == TrainSpec.Device.CUDA;
+
         Optional<Member> straggler = machine.balance().replaceable().filter(machine::isRegistered);
         borrowsVoter = wantsVoter();
         int slotLimit = straggler.isPresent() || borrowsVoter ? maxWorkers + 1 : maxWorkers;
@@ -127,12 +148,8 @@ final class WorkerRoster {
         }
         // A slot reports its worker ID only when claimed, so any slot may belong to a missing holder.
         boolean searchingForHolders = !holders.isEmpty() && machine.phase() == CoordinatorMachine.Phase.WAITING;
-        if (gpus == RunCommand.Scale.ANY || (searchingForHolders && !onGpus)) {
-            slots.limitKinds(Integer.MAX_VALUE, Integer.MAX_VALUE);
-        } else if (onGpus) {
-            slots.limitKinds(Integer.MAX_VALUE, 0);
-        } else {
-            slots.limitKinds(gpus, slotLimit - gpus);
+        if (granted != null) {
+            slots.confine(usablePools(), searchingForHolders ? Integer.MAX_VALUE : slotLimit - maxWorkers);
         }
         for (ActorRef<ToSlot> slot : slots.toClaim(searchingForHolders ? Integer.MAX_VALUE : slotLimit, now)) {
             slot.tell(new SlotProtocol.Claim(chapters.setup(), environment.inbox()));

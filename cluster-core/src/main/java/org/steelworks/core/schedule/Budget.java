@@ -1,8 +1,10 @@
 package org.steelworks.core.schedule;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 
 /** An assignment of workers to jobs, and what it leaves of the cluster and of each owner's quota. */
@@ -10,8 +12,7 @@ final class Budget {
     private final Capacity capacity;
     private final Map<JobId, Integer> byJob = new HashMap<>();
     private final Map<String, Integer> byOwner = new HashMap<>();
-    private int workers;
-    private int gpus;
+    private final Map<DeviceKind, Integer> byKind = new LinkedHashMap<>();
     private int runs;
 
     Budget(Capacity capacity) {
@@ -31,8 +32,7 @@ final class Budget {
         Budget copy = new Budget(capacity);
         copy.byJob.putAll(byJob);
         copy.byOwner.putAll(byOwner);
-        copy.workers = workers;
-        copy.gpus = gpus;
+        copy.byKind.putAll(byKind);
         copy.runs = runs;
         return copy;
     }
@@ -51,8 +51,7 @@ final class Budget {
     }
 
     private void add(Demand job, int count, int run) {
-        workers += count;
-        gpus += job.size().gpu() ? count : 0;
+        byKind.merge(job.kind(), count, Integer::sum);
         runs += job.size().countsAsRun() ? run : 0;
         byOwner.merge(job.owner().name(), count, Integer::sum);
     }
@@ -67,8 +66,12 @@ final class Budget {
 
     /** The free workers of the job's device kind. Negative if the cluster has lost workers. */
     int free(Demand job) {
-        int free = capacity.workers() - workers;
-        return job.size().gpu() ? Math.min(free, capacity.gpus() - gpus) : free;
+        if (byKind.size() == 1 && byKind.containsKey(job.kind())) {
+            return capacity.workers(job.kind()) - byKind.get(job.kind());
+        }
+        Matching matching = new Matching(capacity);
+        byKind.forEach((kind, count) -> matching.add(kind).take(kind.equals(job.kind()) ? 0 : count));
+        return matching.add(job.kind()).take(Integer.MAX_VALUE) - byKind.getOrDefault(job.kind(), 0);
     }
 
     int quotaLeft(Demand job) {

@@ -1,7 +1,10 @@
 package org.steelworks.core.schedule;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 
 /**
@@ -24,10 +27,14 @@ public record Demand(JobId job, Owner owner, int priority, long order, Size size
     /**
      * The workers that a job can use.
      *
-     * @param gpu whether they must have GPUs
+     * @param kinds the kinds of device from which one is chosen. A running job has one
      * @param countsAsRun whether the job counts towards {@link Capacity#maxRunning}
      */
-    public record Size(int min, int max, boolean gpu, boolean countsAsRun) {}
+    public record Size(int min, int max, List<DeviceKind> kinds, boolean countsAsRun) {
+        public Size(int min, int max, DeviceKind kind, boolean countsAsRun) {
+            this(min, max, List.of(kind), countsAsRun);
+        }
+    }
 
     /**
      * A job that has started.
@@ -67,5 +74,40 @@ public record Demand(JobId job, Owner owner, int priority, long order, Size size
 
     boolean hasOwnerOf(Demand other) {
         return owner.name().equals(other.owner.name());
+    }
+
+    /** The job's kind, once it has only one. */
+    public DeviceKind kind() {
+        return size.kinds().get(0);
+    }
+
+    public Demand on(List<DeviceKind> kinds) {
+        return new Demand(
+                job,
+                owner,
+                priority,
+                order,
+                new Size(size.min(), size.max(), kinds, size.countsAsRun()),
+                exempt,
+                place,
+                run);
+    }
+
+    /** Chooses the kind on which the first budget gives the job the most workers. Later budgets break ties. */
+    Demand onBestKind(Budget... budgets) {
+        Comparator<Demand> byRoom = Stream.of(budgets)
+                .map(budget -> Comparator.<Demand>comparingInt(
+                        option -> budget.room(option) < size.min() ? 0 : -Math.min(size.max(), budget.room(option))))
+                .reduce(Comparator::thenComparing)
+                .orElseThrow();
+        return size.kinds().stream().map(kind -> on(List.of(kind))).min(byRoom).orElseThrow();
+    }
+
+    /** Whether one job can keep workers from the other, through their kind or through a quota. */
+    boolean competesWith(Demand other) {
+        return (hasOwnerOf(other) && owner.quota() > 0)
+                || size.kinds().equals(other.size.kinds())
+                || size.kinds().stream()
+                        .anyMatch(kind -> !other.size.kinds().stream().allMatch(kind::excludes));
     }
 }

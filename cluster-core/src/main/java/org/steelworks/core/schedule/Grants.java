@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 
@@ -27,7 +28,7 @@ public record Grants(
         List<JobId> first,
         Set<JobId> deferred,
         Map<JobId, Reason> reasons) {
-    public record Start(JobId job, int workers, Set<JobId> overtaken) {}
+    public record Start(JobId job, int workers, DeviceKind kind, Set<JobId> overtaken) {}
 
     static Grants empty() {
         return new Grants(

@@ -32,6 +32,7 @@ final class MinimumPlan {
         INELIGIBLE
     }
 
+    /** @param job has one kind if it is admitted */
     record Turn(Demand job, Standing standing) {}
 
     /** @param grants receives the pauses, and the reasons of the jobs that are not admitted */
@@ -96,6 +97,7 @@ final class MinimumPlan {
                 if (minimums.free(job) < 0 && mayPause(job)) {
                     running.stream()
                             .filter(other -> other.priority() > priority
+                                    && other.competesWith(job)
                                     && minimums.of(other) > 0
                                     && minimums.free(other) < 0
                                     && total(other) > 0)
@@ -108,6 +110,8 @@ final class MinimumPlan {
 
     private void admitInTurn(List<Demand> jobs) {
         Budget owned = Budget.held(jobs, capacity);
+        // Jobs that start together spread over the kinds.
+        Budget expected = owned.copy();
         Comparator<Demand> byPlace =
                 Comparator.comparingInt(Demand::priority).reversed().thenComparingLong(Demand::place);
         Comparator<Demand> byTurn = byPlace.thenComparingInt(owned::ofOwner).thenComparingLong(Demand::order);
@@ -119,12 +123,14 @@ final class MinimumPlan {
                 .values());
         while (!owners.isEmpty()) {
             Deque<Demand> ownJobs = owners.remove();
-            Demand job = ownJobs.removeFirst();
+            Demand undecided = ownJobs.removeFirst();
+            Demand job = onSoonestKind(undecided, expected);
             Standing standing = admit(job);
-            queue.add(new Turn(job, standing));
+            queue.add(new Turn(standing == Standing.ADMITTED ? job : undecided, standing));
             if (standing == Standing.ADMITTED) {
                 minimums.set(job, job.size().min());
                 owned.set(job, job.size().min());
+                expected.set(job, Math.max(job.size().min(), Math.min(job.size().max(), expected.room(job))));
             }
             if (!ownJobs.isEmpty()) {
                 owners.add(ownJobs);
@@ -132,17 +138,29 @@ final class MinimumPlan {
         }
     }
 
+    /** Prefers idle workers, then those that other runs give up by shrinking, and then those of runs that pause. */
+    private Demand onSoonestKind(Demand job, Budget expected) {
+        if (job.size().kinds().size() == 1) {
+            return job;
+        }
+        Budget without = minimums.copy();
+        running.stream().filter(other -> yields(other, job)).forEach(without::remove);
+        return job.onBestKind(expected, minimums, without, new Budget(capacity));
+    }
+
     private int total(Demand job) {
-        return job.size().gpu() ? capacity.gpus() : capacity.workers();
+        return capacity.workers(job.kind());
+    }
+
+    static Reason tooSmall(Demand job, Capacity capacity) {
+        return (job.kind().hasGpu() ? ReasonCode.TOO_FEW_GPUS : ReasonCode.CLUSTER_TOO_SMALL)
+                .of(job.size().min(), capacity.workers(job.kind()));
     }
 
     private Standing admit(Demand job) {
         int min = job.size().min();
         if (min > total(job)) {
-            return refuse(
-                    job,
-                    Standing.INELIGIBLE,
-                    (job.size().gpu() ? ReasonCode.TOO_FEW_GPUS : ReasonCode.CLUSTER_TOO_SMALL).of(min, total(job)));
+            return refuse(job, Standing.INELIGIBLE, tooSmall(job, capacity));
         }
         Optional<Demand> ahead = job.exempt()
                 ? queue.stream()
@@ -174,8 +192,9 @@ final class MinimumPlan {
         } else if (without.isAtRunLimit()) {
             return refuse(job, Standing.BLOCKED, ReasonCode.TOO_MANY_RUNS.of(capacity.maxRunning()));
         }
-        Reason holders = JobNames.of(
-                running.stream().filter(other -> without.of(other) > 0).toList());
+        Reason holders = JobNames.of(running.stream()
+                .filter(other -> without.of(other) > 0 && other.competesWith(job))
+                .toList());
         return refuse(
                 job,
                 Standing.BLOCKED,
@@ -186,9 +205,10 @@ final class MinimumPlan {
 
     /** Whether a job overtakes an earlier one by starting while that one waits. */
     static boolean holdsUp(Turn earlier, Demand job) {
-        return earlier.standing() != Standing.INELIGIBLE
-                || earlier.job().place() != Demand.NO_PLACE
-                || (earlier.job().hasOwnerOf(job) && job.owner().quota() > 0);
+        return earlier.job().competesWith(job)
+                && (earlier.standing() != Standing.INELIGIBLE
+                        || earlier.job().place() != Demand.NO_PLACE
+                        || (earlier.job().hasOwnerOf(job) && job.owner().quota() > 0));
     }
 
     private Standing refuse(Demand job, Standing standing, Reason reason) {

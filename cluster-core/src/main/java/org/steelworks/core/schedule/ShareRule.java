@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -35,7 +36,7 @@ final class ShareRule {
         start(plan.queue(), now, target, JobNames.of(releasing), grants);
         for (Demand job : jobs.stream().filter(each -> !each.waits()).toList()) {
             List<Demand> others = jobs.stream()
-                    .filter(other -> !other.equals(job) && target.of(other) > 0)
+                    .filter(other -> !other.equals(job) && target.of(other) > 0 && other.competesWith(job))
                     .toList();
             int workers = Math.min(target.of(job), now.of(job) + now.room(job));
             if (others.isEmpty()) {
@@ -130,19 +131,19 @@ final class ShareRule {
         }
         starting.forEach((job, overtaken) -> {
             now.set(job, Math.min(target.of(job), now.of(job) + now.room(job)));
-            grants.starts().add(new Grants.Start(job.job(), now.of(job), overtaken));
+            grants.starts().add(new Grants.Start(job.job(), now.of(job), job.kind(), overtaken));
         });
         markFirst(waiting, grants);
     }
 
     /** Each priority has a first job for each device kind, so that a job that waits for GPUs leaves no other unprotected. */
     private static void markFirst(List<MinimumPlan.Turn> waiting, Grants grants) {
-        record Line(int priority, boolean gpu) {}
+        record Line(int priority, List<DeviceKind> kinds) {}
         Set<Line> lines = new HashSet<>();
         for (MinimumPlan.Turn turn : waiting) {
             Demand job = turn.job();
             if (turn.standing() != MinimumPlan.Standing.INELIGIBLE
-                    && lines.add(new Line(job.priority(), job.size().gpu()))
+                    && lines.add(new Line(job.priority(), job.size().kinds()))
                     && job.place() == Demand.NO_PLACE) {
                 grants.first().add(job.job());
             }

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.testkit.ActorKits;
@@ -133,7 +135,7 @@ class FolderRequestsActorTest {
 
     @Test
     void shouldKeepTheShardsUntilTheRunHasAnswered() {
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         launches.receiveMessage(DEADLINE);
         add(READER, "link");
         Adding adding = additions.receiveMessage(DEADLINE);

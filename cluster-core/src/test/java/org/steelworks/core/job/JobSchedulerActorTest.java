@@ -26,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer.Accepted;
 import org.steelworks.core.job.JobAnswer.Cause;
@@ -86,7 +87,9 @@ class JobSchedulerActorTest {
                 request -> Behaviors.setup(context -> {
                     launches.getRef().tell(request);
                     return Behaviors.receiveMessage(command -> {
-                        commands.getRef().tell(command);
+                        if (!(command instanceof RunCommand.Slots)) {
+                            commands.getRef().tell(command);
+                        }
                         if (command instanceof RunCommand.MixData mix
                                 && mix.weights().isEmpty()) {
                             throw new IllegalStateException("the device caught fire");
@@ -167,7 +170,7 @@ class JobSchedulerActorTest {
         released.release();
         answers.expectMessageClass(Accepted.class, TIMEOUT);
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         assertThat(entered.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
         scheduler.tell(new JobScheduler.Stop(FIRST_JOB, answers.getRef()));
         answers.expectMessageClass(Accepted.class, TIMEOUT);
@@ -199,7 +202,7 @@ class JobSchedulerActorTest {
                                 : org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes.continueAndIgnore()))
                 .isNotEmpty();
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(2);
         assertThat(run.resume()).isFalse();
@@ -280,7 +283,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldStopWithACheckpointAndResume() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
@@ -299,7 +302,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldRestartAStartingRunScaledBelowItsMinimum() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 2, max: 2}}\n", null);
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         assertThat(awaitLaunch().recipe().spec().cluster().minWorkers()).isEqualTo(2);
 
         scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, null, answers.getRef()));
@@ -314,20 +317,20 @@ class JobSchedulerActorTest {
     @Test
     void shouldScaleUpStartingAndRunningJobsAsWorkersJoin() {
         submit("key-1", RECIPE, null);
-        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         RunRequest run = awaitLaunch();
         assertThat(run.workers()).isEqualTo(1);
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(2));
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
-        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 3)));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(3));
 
         scheduler.tell(new JobScheduler.Scale(FIRST_JOB, 1, null, answers.getRef()));
         assertThat(commands.receiveMessage(TIMEOUT)).isEqualTo(new RunCommand.Scale(1));
-        scheduler.tell(new JobScheduler.WorkersCounted(4, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 4)));
         commands.expectNoMessage(Duration.ofMillis(200));
     }
 
@@ -361,7 +364,7 @@ class JobSchedulerActorTest {
         answers.receiveMessage(TIMEOUT);
         scheduler.tell(new JobScheduler.Resume(FIRST_JOB, true, null, answers.getRef()));
         answers.receiveMessage(TIMEOUT);
-        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         assertThat(awaitLaunch().newChapter()).isTrue();
         kit.shutdownTestKit();
         startScheduler();
@@ -377,7 +380,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldKeepGenerationAndLostStepsAcrossRestartAndCompletion() {
         submit("key-1", RECIPE + "cluster: {workers: {min: 1, max: 3}}\n", null);
-        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 3)));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(13, 20, 5.5, 1200, 2, 3, null));
         awaitState(JobState.RUNNING);
@@ -407,7 +410,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldSuspendRunsSoThatTheNextSchedulerResumesThem() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         RunRequest run = awaitLaunch();
         run.replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
@@ -441,7 +444,7 @@ class JobSchedulerActorTest {
                         "job pretrain-0001 does not train",
                         "Change the data of a training job"));
 
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         awaitLaunch();
         scheduler.tell(add);
         assertThat(commands.expectMessageClass(RunCommand.AddData.class, TIMEOUT))
@@ -460,7 +463,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldRelaunchJobsWithAHigherFencingTokenAfterARestart() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
 
@@ -502,7 +505,7 @@ class JobSchedulerActorTest {
     @Test
     void shouldFailAJobThatKeepsCrashingWithoutProgress() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(7, 20, 5.5, 1200, 1, 1, null));
         awaitState(JobState.RUNNING);
         for (int i = 0; i < 4; i++) {
@@ -547,13 +550,13 @@ class JobSchedulerActorTest {
     @Test
     void shouldHoldAnInterruptedJobAndResumeItWithRevisedWorkersAndFolder() {
         submitDefaultJob();
-        scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         awaitLaunch().replyTo().tell(new RunUpdate.Progress(3, 20, 5.5, 1200, 1, 2, null));
         awaitState(JobState.RUNNING);
         kit.shutdownTestKit();
         holdInterruptedJobs = true;
         startScheduler();
-        scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 3)));
         assertThat(awaitState(JobState.STOPPED).reason()).isEqualTo("its node ended before the job did");
 
         Path moved = folder.resolve("moved");

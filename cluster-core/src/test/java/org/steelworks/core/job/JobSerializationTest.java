@@ -16,6 +16,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.device.DeviceEvent;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Exclusion;
@@ -87,6 +88,8 @@ class JobSerializationTest {
                 new JobEvent.Placed(1, 2, "j"),
                 new JobEvent.Overtook(1, 2, "j", List.of("k")),
                 new JobEvent.Exempted(1, 2, "j", true),
+                new JobEvent.KindChosen(1, 2, "j", DeviceKind.ANY),
+                new JobEvent.KindFound(1, 2, "j", DeviceKind.ofGpu("NVIDIA A10", 72)),
                 new JobEvent.Measured(
                         1, 2, "j", new JobView.Results(1.5, null, new LeadingMetric("validation_loss", 2))),
                 new JobEvent.DevicesChanged(

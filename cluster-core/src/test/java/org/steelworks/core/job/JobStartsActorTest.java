@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.ModelConfigReader;
@@ -78,7 +80,7 @@ class JobStartsActorTest {
                 Clock.systemUTC(),
                 () -> false,
                 behavior -> Behaviors.monitor(JobScheduler.Command.class, schedulerMessages.getRef(), behavior)));
-        scheduler.tell(new JobScheduler.WorkersCounted(8, 0));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 8)));
     }
 
     private void restartScheduler() {

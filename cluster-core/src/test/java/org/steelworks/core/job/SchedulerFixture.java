@@ -12,6 +12,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.id.JobId;
@@ -93,5 +94,15 @@ final class SchedulerFixture implements AutoCloseable {
     @Override
     public void close() {
         kit.shutdownTestKit();
+    }
+
+    /** Returns a run that forwards its commands, except the lists of slots. */
+    static Behavior<RunCommand> withoutSlots(TestProbe<RunCommand> commands) {
+        return Behaviors.receiveMessage(command -> {
+            if (!(command instanceof RunCommand.Slots)) {
+                commands.getRef().tell(command);
+            }
+            return Behaviors.same();
+        });
     }
 }

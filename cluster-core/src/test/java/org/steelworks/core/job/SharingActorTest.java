@@ -18,12 +18,12 @@ import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeReader;
@@ -72,12 +72,12 @@ class SharingActorTest {
                 request -> {
                     TestProbe<RunCommand> commands = kit.createTestProbe();
                     launches.put(request.job(), new Launch(request, commands));
-                    return Behaviors.monitor(RunCommand.class, commands.getRef(), Behaviors.ignore());
+                    return SchedulerFixture.withoutSlots(commands);
                 },
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
-        scheduler.tell(new JobScheduler.WorkersCounted(4, 2));
+        scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2, DeviceKind.ANY_GPU, 2)));
     }
 
     private void failOver() throws IOException {
@@ -218,13 +218,12 @@ class SharingActorTest {
         assertThat(oneLeaf.request().workers()).isOne();
         Launch evaluation =
                 launched(submit("kind: eval\neval: {model: ./m, data: d, tasks: [piqa], device: cuda}\n", 0));
-        evaluation.expect(new RunCommand.Scale(2, 2));
-        oneLeaf.expect(new RunCommand.Scale(1, 0));
+        assertThat(evaluation.request().workers()).isEqualTo(2);
 
         evaluation.report(new RunUpdate.Limits(0, true));
-        evaluation.expect(new RunCommand.Scale(0, 0));
+        evaluation.expect(new RunCommand.Scale(0));
         evaluation.report(RunUpdate.Limits.NONE);
-        evaluation.expect(new RunCommand.Scale(2, 2));
+        evaluation.expect(new RunCommand.Scale(2));
     }
 
     @Test

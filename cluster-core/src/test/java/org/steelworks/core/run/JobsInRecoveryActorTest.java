@@ -114,7 +114,6 @@ class JobsInRecoveryActorTest {
                 Clock.systemUTC(),
                 () -> false,
                 UnaryOperator.identity()));
-        scheduler.tell(new JobScheduler.WorkersCounted(4, 0));
     }
 
     private Behavior<RunCommand> run(RunRequest request) {

@@ -15,6 +15,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.bucket.SavedBucket;
+import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.AuditResult;
 import org.steelworks.core.generation.Decision;
@@ -99,6 +101,7 @@ final class ScriptedWorker {
         this.ref = kit.spawn(behavior());
         ActorRef<SlotProtocol.ToSlot> slotRef = ref.narrow();
         kit.system().receptionist().tell(Receptionist.register(SlotProtocol.KEY, slotRef));
+        kit.system().receptionist().tell(Receptionist.register(SlotProtocol.ALL_KEY, slotRef));
     }
 
     static Decision decision(long step) {
@@ -164,6 +167,14 @@ final class ScriptedWorker {
         return Behaviors.setup(context -> Behaviors.receive(Object.class)
                 .onMessage(HeartbeatTick.class, this::onHeartbeatTick)
                 .onMessage(SlotProtocol.Claim.class, claim -> onClaim(context, claim))
+                .onMessage(SlotProtocol.Inspect.class, inspect -> {
+                    inspect.replyTo()
+                            .tell(new SlotProtocol.Inspected(
+                                    ref.narrow(),
+                                    new DeviceRecord.Present(id.toString(), "", null),
+                                    DeviceKind.of(fingerprint.items())));
+                    return Behaviors.same();
+                })
                 .onMessage(SlotProtocol.Deliver.class, this::onDeliver)
                 .onMessage(SlotProtocol.RepeatPlan.class, this::onRepeatPlan)
                 .onMessage(SlotProtocol.Expel.class, expel -> onDie())

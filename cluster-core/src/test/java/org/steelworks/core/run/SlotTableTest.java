@@ -3,6 +3,7 @@ package org.steelworks.core.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -11,9 +12,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.aeron.Endpoint;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
-import org.steelworks.core.protocol.SlotProtocol;
+import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.protocol.SlotProtocol.ToSlot;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.testkit.ActorKits;
@@ -198,15 +200,19 @@ class SlotTableTest {
 
     @Test
     void shouldHoldOnlyTheGrantedDeviceKinds() {
-        ActorRef<ToSlot> gpu =
-                kit.createTestProbe(SlotProtocol.actorName(true), ToSlot.class).ref();
-        slots.updateSlots(Set.of(a, gpu));
-        slots.limitKinds(1, 0);
-        assertThat(slots.toClaim(2, 0)).containsExactly(gpu);
-        occupy(gpu, 0, 0);
+        slots.confine(pools(0, 1), 0);
+        assertThat(slots.toClaim(3, 0)).as("the kind of c is unknown").containsExactly(b);
+        occupy(b, 0, 0);
+        slots.confine(pools(1, 0), 0);
+        assertThat(slots.surplus(1, Set.of(), 0)).containsExactly(b);
+        slots.confine(pools(0, 1), 1);
+        assertThat(slots.toClaim(3, 0)).as("a spare").containsExactly(a);
+    }
 
-        slots.limitKinds(0, 1);
-        assertThat(slots.surplus(1, Set.of(), 0)).containsExactly(gpu);
+    private static List<RunCommand.Pool> pools(int withoutGpu, int withGpu) {
+        return List.of(
+                new RunCommand.Pool(DeviceKind.ANY, Map.of(a, 0), withoutGpu),
+                new RunCommand.Pool(DeviceKind.ANY_GPU, Map.of(b, 1), withGpu));
     }
 
     @Test

@@ -7,11 +7,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 
 /**
@@ -93,31 +95,47 @@ class PolicyTest {
             QUEUE | 1-1 @bo q2, 2-2 =2 @bo q2  | the job waits for another run of the token 'bo', which may have 2 workers at once
             """)
     void shouldSayWhyAndForWhom(Policy policy, String jobs, String reason) {
-        assertThat(policy.decide(parse(jobs), new Capacity(4, 0, 3)).reasons().get(new JobId("a")))
+        assertThat(policy.decide(parse(jobs), SimulatedCluster.capacity(4, 0, 3))
+                        .reasons()
+                        .get(new JobId("a")))
                 .hasToString(reason);
     }
 
     @Test
     void shouldKeepCpuJobsOffTheGpusOfOtherJobs() {
-        Capacity capacity = new Capacity(6, 3, 9);
+        Capacity capacity = SimulatedCluster.capacity(6, 3, 9);
 
-        assertThat(DeviceRule.gpusOfCpuJobs(parse("1-2 =2, 1-2 =2 gpu, 1-2 =2"), capacity))
-                .isEqualTo(Map.of(new JobId("a"), 0, new JobId("c"), 1));
-        assertThat(DeviceRule.gpusOfCpuJobs(parse("1-6 =6"), capacity)).isEmpty();
+        assertThat(DeviceRule.limits(parse("1-2 =2, 1-2 =2 gpu, 1-2 =2"), capacity, (job, pool) -> 0))
+                .containsEntry(new JobId("a"), Map.of(DeviceKind.ANY, 2, DeviceKind.ANY_GPU, 0))
+                .containsEntry(new JobId("c"), Map.of(DeviceKind.ANY, 1, DeviceKind.ANY_GPU, 1));
+        assertThat(DeviceRule.limits(parse("1-6 =6"), capacity, (job, pool) -> 0)
+                        .get(new JobId("a"))
+                        .values())
+                .containsOnly(Integer.MAX_VALUE);
     }
 
     private static String outcome(Policy policy, int workers, String text) {
         List<Demand> jobs = parse(text);
-        Grants grants = policy.decide(jobs, new Capacity(workers, Math.min(2, workers), 3));
+        return outcome(
+                jobs,
+                policy.decide(jobs, SimulatedCluster.capacity(workers, Math.min(2, workers), 3)),
+                Grants.Start::workers);
+    }
+
+    static String outcome(List<Demand> jobs, Grants grants, Function<Grants.Start, Object> describe) {
         Map<JobId, Object> outcome = new LinkedHashMap<>();
         jobs.forEach(job -> outcome.put(job.job(), job.waits() ? "-" : job.granted()));
         outcome.putAll(grants.resized());
-        grants.starts().forEach(start -> outcome.put(start.job(), start.workers()));
+        grants.starts().forEach(start -> outcome.put(start.job(), describe.apply(start)));
         grants.paused().forEach(job -> outcome.put(job, "pause"));
         return outcome.values().stream().map(Object::toString).collect(Collectors.joining(" "));
     }
 
     private static List<Demand> parse(String text) {
+        return parse(text, job -> List.of(job.contains("gpu") ? DeviceKind.ANY_GPU : DeviceKind.ANY));
+    }
+
+    static List<Demand> parse(String text, Function<String, List<DeviceKind>> kinds) {
         List<Demand> jobs = new ArrayList<>();
         for (String job : text.split(", ", -1)) {
             int granted = number(job, "=", -1);
@@ -126,14 +144,14 @@ class PolicyTest {
                     : new Demand.Run(
                             granted,
                             number(job, "held", granted),
-                            Demand.Phase.valueOf(option(job, "([A-Z]+)", "ELASTIC")),
+                            Demand.Phase.valueOf(option(job, "([A-Z]{3,})", "ELASTIC")),
                             Set.of(new JobId(option(job, "\\^(\\w)", "none"))));
             jobs.add(new Demand(
                     new JobId(Character.toString('a' + jobs.size())),
                     new Demand.Owner(option(job, "@(\\w+)", ""), number(job, "q", 0)),
                     number(job, "p", 0),
                     jobs.size(),
-                    new Demand.Size(number(job, "^", 0), number(job, "-", 0), job.contains("gpu"), true),
+                    new Demand.Size(number(job, "^", 0), number(job, "-", 0), kinds.apply(job), true),
                     job.contains("exempt"),
                     job.contains("first") ? 1 : Demand.NO_PLACE,
                     run));

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.schedule.SimulatedCluster.SimulatedJob;
 
 /** {@link SimulatedCluster} checks after every decision that no worker is granted twice. */
@@ -43,7 +44,7 @@ class SharingSimulationTest {
         int workers = random.nextInt(2, 17);
         int gpus = random.nextBoolean() ? 0 : random.nextInt(1, workers + 1);
         SimulatedCluster cluster =
-                new SimulatedCluster(Policy.SHARE, new Capacity(workers, gpus, random.nextInt(2, 9)));
+                new SimulatedCluster(Policy.SHARE, SimulatedCluster.capacity(workers, gpus, random.nextInt(2, 9)));
         List<Demand.Owner> owners = List.of(ADA, new Demand.Owner("bob", 0), new Demand.Owner("eve", workers / 2));
         Map<SimulatedJob, Long> firstSince = new HashMap<>();
         SimulatedJob watched = null;
@@ -58,7 +59,11 @@ class SharingSimulationTest {
                 cluster.submit(
                         owner,
                         random.nextInt(6) / 4,
-                        new Demand.Size(min, min == 0 ? 0 : random.nextInt(min, workers + 1), gpu, true),
+                        new Demand.Size(
+                                min,
+                                min == 0 ? 0 : random.nextInt(min, workers + 1),
+                                gpu ? DeviceKind.ANY_GPU : DeviceKind.ANY,
+                                true),
                         random.nextInt(10) == 0,
                         (min + 1) * random.nextLong(10, 400));
             }
@@ -120,19 +125,20 @@ class SharingSimulationTest {
                 .mapToInt(other -> other.size().min())
                 .sum();
         return earlier.size() <= cluster.capacity.maxRunning()
-                && minimums.applyAsInt(other -> true) <= cluster.capacity.workers()
-                && minimums.applyAsInt(other -> other.size().gpu()) <= cluster.capacity.gpus()
+                && minimums.applyAsInt(other -> true) <= cluster.capacity.workers(DeviceKind.ANY)
+                && minimums.applyAsInt(other -> other.kind().hasGpu()) <= cluster.capacity.workers(DeviceKind.ANY_GPU)
                 && (job.owner().quota() == 0
                         || minimums.applyAsInt(job::hasOwnerOf) <= job.owner().quota());
     }
 
     @Test
     void shouldNotKeepALongRunRegroupingForAStreamOfShortJobs() {
-        SimulatedCluster cluster = new SimulatedCluster(Policy.SHARE, new Capacity(8, 0, 16));
-        SimulatedJob longRun = cluster.submit(ADA, 0, new Demand.Size(1, 8, false, true), false, Long.MAX_VALUE);
+        SimulatedCluster cluster = new SimulatedCluster(Policy.SHARE, SimulatedCluster.capacity(8, 0, 16));
+        SimulatedJob longRun =
+                cluster.submit(ADA, 0, new Demand.Size(1, 8, DeviceKind.ANY, true), false, Long.MAX_VALUE);
         for (int tick = 0; tick < 2000; tick++) {
             if (tick % 15 == 14 && tick < 1800) {
-                cluster.submit(ADA, 100, new Demand.Size(1, 1, false, true), false, 10);
+                cluster.submit(ADA, 100, new Demand.Size(1, 1, DeviceKind.ANY, true), false, 10);
             }
             cluster.tick();
         }
@@ -158,7 +164,8 @@ class SharingSimulationTest {
     }
 
     private static Month month(Policy policy, List<MonthWorkload.Arrival> arrivals) {
-        SimulatedCluster cluster = new SimulatedCluster(policy, new Capacity(MonthWorkload.WORKERS, 0, 16));
+        SimulatedCluster cluster =
+                new SimulatedCluster(policy, SimulatedCluster.capacity(MonthWorkload.WORKERS, 0, 16));
         List<SimulatedJob> all = new ArrayList<>();
         while (all.size() < arrivals.size() || !cluster.jobs.isEmpty()) {
             while (all.size() < arrivals.size() && arrivals.get(all.size()).atSeconds() <= cluster.now) {
@@ -166,7 +173,7 @@ class SharingSimulationTest {
                 all.add(cluster.submit(
                         new Demand.Owner(next.owner(), 0),
                         next.priority(),
-                        new Demand.Size(next.min(), next.max(), false, true),
+                        new Demand.Size(next.min(), next.max(), DeviceKind.ANY, true),
                         false,
                         next.work()));
             }

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 
 /** Carries out a policy's decisions in ticks of one step, and checks each decision. Starts, resizes and saves take time. */
@@ -80,6 +82,11 @@ final class SimulatedCluster {
         this.capacity = capacity;
     }
 
+    /** @param gpus how many of the workers have a GPU */
+    static Capacity capacity(int workers, int gpus, int maxRunning) {
+        return new Capacity(Map.of(DeviceKind.ANY, workers - gpus, DeviceKind.ANY_GPU, gpus), maxRunning);
+    }
+
     SimulatedJob submit(Demand.Owner owner, int priority, Demand.Size size, boolean exempt, long work) {
         submitted++;
         SimulatedJob job = new SimulatedJob(
@@ -104,7 +111,8 @@ final class SimulatedCluster {
         for (int round = 0; changed && decide(); round++) {
             assertThat(round).as("rounds until the grants are stable").isLessThan(10);
         }
-        int free = capacity.workers() - jobs.stream().mapToInt(job -> job.held).sum();
+        int free = capacity.workers(DeviceKind.ANY)
+                - jobs.stream().mapToInt(job -> job.held).sum();
         int wanted = jobs.stream()
                 .filter(job -> job.running || job.submission.size().min() <= free)
                 .mapToInt(job -> job.submission.size().max() - job.held)
@@ -202,8 +210,10 @@ final class SimulatedCluster {
     }
 
     private void check(Grants grants) {
-        assertThat(held(job -> true)).as("workers in use").isLessThanOrEqualTo(capacity.workers());
-        assertThat(held(job -> job.size().gpu())).as("GPUs in use").isLessThanOrEqualTo(capacity.gpus());
+        assertThat(held(job -> true)).as("workers in use").isLessThanOrEqualTo(capacity.workers(DeviceKind.ANY));
+        assertThat(held(job -> job.kind().hasGpu()))
+                .as("GPUs in use")
+                .isLessThanOrEqualTo(capacity.workers(DeviceKind.ANY_GPU));
         assertThat(jobs.stream().filter(job -> job.running).count()).isLessThanOrEqualTo(capacity.maxRunning());
         for (SimulatedJob job : jobs) {
             Demand asked = job.submission;

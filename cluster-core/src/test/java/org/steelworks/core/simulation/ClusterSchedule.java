@@ -45,6 +45,9 @@ final class ClusterSchedule {
             world.schedule(random.nextInt(1000) * MS, world.addSlot(random.nextInt(hosts))::boot);
         }
         int spanMs = 20_000 + random.nextInt(40_000);
+        if (Math.floorMod(seed, 3) == 0) {
+            world.kinds.mix(spanMs);
+        }
         world.faultsEndNs = spanMs * MS;
         for (int i = 0; i < MIN_JOBS; i++) {
             SimJob job = newJob(i);
@@ -59,7 +62,7 @@ final class ClusterSchedule {
         for (int i = 4 + random.nextInt(10); i > 0; i--) {
             world.schedule(random.nextInt(spanMs) * MS, this::request);
         }
-        if (world.slots.size() >= 3 && random.nextBoolean()) {
+        if (world.slots.size() >= 3 && random.nextBoolean() && !world.kinds.areMixed()) {
             addWrongDevice(spanMs);
         }
         if (world.control.policy == Policy.SHARE) {
@@ -85,6 +88,7 @@ final class ClusterSchedule {
         job.replicas = 1 + random.nextInt(2);
         job.priority = random.nextInt(1 + number);
         job.mirrored = random.nextBoolean();
+        world.kinds.onNewJob(job);
         return job;
     }
 

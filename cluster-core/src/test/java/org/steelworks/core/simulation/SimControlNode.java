@@ -156,7 +156,6 @@ final class SimControlNode {
             if (!current.equals(listings)) {
                 listings = current;
                 subscriptions.forEach(this::sendListing);
-                tell(new JobScheduler.WorkersCounted(current.get(0).size(), 0));
             }
         });
     }

@@ -21,10 +21,8 @@ final class SimIdleCheck {
     }
 
     void run() {
-        long idle = world.slots.stream()
-                .filter(slot -> slot.isInService() && !isMember(slot))
-                .count();
         for (SimJob job : world.jobs) {
+            long idle = world.kinds.mostUsable(job, slot -> slot.isInService() && !isMember(slot));
             if (idle > 0 && !world.diskFull && couldUse(job, idle)) {
                 long sinceNs =
                         Math.max(world.disturbedUntilNs(), deprivedSinceNs.computeIfAbsent(job, key -> world.now()));

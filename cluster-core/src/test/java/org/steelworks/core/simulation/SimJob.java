@@ -41,8 +41,8 @@ final class SimJob {
             kind: pretrain
             model: {config: "%s"}
             data: {train: [{path: shards}], sequence_length: 64}
-            train: {steps: 1, micro_batch: 1, global_batch: %d}
-            cluster: {workers: {min: %d, max: %d}}
+            train: {steps: 1, micro_batch: 1, global_batch: %d%s}
+            cluster: {workers: {min: %d, max: %d}%s}
             """;
 
     /** A recipe must name a file that exists. Nothing reads it. */
@@ -139,6 +139,7 @@ final class SimJob {
         long step = newestCheckpoint();
         SimJob fork = new SimJob(world, reference.forkAfter(step));
         fork.skipNonFinite = skipNonFinite;
+        world.kinds.onFork(this, fork);
         fork.ledger.addAll(ledger.subList(0, (int) step));
         fork.syncedSteps = step;
         fork.checkpoints.put(step, checkpoints.get(step));
@@ -157,7 +158,13 @@ final class SimJob {
     }
 
     String recipe() {
-        return RECIPE.formatted(MODEL_CONFIG, reference.leaves, minWorkers, maxWorkers);
+        return RECIPE.formatted(
+                MODEL_CONFIG,
+                reference.leaves,
+                world.kinds.trainKeys(this),
+                minWorkers,
+                maxWorkers,
+                world.kinds.clusterKeys(this));
     }
 
     RunAssignment assignment(RunRequest request) {
@@ -317,6 +324,7 @@ final class SimJob {
             generations++;
         }
         checks.onEvent(notice);
+        world.kinds.onEvent(this, notice);
         world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step()
                 + " " + notice.worker() + ": " + notice.reason());
     }

@@ -178,6 +178,7 @@ final class SimJobChecks {
     }
 
     void onUpdate(RunUpdate update) {
+        world.kinds.onUpdate(job, update);
         if (update instanceof RunUpdate.Stopped stopped) {
             world.check(
                     stopped.step() <= job.ledger.size(),

@@ -235,8 +235,8 @@ final class SimSlot {
         } else if (message instanceof SlotProtocol.Release release && claim.serves(release.run())) {
             leaveRun(release.reason());
         } else if (message instanceof SlotProtocol.Inspect inspect) {
-            SlotProtocol.Inspected answer =
-                    new SlotProtocol.Inspected(ref, new DeviceRecord.Present(id.toString(), "", exclusion));
+            SlotProtocol.Inspected answer = new SlotProtocol.Inspected(
+                    ref, new DeviceRecord.Present(id.toString(), "", exclusion), world.kinds.of(this));
             world.network.message(
                     id.slot(), SimNetwork.CONTROL, () -> inspect.replyTo().tell(answer));
         } else if (message instanceof SlotProtocol.Exclude recorded && Objects.equals(exclusion, recorded.expected())) {

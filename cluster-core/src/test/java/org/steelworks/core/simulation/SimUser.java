@@ -251,6 +251,7 @@ final class SimUser {
                 job.id + " was stopped, and is " + view.state());
         world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
         world.sharedDevice.check(job, view);
+        world.kinds.onView(view);
         if (view.state().ended() && !known.finished) {
             onEnded(job, known, view);
         }

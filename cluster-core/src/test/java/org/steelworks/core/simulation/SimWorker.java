@@ -141,7 +141,7 @@ final class SimWorker implements StepPort {
         this.id = slot.id;
         this.member = member;
         this.run = setup.run();
-        fingerprint = new Fingerprint(Map.of("cpu", "model " + hardwareVersion)).with(setup.arithmetic());
+        fingerprint = world.kinds.onOpened(job, slot, hardwareVersion).with(setup.arithmetic());
         int buckets = job.reference.buckets;
         state = new SimState(buckets);
         reduced = new long[buckets];

@@ -53,6 +53,7 @@ final class SimWorld {
     final SimUser user = new SimUser(this);
     final SimFaults faults = new SimFaults(this);
     final SimSharedDevice sharedDevice = new SimSharedDevice(this);
+    final SimKinds kinds = new SimKinds(this);
     final List<SimSlot> slots = new ArrayList<>();
     final List<SimJob> jobs = new ArrayList<>();
 

@@ -25,6 +25,14 @@ enum Situation {
     SHUTDOWN,
     PAUSE,
     NEW_HARDWARE,
+    /** Two jobs had workers of different kinds at once. */
+    TWO_KINDS_IN_USE,
+    /** A job's reason named the kind for which it waited. */
+    WAIT_FOR_A_KIND,
+    /** A job with a fingerprint was given workers of another kind, as its recipe allowed. */
+    MOVE_TO_ANOTHER_KIND,
+    /** A job was launched on another kind than that of its stored fingerprint, and returned to the queue. */
+    RETURN_FOR_ITS_KIND,
     FAILURE_AT_A_NON_FINITE_STEP,
     OVERDUE_STEP,
     EXCLUSION,

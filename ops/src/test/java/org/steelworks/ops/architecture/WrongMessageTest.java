@@ -127,7 +127,8 @@ class WrongMessageTest implements Fuzzed {
                         64,
                         kit.<EvalProtocol.Report>createTestProbe().getRef(),
                         true,
-                        false),
+                        false,
+                        List.of(0, 1)),
                 new WorkerControl.Drain(
                         "node-1",
                         true,

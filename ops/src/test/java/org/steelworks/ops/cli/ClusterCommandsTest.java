@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
@@ -269,7 +270,7 @@ class ClusterCommandsTest {
     @Test
     void shouldWaitForASlowDataAddRequest() throws Exception {
         String id = steel("submit", recipe).out().strip();
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         server.nextRun();
         CompletableFuture<CliRun> adding =
                 CompletableFuture.supplyAsync(() -> steel("data", "add", id, folder.resolve("更多")));

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.job.JobScheduler;
@@ -126,7 +127,7 @@ class ExperimentCommandsTest {
 
     private RunRequest startOne() throws Exception {
         steel(ada, 0, "submit", recipe);
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         return server.nextRun();
     }
 
@@ -135,7 +136,7 @@ class ExperimentCommandsTest {
         CliRun submitted = sweep();
         assertThat(submitted.err()).containsOnlyOnce("shards");
         assertThat(sweep().out()).hasLineCount(4).isEqualTo(submitted.out());
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         for (double validation : new double[] {10, 14, 3, 1}) {
             RunRequest run = server.nextRun();
             Files.writeString(
@@ -189,7 +190,7 @@ class ExperimentCommandsTest {
     @Test
     void shouldRankFailedAndDoubtfulJobsLastAndRepairThemOnRequest() throws Exception {
         sweep();
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         for (double validation : new double[] {1, 14, 3, 2}) {
             RunRequest run = server.nextRun();
             Files.writeString(

@@ -28,6 +28,16 @@ public enum ReasonCode {
     WAITS_FOR_GRANT("the job waits for a GPU, because other jobs need all of them"),
     TOO_FEW_GPUS(
             "the job needs {0:worker} with a GPU, the cluster has {1}: start more, or change the recipe's device or cluster.workers.min"),
+    NO_SUCH_MODEL(
+            "no worker has the cluster.device_model '{0}', the cluster has {1}: start such workers, or change the key"),
+    KINDS_TOO_SMALL(
+            "the job needs {0:worker} of one kind, the cluster has {1}: start more, or lower cluster.workers.min"),
+    WAITS_FOR_KIND("the job waits for {0:worker} with {1}, on which it began; the cluster has {2}"),
+    OTHER_MODEL("the job began on {0}, but its cluster.device_model is '{1}'"),
+    CHAPTER_MOVES("`steel resume {0} --new-chapter` moves it to {1}, in a new chapter"),
+    SUBMIT_MOVES("submit it again to start over on {0}"),
+    RUNS_ONLY_ON("it runs only on {0}"),
+    PAUSED_FOR_KIND("the job returned to the queue for another kind of device"),
     WAITS_FOR_JOBS("the job waits for {0}"),
     ROOM_IS_MADE("the job starts once room is made by {0}"),
     SHARES_WORKERS("the job has {0:worker}, because it shares the cluster with {1}"),

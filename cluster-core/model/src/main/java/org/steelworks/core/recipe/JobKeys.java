@@ -19,10 +19,12 @@ import static org.steelworks.core.recipe.RecipeKeys.VERIFY;
 import static org.steelworks.core.recipe.RecipeKeys.choice;
 import static org.steelworks.core.recipe.RecipeKeys.key;
 
+import java.util.EnumSet;
 import java.util.List;
 import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.EvaluationSpec;
 import org.steelworks.core.spec.PrepareSpec;
+import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.TrainSpec;
 
 /** Declares the keys of jobs that do not train, and the cluster keys of all jobs. */
@@ -190,6 +192,13 @@ final class JobKeys {
                 "CPU threads per worker. Results on a CPU depend on this number. With train.device cuda, the"
                         + " default is "
                         + ClusterSpec.CUDA_THREADS + ".");
+        key(
+                "cluster.device_model",
+                new ScalarTypes.TextOrNull(),
+                builtIn(null),
+                EnumSet.of(RunKind.PRETRAIN, RunKind.SFT, RunKind.DPO, RunKind.GRPO, RunKind.EVAL),
+                "The workers' GPU model, or their CPU model in a job on CPUs: its full name, or words of it such as H100."
+                        + " null: the model on which the job can start soonest.");
         key(
                 "cluster.other_machines",
                 choice(ClusterSpec.FingerprintMismatchPolicy.values(), ClusterSpec.FingerprintMismatchPolicy::key),

@@ -57,6 +57,7 @@ final class RecipeKeys {
      * same text in every build and a resent request is recognized as a duplicate.
      */
     private static final Set<String> WRITTEN_ONLY_IF_SET = Set.of(
+            "cluster.device_model",
             "cluster.other_machines",
             "cluster.audit_every",
             "data.system",

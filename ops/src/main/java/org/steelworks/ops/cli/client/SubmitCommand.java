@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.core.hub.HubDataUse;
 import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.MixtureWeightDefault;
 import org.steelworks.core.recipe.Recipe;
@@ -143,6 +144,11 @@ public final class SubmitCommand implements Callable<Integer> {
     /** Returns what the cluster said about a new job's files. */
     static List<String> notes(JsonNode job) {
         List<String> notes = new ArrayList<>();
+        String reason = job.path("reason").asText();
+        if (job.path("state").asText().equals("queued")
+                && !reason.equals(ReasonCode.JOB_STARTS.of().english())) {
+            notes.add("queued: " + reason);
+        }
         job.path("unchecked").forEach(unchecked -> notes.add("not checked: " + unchecked.asText()));
         for (JsonNode examples : job.path("examples")) {
             String stage = examples.has("stage") ? "stage " + examples.path("stage") + ": " : "";

@@ -32,6 +32,7 @@ import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelImport;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobOwner;
@@ -65,7 +66,7 @@ class DownloadCommandTest {
     @BeforeAll
     void start(@TempDir Path node) throws Exception {
         server = new RunningServer(node);
-        server.scheduler.tell(new JobScheduler.WorkersCounted(50, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 50)));
         TinyModel.write(node.resolve("model"));
     }
 

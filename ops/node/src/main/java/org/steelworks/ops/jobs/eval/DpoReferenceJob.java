@@ -54,8 +54,8 @@ public final class DpoReferenceJob extends ProcessPoolJob {
     private Digest128 scoreCacheKey;
     private SampleTracker tracker;
 
-    /** Starts the pass, and reports its progress as the reason why the run waits. Stopping the actor cancels {@code result}. */
-    public static Behavior<RunUpdate> launch(
+    /** Starts the pass, and reports its progress as the reason why the run waits. The actor takes the run's {@link RunCommand.Slots}. Stopping it cancels {@code result}. */
+    public static Behavior<Object> launch(
             RunRequest run,
             ReferencePass.Pairs pairs,
             Consumer<RunObservation> watcher,
@@ -63,15 +63,20 @@ public final class DpoReferenceJob extends ProcessPoolJob {
             CompletableFuture<ReferencePass.Scored> result) {
         return Behaviors.setup(context -> {
             Behavior<RunCommand> job = ProcessPoolJob.launch(
-                    run.withReplyTo(context.getSelf()),
+                    run.withReplyTo(context.getSelf().narrow()),
                     watcher,
                     clock,
                     setup -> new DpoReferenceJob(setup, pairs, result));
+            ActorRef<RunCommand> pass = context.spawn(job, "job", DispatcherSelector.blocking());
             context.watchWith(
-                    context.spawn(job, "job", DispatcherSelector.blocking()),
+                    pass,
                     new RunUpdate.Failed(0, "the reference pass crashed: see the node's log, then resume the run"));
-            return Behaviors.receive(RunUpdate.class)
-                    .onAnyMessage(update -> relay(update, run.replyTo(), result))
+            return Behaviors.receive(Object.class)
+                    .onMessage(RunCommand.Slots.class, slots -> {
+                        pass.tell(slots);
+                        return Behaviors.same();
+                    })
+                    .onMessage(RunUpdate.class, update -> relay(update, run.replyTo(), result))
                     .onSignal(PostStop.class, stopped -> {
                         result.cancel(false);
                         return Behaviors.same();
@@ -80,12 +85,12 @@ public final class DpoReferenceJob extends ProcessPoolJob {
         });
     }
 
-    private static Behavior<RunUpdate> relay(
+    private static Behavior<Object> relay(
             RunUpdate update, ActorRef<RunUpdate> scheduler, CompletableFuture<?> result) {
         if (update instanceof RunUpdate.UnitProgress progress) {
             scheduler.tell(
                     new RunUpdate.Waiting(ReasonCode.SCORING_PAIRS.of(progress.unitsDone(), progress.unitsTotal())));
-        } else if (update instanceof RunUpdate.Waiting) {
+        } else if (update instanceof RunUpdate.Waiting || update instanceof RunUpdate.Unfit) {
             scheduler.tell(update);
         } else {
             scheduler.tell(new RunUpdate.Waiting(Reason.NONE));

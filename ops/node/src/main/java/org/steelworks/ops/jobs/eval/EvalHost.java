@@ -176,6 +176,9 @@ public final class EvalHost extends AbstractBehavior<EvalHost.Command> {
         }
         int slot = occupiedSlots.nextClearBit(0);
         while (((assignment.exclusive() || reference.isPresent()) && trainingSlots.get(slot))
+                || (slot < maxProcesses
+                        && !assignment.slots().isEmpty()
+                        && !assignment.slots().contains(slot))
                 || new ExclusionMark(nodeDir, slot).isSet()) {
             slot = occupiedSlots.nextClearBit(slot + 1);
         }

@@ -18,6 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
@@ -168,6 +169,7 @@ public final class EvalJob extends ProcessPoolJob {
      */
     private void begin(EvalMetadata first) throws IOException {
         metadata = first;
+        request.replyTo().tell(new RunUpdate.KindFound(DeviceKind.of(first.device())));
         if (folder.isPublished(first)) {
             finish();
             return;

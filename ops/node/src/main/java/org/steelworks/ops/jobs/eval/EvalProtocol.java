@@ -1,5 +1,6 @@
 package org.steelworks.ops.jobs.eval;
 
+import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
@@ -26,6 +27,7 @@ public final class EvalProtocol {
      * @param to the end of the slice, exclusive
      * @param confined whether a new process starts without the node's access tokens
      * @param exclusive whether the process needs a device on which no run trains
+     * @param slots the node's slots that a new process may use, or empty for all
      */
     public record Order(
             String process,
@@ -35,7 +37,8 @@ public final class EvalProtocol {
             long to,
             ActorRef<Report> replyTo,
             boolean confined,
-            boolean exclusive)
+            boolean exclusive,
+            List<Integer> slots)
             implements Message {}
 
     /** A host's report about a process. */

@@ -1,5 +1,7 @@
 package org.steelworks.ops.jobs.eval;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -36,8 +38,8 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     /** A stop or suspension that arrived during the task; else null. */
     private RunCommand pendingStop;
 
-    /** The latest grant that arrived during the task; else null. */
-    private RunCommand.Scale pendingScale;
+    /** The latest settings that arrived during the task. */
+    private final Map<Class<?>, RunCommand> settings = new LinkedHashMap<>();
 
     static <R> Behavior<RunCommand> launch(
             RunRequest request, ChildTask<R> task, Function<R, Behavior<RunCommand>> jobFactory) {
@@ -72,8 +74,8 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
     private Behavior<Message> onRequest(Request message) {
         if (job != null) {
             job.tell(message.command());
-        } else if (message.command() instanceof RunCommand.Scale scale) {
-            pendingScale = scale;
+        } else if (message.command() instanceof RunCommand.Setting setting) {
+            settings.put(setting.getClass(), setting);
         } else if (RunCommand.isStopOrSuspend(message.command())) {
             pendingStop = message.command();
             tasks.cancel();
@@ -90,9 +92,7 @@ final class PreparedJob extends AbstractBehavior<PreparedJob.Message> {
             job = getContext().spawn(prepared.job(), "job", DispatcherSelector.blocking());
             // Terminated is deliberately unhandled: this actor then fails too, so the scheduler sees the job crash
             getContext().watch(job);
-            if (pendingScale != null) {
-                job.tell(pendingScale);
-            }
+            settings.values().forEach(job::tell);
             if (pendingStop != null) {
                 job.tell(pendingStop);
             }

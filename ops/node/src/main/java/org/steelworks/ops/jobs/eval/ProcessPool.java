@@ -8,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
@@ -32,11 +31,13 @@ final class ProcessPool {
         private final String name;
         private final ActorRef<Order> host;
         private final ActorRef<Report> listener;
+        private final List<Integer> slots;
         private boolean ready;
         private String recipe = "";
         private long lastSentNs;
 
-        private RemoteProcess(String name, ActorRef<Order> host, ActorRef<Report> listener) {
+        private RemoteProcess(String name, ActorRef<Order> host, ActorRef<Report> listener, List<Integer> slots) {
+            this.slots = slots;
             this.name = name;
             this.host = host;
             this.listener = listener;
@@ -71,7 +72,7 @@ final class ProcessPool {
     private final Map<String, RemoteProcess> processes = new LinkedHashMap<>();
     private final Map<ActorRef<Order>, String> refusals = new HashMap<>();
     private final Map<ActorRef<Order>, Long> backoffUntilNs = new HashMap<>();
-    private Set<ActorRef<Order>> hosts = Set.of();
+    private Map<ActorRef<Order>, List<Integer>> hosts = Map.of();
     private int startedCount;
     private int maxProcesses;
     private boolean exclusive;
@@ -103,11 +104,11 @@ final class ProcessPool {
         return processes.values().stream().skip(workers).toList();
     }
 
-    /** Updates the set of reachable hosts. */
-    void hosts(Set<ActorRef<Order>> reachable) {
-        hosts = reachable;
-        refusals.keySet().retainAll(reachable);
-        backoffUntilNs.keySet().retainAll(reachable);
+    /** Updates the usable hosts, each with its {@link Order#slots}. */
+    void hosts(Map<ActorRef<Order>, List<Integer>> usable) {
+        hosts = usable;
+        refusals.keySet().retainAll(usable.keySet());
+        backoffUntilNs.keySet().retainAll(usable.keySet());
     }
 
     /** Returns the processes on a host. */
@@ -135,7 +136,15 @@ final class ProcessPool {
     void sendSlice(RemoteProcess process, SampleTracker.Slice slice) {
         process.lastSentNs = System.nanoTime();
         process.host.tell(new Order(
-                process.name, "", slice.task(), slice.from(), slice.to(), process.listener, confined, exclusive));
+                process.name,
+                "",
+                slice.task(),
+                slice.from(),
+                slice.to(),
+                process.listener,
+                confined,
+                exclusive,
+                List.of()));
     }
 
     /** Periodically resends each process's work request, because the request or its replies may have been lost. */
@@ -154,7 +163,8 @@ final class ProcessPool {
     private void start(RemoteProcess process) {
         process.lastSentNs = System.nanoTime();
         process.recipe = recipe.get();
-        process.host.tell(new Order(process.name, process.recipe, "", 0, 0, process.listener, confined, exclusive));
+        process.host.tell(new Order(
+                process.name, process.recipe, "", 0, 0, process.listener, confined, exclusive, process.slots));
     }
 
     /** Whether the recipe has changed since the process started, because a path in it has moved. */
@@ -172,12 +182,12 @@ final class ProcessPool {
         List<ActorRef<Order>> usedHosts = new ArrayList<>();
         long loading =
                 processes.values().stream().filter(process -> !process.ready).count();
-        for (ActorRef<Order> host : hosts) {
+        for (ActorRef<Order> host : hosts.keySet()) {
             boolean available = nowNs - backoffUntilNs.getOrDefault(host, nowNs) >= 0
                     && processes.values().stream().noneMatch(process -> !process.ready && process.host.equals(host));
             if (available && processes.size() < maxProcesses && loading < unassignedSlices) {
-                RemoteProcess process =
-                        new RemoteProcess(namePrefix + "-" + ++startedCount, host, listenerFactory.get());
+                RemoteProcess process = new RemoteProcess(
+                        namePrefix + "-" + ++startedCount, host, listenerFactory.get(), hosts.get(host));
                 processes.put(process.name, process);
                 start(process);
                 loading++;
@@ -211,7 +221,7 @@ final class ProcessPool {
 
     /** Whether every reachable node has refused for a reason other than being busy. */
     boolean allHostsRefused() {
-        return processes.isEmpty() && refusals.keySet().containsAll(hosts);
+        return processes.isEmpty() && refusals.keySet().containsAll(hosts.keySet());
     }
 
     /**

@@ -3,11 +3,17 @@ package org.steelworks.ops.jobs.eval;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -19,6 +25,7 @@ import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.checkpoint.format.FormatException;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.job.RunCommand;
@@ -90,6 +97,9 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
     private final Consumer<RunObservation> eventSink;
     private final Supplier<ActorRef<Report>> listenerFactory;
     private Set<ActorRef<Order>> hosts = Set.of();
+    /** Null for a job without a scheduler. */
+    private RunCommand.Slots slots;
+
     /** Null while there is nothing to do. */
     private ProcessPool pool;
 
@@ -190,6 +200,11 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         return request.recipe().spec().cluster().maxWorkers();
     }
 
+    /** Whether a slot of this kind can do some of the remaining work. */
+    boolean wants(DeviceKind slot) {
+        return true;
+    }
+
     /** Called periodically while there is no pool. */
     void onIdle() {}
 
@@ -216,8 +231,24 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
                 maxProcesses(),
                 listenerFactory,
                 request.confined());
-        pool.hosts(hosts);
         applyGrant();
+    }
+
+    /** Returns the reachable hosts that have slots of the job's kind, each with their numbers. */
+    private Map<ActorRef<Order>, List<Integer>> usableHosts() {
+        if (slots == null) {
+            return hosts.stream().collect(Collectors.toMap(host -> host, host -> List.of()));
+        }
+        boolean anyWanted = slots.pools().stream().anyMatch(each -> wants(each.kind()));
+        Map<Address, List<Integer>> numbers = new HashMap<>();
+        // If no slot can do the work, the refusals of the others say why.
+        slots.pools().stream().filter(each -> !anyWanted || wants(each.kind())).forEach(each -> each.slots()
+                .forEach((slot, number) -> numbers.computeIfAbsent(slot.path().address(), key -> new ArrayList<>())
+                        .add(number)));
+        return hosts.stream()
+                .filter(host -> numbers.containsKey(host.path().address()))
+                .collect(Collectors.toMap(
+                        host -> host, host -> numbers.get(host.path().address())));
     }
 
     private void applyGrant() {
@@ -274,10 +305,13 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
             fail(lost + " processes in a row failed without a result, the last because " + reason);
             return;
         }
+        pool.hosts(usableHosts());
         if (pool.onRefused(process, reason)) {
             emit(eventPrefix + "_refused", process.node(), reason);
         }
-        if (pool.allHostsRefused()) {
+        if (pool.allHostsRefused() && slots != null && slots.hasAlternative()) {
+            request.replyTo().tell(new RunUpdate.Unfit());
+        } else if (pool.allHostsRefused()) {
             onNoUsableNode(reason);
         }
     }
@@ -319,15 +353,15 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         } else if (message.command() instanceof RunCommand.Scale scale) {
             grant = scale.workers();
             applyGrant();
+        } else if (message.command() instanceof RunCommand.Slots next) {
+            slots = next;
         }
         return this;
     }
 
     private Behavior<Message> onHosts(Hosts hosts) {
         this.hosts = hosts.reachable();
-        if (pool != null) {
-            pool.hosts(this.hosts);
-        }
+
         return this;
     }
 
@@ -386,6 +420,7 @@ abstract class ProcessPoolJob extends AbstractBehavior<ProcessPoolJob.Message> {
         }
         if (!isClosing() && !ended && pool != null) {
             long nowNs = System.nanoTime();
+            pool.hosts(usableHosts());
             pool.resendOrders(nowNs, this::outstanding);
             pool.grow(nowNs, unassignedCount()).forEach(host -> getContext().watchWith(host, new HostGone(host)));
             reportWaiting(pool.waitReason(noCapacityReason()));

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.job.RunCommand;
 import org.steelworks.core.job.RunRequest;
@@ -134,6 +135,11 @@ public final class VerifyJob extends ProcessPoolJob {
 
     private static SampleTracker.Slice slice(Part part) {
         return new SampleTracker.Slice(STEPS, part.from(), part.to() + 1);
+    }
+
+    @Override
+    boolean wants(DeviceKind slot) {
+        return tracker.hasWorkFor(slot);
     }
 
     @Override

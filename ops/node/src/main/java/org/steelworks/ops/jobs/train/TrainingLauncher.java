@@ -135,7 +135,10 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private ActorRef<RunCoordinator.Command> coordinator;
     private ActorRef<RunFeeder.Command> feeder;
     /** DPO's reference pass on the GPU nodes, or null. */
-    private ActorRef<RunUpdate> referenceJob;
+    private ActorRef<Object> referenceJob;
+    /** The latest slots from the scheduler, or null. */
+    private RunCommand.Slots slots;
+
     /** The prepared run spec. For fine-tuning, it points to the tokenized rows. */
     private RunSpec.Training spec;
 
@@ -230,6 +233,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 .spawn(
                         DpoReferenceJob.launch(request, pairs, node.watcher(), node.clock(), referenceScores),
                         "reference");
+        confineReferencePass();
         getContext().pipeToSelf(referenceScores.thenCompose(this::prepare), TrainingLauncher::preparedOrFailed);
         return this;
     }
@@ -268,7 +272,17 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         } else {
             start.onCommand(received.command());
         }
+        if (received.command() instanceof RunCommand.Slots next) {
+            slots = next;
+            confineReferencePass();
+        }
         return this;
+    }
+
+    private void confineReferencePass() {
+        if (referenceJob != null && slots != null && spec == null) {
+            referenceJob.tell(slots);
+        }
     }
 
     private Behavior<Message> onStepsRead(StepsRead read) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.node.metrics.OperatorCounts;
 import org.steelworks.ops.node.status.ClusterSnapshot;
@@ -294,16 +295,19 @@ final class RunPage {
                     words.translate("action.priority"),
                     words.translate("col.priority"),
                     job.priority());
-        } else if (state == JobState.STOPPED || state == JobState.FAILED || Action.canRepair(job)) {
+        }
+        boolean resumable = state == JobState.STOPPED || state == JobState.FAILED || Action.canRepair(job);
+        if (resumable) {
             Action.resume(job, words).render(html);
-            if (job.trains()) {
-                Action.post(
-                                path() + "/resume",
-                                "{\"new_chapter\":true}",
-                                words.translate("action.chapter"),
-                                words.translate("action.chapter.sure"))
-                        .render(html);
-            }
+        }
+        if ((job.trains() && resumable)
+                || job.cause().arguments().stream().anyMatch(part -> part.is(ReasonCode.CHAPTER_MOVES))) {
+            Action.post(
+                            path() + "/resume",
+                            "{\"new_chapter\":true}",
+                            words.translate("action.chapter"),
+                            words.translate("action.chapter.sure"))
+                    .render(html);
         }
         if (state.ended()) {
             new Action(

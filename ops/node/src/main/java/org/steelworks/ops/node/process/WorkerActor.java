@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.device.DeviceRecord;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.id.WorkerId;
@@ -94,6 +95,7 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
     /** The scheduler, or null until it has asked for the slot's device. */
     private ActorRef<SlotProtocol.Inspected> inspector;
 
+    private DeviceKind kind;
     private boolean drained;
     /** Null unless the worker is excluded. */
     private Exclusion exclusion;
@@ -142,13 +144,12 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         this.exclusion = exclusionMark.read(clock.millis());
         this.listener = listener;
         this.timers = timers;
-        this.slot = context.spawn(
-                forwarding(context.getSelf(), ToSlot::new),
-                SlotProtocol.actorName(CudaDevices.detect().anyUsable()));
+        this.slot = context.spawn(forwarding(context.getSelf(), ToSlot::new), "slot");
         ActorRef<WorkerProtocol.FromWorker> inbox =
                 context.spawn(forwarding(context.getSelf(), FromProcess::new), "inbox");
         this.listings = new SlotListings(context.getSystem().receptionist(), this.slot);
         this.gpu = CudaDevices.detect().uuidOf(slot, settings.slots());
+        this.kind = CudaDevices.detect().kindOf(slot);
         this.claim = new SlotClaim(worker, gpu, this.slot, settings.runsMayMove());
         this.process = new SlotProcess(
                 context, timers, worker, settings, streams, inbox, schedule, clock, new ProcessEvents());
@@ -224,11 +225,23 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
         } else if (message instanceof WorkerProtocol.Counted counted) {
             process.onCounted(counted);
         } else {
+            if (message instanceof WorkerProtocol.Offered offered) {
+                // The worker may reach a driver that the node could not query.
+                setKind(kind.with(DeviceKind.of(offered.fingerprint().items())));
+            }
             run.onFromProcess(message);
         }
     }
 
+    private void setKind(DeviceKind next) {
+        if (!next.equals(kind)) {
+            kind = next;
+            reportDevice();
+        }
+    }
+
     private void onRestart() {
+        setKind(CudaDevices.detect().kindOf(worker.slot()));
         run.forgetGpuFaults();
         process.restart();
     }
@@ -292,8 +305,8 @@ public final class WorkerActor extends AbstractBehavior<WorkerActor.Command> {
 
     private void reportDevice() {
         if (inspector != null) {
-            inspector.tell(
-                    new SlotProtocol.Inspected(slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion)));
+            inspector.tell(new SlotProtocol.Inspected(
+                    slot, new DeviceRecord.Present(worker.toString(), gpu, exclusion), kind));
         }
     }
 

@@ -4,7 +4,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,12 +14,10 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.node.ClusterView;
 import org.steelworks.core.node.MembershipWatcher;
 import org.steelworks.core.node.NodeSettings;
-import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.data.feed.RunFeeder;
 import org.steelworks.ops.jobs.eval.EvalHost;
 import org.steelworks.ops.jobs.prepare.ChildUnits;
@@ -176,7 +173,7 @@ record NodeGuardian(
                                 JobScheduler.Command.class,
                                 "job scheduler",
                                 HubLookups.wrap(
-                                        TrackedJobs.wrap(withWorkerCounts(scheduling), trackers, clock),
+                                        TrackedJobs.wrap(scheduling, trackers, clock),
                                         HubSettings.ofProcess(),
                                         HubLookups.LOOKUP_TIMEOUT))),
                 DispatcherSelector.blocking().withMailboxFromConfig(ActorHealth.MAILBOX));
@@ -232,20 +229,5 @@ record NodeGuardian(
     private WorkerSettings workers(int incarnation) {
         return NodeWorkers.settings(
                 config, settings, feed.driver().driverFolder(), options.slots(), options.threads(), incarnation);
-    }
-
-    /** The counter is a child of the scheduler, so that a scheduler that takes over learns the count too. */
-    private static Behavior<JobScheduler.Command> withWorkerCounts(Behavior<JobScheduler.Command> scheduling) {
-        return Behaviors.setup(context -> {
-            ActorRef<JobScheduler.Command> scheduler = context.getSelf();
-            ActorRef<Receptionist.Listing> listings = context.spawnAnonymous(Behaviors.receiveMessage(listing -> {
-                Set<ActorRef<SlotProtocol.ToSlot>> slots = listing.getServiceInstances(SlotProtocol.KEY);
-                scheduler.tell(new JobScheduler.WorkersCounted(slots.size(), (int)
-                        slots.stream().filter(SlotProtocol::hasGpu).count()));
-                return Behaviors.same();
-            }));
-            context.getSystem().receptionist().tell(Receptionist.subscribe(SlotProtocol.KEY, listings));
-            return scheduling;
-        });
     }
 }

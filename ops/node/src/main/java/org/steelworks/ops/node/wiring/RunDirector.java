@@ -59,6 +59,11 @@ record RunDirector(TrainingLauncher.NodeServices services, AccessControl access,
     }
 
     @Override
+    public boolean isJoinable() {
+        return services.localFeedNode().joinable();
+    }
+
+    @Override
     public void requireInputs(String recipe, Path dir, JobOwner owner, JobInputs inputs) throws IOException {
         tasks.run(access.startCheck(recipe, dir, owner, inputs));
     }

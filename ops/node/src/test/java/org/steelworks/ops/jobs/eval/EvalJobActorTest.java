@@ -275,7 +275,7 @@ class EvalJobActorTest {
 
         hosts.iterator()
                 .next()
-                .tell(new EvalProtocol.Order("p", "kind: eval", "", 0, 0, reports.getRef(), false, false));
+                .tell(new EvalProtocol.Order("p", "kind: eval", "", 0, 0, reports.getRef(), false, false, List.of()));
 
         assertThat(reports.expectMessageClass(EvalProtocol.Ended.class, TIMEOUT).why())
                 .isEqualTo(EvalProtocol.Why.BUSY);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobView;
@@ -99,7 +100,7 @@ class DashboardBrowserTest {
     }
 
     private RunRequest startRun() throws Exception {
-        server.scheduler.tell(new JobScheduler.WorkersCounted(3, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 3)));
         submit("browser", "tiny bilingual");
         RunRequest started = server.nextRun();
         Files.createDirectories(started.dir());

@@ -17,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.job.JobOwner;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.RunRequest;
@@ -68,7 +70,7 @@ class ApiRoutesTest {
 
     private RunRequest startRun() throws Exception {
         server.post("/api/v1/jobs", submitBody());
-        server.scheduler.tell(new JobScheduler.WorkersCounted(2, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 2)));
         return server.nextRun();
     }
 
@@ -91,7 +93,7 @@ class ApiRoutesTest {
         assertThat(json(first).path("steps").asLong()).isEqualTo(200);
         assertThat(server.send(submit).statusCode()).isEqualTo(200);
 
-        server.scheduler.tell(new JobScheduler.WorkersCounted(1, 0));
+        server.scheduler.tell(new JobScheduler.WorkersCounted(Map.of(DeviceKind.ANY, 1)));
         RunRequest run = server.nextRun();
         run.replyTo().tell(new RunUpdate.Progress(5, 200, 4.25, 900, 1, 1, null));
         awaitState("running");

@@ -125,7 +125,9 @@ public final class RunningServer implements AutoCloseable {
                 request -> Behaviors.setup(context -> {
                     runs.add(request);
                     return Behaviors.receiveMessage(command -> {
-                        commands.add(command);
+                        if (!(command instanceof RunCommand.Slots)) {
+                            commands.add(command);
+                        }
                         return Behaviors.same();
                     });
                 }),

@@ -53,6 +53,7 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.testkit.ActorKits;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.platform.health.ExclusionMark;
+import org.steelworks.ops.platform.machine.CudaDevices;
 
 class WorkerActorTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -634,7 +635,10 @@ class WorkerActorTest {
                 () -> scheduler.receiveMessage(DEADLINE).device().mark();
         slot.tell(new SlotProtocol.Inspect(scheduler.getRef()));
         assertThat(scheduler.receiveMessage(DEADLINE))
-                .isEqualTo(new SlotProtocol.Inspected(slot, new DeviceRecord.Present("node-1/w0", "", null)));
+                .isEqualTo(new SlotProtocol.Inspected(
+                        slot,
+                        new DeviceRecord.Present("node-1/w0", "", null),
+                        CudaDevices.detect().kindOf(0)));
 
         Exclusion recorded = new Exclusion(Reason.plain("wrong results"), true, 7, "node-1/w0", "node-1/w0");
         slot.tell(new SlotProtocol.Exclude(null, recorded));

@@ -41,6 +41,7 @@ public final class ForkKeyRule {
             "track",
             "cluster.workers",
             "cluster.replicas",
+            "cluster.device_model",
             "cluster.other_machines",
             "cluster.audit_every");
 

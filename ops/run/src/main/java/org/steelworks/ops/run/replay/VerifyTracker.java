@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.gpu.kernel.DeviceFingerprint;
@@ -66,6 +68,14 @@ public final class VerifyTracker {
             assigned.put(process, part);
         });
         return next;
+    }
+
+    /** Whether a part without a verdict was computed on the kind of device that a slot has. */
+    public boolean hasWorkFor(DeviceKind slot) {
+        return Stream.concat(beforeFirstMismatch(waiting.values()).stream(), assigned.values().stream())
+                .map(part -> part.chapter().fingerprint())
+                .anyMatch(fingerprint -> fingerprint == null
+                        || DeviceKind.of(fingerprint.items()).includes(slot));
     }
 
     /** Describes the mismatch if the fingerprint fits none of the remaining parts. Otherwise returns empty. */
