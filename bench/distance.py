@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Measures the all-reduce over a delayed link, beside iperf3 and Gloo. Needs root, iperf3, vde-switch and vde-wirefilter.
+"""Measures the all-reduce over a delayed link, beside iperf3 and Gloo. Needs root, iproute2 and iperf3.
 
-    python bench/distance.py --work FOLDER --torch PYTHON [--other RELEASE/steel] [--mbit 200] [--round-trip-ms 100]
+    python bench/distance.py --work FOLDER --torch PYTHON [--other RELEASE/steel] [--mbit 671] [--round-trip-ms 200]
 
-Two network namespaces are joined by a link with a rate limit, a delay, and a queue of one round trip. wirefilter cannot
-delay gigabits, so the namespaces' TCP buffers are scaled down instead: the link holds four times a connection's send
-buffer. No setting of the host changes. Prints a line of JSON for each case, with the Mbit/s of one direction while both
+Two network namespaces are joined by a link with a rate limit, a delay, and a queue of one round trip. The namespaces'
+TCP buffers are set so that the link holds four times a connection's send buffer. The defaults give Linux's 4 MiB.
+No setting of the host changes. Prints a line of JSON for each case, with the Mbit/s of one direction while both
 directions are busy. An all-reduce between two machines sends the gradient's size in each direction.
 """
 
@@ -27,7 +27,7 @@ from machines import CONFIG
 ADDRESSES = ["10.78.0.1", "10.78.0.2"]
 WIRE, *MACHINES = (f"steel-distance-{os.getpid()}-{name}" for name in ("wire", "a", "b"))
 WINDOWS = 4
-WARM_UP = 2
+WARM_UP = 3
 HIDDEN = 64
 LAYER_PARAMETERS = 7 * HIDDEN * HIDDEN + 6 * HIDDEN
 OPENS = [f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in ("jdk.internal.misc", "java.nio", "sun.nio.ch")]
@@ -43,8 +43,7 @@ def run(namespace: str, command: str) -> None:
 
 @contextlib.contextmanager
 def started(command: list[str], log: Path) -> Iterator["subprocess.Popen[bytes]"]:
-    """Its standard input stays open, because the vde programs end when it closes."""
-    with log.open("w") as file, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file) as process:
+    with log.open("w") as file, subprocess.Popen(command, stdout=file, stderr=file) as process:
         try:
             yield process
         finally:
@@ -65,18 +64,16 @@ def delayed_link(a: argparse.Namespace) -> Iterator[None]:
                 ip tuntap add tap{i} mode tap
                 ip link set port{i} master bridge{i} up
                 ip link set tap{i} master bridge{i} txqueuelen 10000 up
-                tc qdisc add dev tap{i} root tbf rate {a.mbit}mbit burst 32k limit {link_bytes}""")  # fmt: skip
+                tc qdisc add dev tap{i} root tbf rate {a.mbit}mbit burst 256k limit {link_bytes}""")  # fmt: skip
             # Linux's defaults are 4 MiB for sending and 6 MiB for receiving.
             run(machine, f"""ip link set lo up
                 ip addr add {ADDRESSES[i]}/24 dev wire
                 ip link set wire up
                 ip route replace {ADDRESSES[1 - i]} dev wire congctl {a.congestion}
                 sysctl -qw net.ipv4.tcp_wmem='4096 16384 {buffer}' net.ipv4.tcp_rmem='4096 131072 {buffer * 3 // 2}'""")  # fmt: skip
-        hub = a.work / f"hub-{os.getpid()}"
-        stack.enter_context(started(inside(WIRE, "vde_switch", "--hub", "--tap", "tap0", "--sock", hub), a.work / "hub.log"))
-        time.sleep(1)
-        wirefilter = inside(WIRE, "wirefilter", "-v", f"{hub}:tap://tap1", "-d", a.round_trip_ms / 2)
-        stack.enter_context(started(wirefilter, a.work / "wirefilter.log"))
+        # A real link does not wait for the programs that use it.
+        delay = ["nice", "-n", -10, sys.executable, Path(__file__).with_name("delay_line.py"), a.round_trip_ms / 2]
+        stack.enter_context(started(inside(WIRE, *delay), a.work / "delay.log"))
         time.sleep(1)
         yield
 
@@ -91,7 +88,7 @@ def on_both(commands: list[list[object]], work: Path) -> str:
 
 
 def iperf3(a: argparse.Namespace, streams: int) -> float:
-    client: list[object] = ["iperf3", "-c", ADDRESSES[1], "-P", streams, "--bidir", "-O", 3, "-t", a.seconds, "--json"]
+    client: list[object] = ["iperf3", "-c", ADDRESSES[1], "-P", streams, "--bidir", "-O", a.warm_up, "-t", a.seconds, "--json"]
     end = json.loads(on_both([client, ["iperf3", "-s", "-1", "-B", ADDRESSES[1]]], a.work))["end"]
     return statistics.fmean(end[key]["bits_per_second"] for key in ("sum_received", "sum_received_bidir_reverse")) / 1e6
 
@@ -112,6 +109,7 @@ def steelworks(a: argparse.Namespace, steel: Path) -> float:
     config["addresses"] = [f"{address}:7711" for address in ADDRESSES]
     java = ["env", "DJL_OFFLINE=true", "OPT_OUT_TRACKING=true", "OMP_NUM_THREADS=1", "java", *OPENS, "-XX:+UseSerialGC"]
     java += ["-Djava.net.preferIPv4Stack=true", f"-Dsteel.aeron.key-file={key}", "-cp", class_path(steel)]
+    java.append(f"-XX:MaxDirectMemorySize={4 * a.mb + 256}m")
     main = "org.steelworks.ops.lab.bench.ExchangeMain"
     output = on_both([[*java, main, json.dumps(config | {"member": i})] for i in range(2)], a.work)
     return float((a.mb << 23) / 1e6 / statistics.median(json.loads(output.splitlines()[-1])["seconds"]))
@@ -130,12 +128,13 @@ def main() -> int:
     parser.add_argument("--steel", type=Path, default=Path(__file__).resolve().parent.parent / "steel")
     parser.add_argument("--other", type=Path, help="the launcher of another checkout")
     parser.add_argument("--torch", help="a Python with PyTorch, for Gloo")
-    parser.add_argument("--mbit", type=int, default=200)
-    parser.add_argument("--round-trip-ms", type=int, default=100)
+    parser.add_argument("--mbit", type=int, default=671)
+    parser.add_argument("--round-trip-ms", type=int, default=200)
     parser.add_argument("--congestion", default="cubic", help="TCP's congestion control")
-    parser.add_argument("--mb", type=int, default=64, help="the gradient's MiB")
+    parser.add_argument("--mb", type=int, default=512, help="the gradient's MiB")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=8, help="of each iperf3 case")
+    parser.add_argument("--seconds", type=int, default=15, help="of each iperf3 case")
+    parser.add_argument("--warm-up", type=int, default=20, help="the seconds before them")
     a = parser.parse_args()
     a.work.mkdir(parents=True, exist_ok=True)
     with delayed_link(a):
