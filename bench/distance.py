@@ -64,13 +64,14 @@ def delayed_link(a: argparse.Namespace) -> Iterator[None]:
                 ip tuntap add tap{i} mode tap
                 ip link set port{i} master bridge{i} up
                 ip link set tap{i} master bridge{i} txqueuelen 10000 up
-                tc qdisc add dev tap{i} root tbf rate {a.mbit}mbit burst 256k limit {link_bytes}""")  # fmt: skip
+                tc qdisc add dev tap{i} root tbf rate {a.mbit}mbit burst 256k limit {link_bytes}""")
             # Linux's defaults are 4 MiB for sending and 6 MiB for receiving.
             run(machine, f"""ip link set lo up
                 ip addr add {ADDRESSES[i]}/24 dev wire
                 ip link set wire up
                 ip route replace {ADDRESSES[1 - i]} dev wire congctl {a.congestion}
-                sysctl -qw net.ipv4.tcp_wmem='4096 16384 {buffer}' net.ipv4.tcp_rmem='4096 131072 {buffer * 3 // 2}'""")  # fmt: skip
+                sysctl -qw net.ipv4.tcp_wmem='4096 16384 {buffer}'
+                sysctl -qw net.ipv4.tcp_rmem='4096 131072 {buffer * 3 // 2}'""")
         # A real link does not wait for the programs that use it.
         delay = ["nice", "-n", -10, sys.executable, Path(__file__).with_name("delay_line.py"), a.round_trip_ms / 2]
         stack.enter_context(started(inside(WIRE, *delay), a.work / "delay.log"))
@@ -88,7 +89,8 @@ def on_both(commands: list[list[object]], work: Path) -> str:
 
 
 def iperf3(a: argparse.Namespace, streams: int) -> float:
-    client: list[object] = ["iperf3", "-c", ADDRESSES[1], "-P", streams, "--bidir", "-O", a.warm_up, "-t", a.seconds, "--json"]
+    client: list[object] = ["iperf3", "-c", ADDRESSES[1], "-P", streams, "--bidir", "--json"]
+    client += ["-O", a.warm_up, "-t", a.seconds]
     end = json.loads(on_both([client, ["iperf3", "-s", "-1", "-B", ADDRESSES[1]]], a.work))["end"]
     return statistics.fmean(end[key]["bits_per_second"] for key in ("sum_received", "sum_received_bidir_reverse")) / 1e6
 
@@ -96,14 +98,16 @@ def iperf3(a: argparse.Namespace, streams: int) -> float:
 def class_path(steel: Path) -> str:
     environment = {**os.environ, "STEEL_JVM_FLAGS": "-XshowSettings:properties"}
     shown = subprocess.run([steel, "--version"], env=environment, capture_output=True, text=True, check=True).stderr
-    return ":".join(line.strip() for line in re.findall(r"java\.class\.path = (.*(?:\n {8}.*)*)", shown)[0].splitlines())
+    entries = re.findall(r"java\.class\.path = (.*(?:\n {8}.*)*)", shown)[0]
+    return ":".join(line.strip() for line in entries.splitlines())
 
 
 def steelworks(a: argparse.Namespace, steel: Path) -> float:
     """Runs the members of `steel bench allreduce --network`, encrypted."""
     key = a.work / "data.key"
     key.write_text(str(uuid.uuid4()))
-    sizes = {"hidden_size": HIDDEN, "intermediate_size": HIDDEN, "vocab_size": ((a.mb << 18) - LAYER_PARAMETERS) // (2 * HIDDEN)}
+    vocabulary = ((a.mb << 18) - LAYER_PARAMETERS) // (2 * HIDDEN)
+    sizes = {"hidden_size": HIDDEN, "intermediate_size": HIDDEN, "vocab_size": vocabulary}
     model = CONFIG | sizes | {"num_hidden_layers": 1, "num_attention_heads": 1, "num_key_value_heads": 1}
     config = {"warmUp": WARM_UP, "rounds": a.rounds, "driver": "", "streams": [1, 2], "model": model}
     config["addresses"] = [f"{address}:7711" for address in ADDRESSES]
@@ -117,7 +121,8 @@ def steelworks(a: argparse.Namespace, steel: Path) -> float:
 
 def gloo(a: argparse.Namespace) -> float:
     shared = [f"MASTER_ADDR={ADDRESSES[0]}", "MASTER_PORT=29500", "WORLD_SIZE=2", "GLOO_SOCKET_IFNAME=wire"]
-    script = [a.torch, Path(__file__).with_name("torch_baseline.py"), "--case", "allreduce", "--mb", a.mb, "--rounds", a.rounds]
+    script = [a.torch, Path(__file__).with_name("torch_baseline.py"), "--case", "allreduce"]
+    script += ["--mb", a.mb, "--rounds", a.rounds]
     output = on_both([["env", *shared, f"RANK={rank}", *script] for rank in range(2)], a.work)
     return float((a.mb << 23) / 1e6 / json.loads(output.splitlines()[-1])["seconds"])
 
@@ -141,7 +146,7 @@ def main() -> int:
         reference = iperf3(a, 8)
 
         def report(case: str, mbit: float) -> None:
-            figures = {"mbit": round(mbit, 1), "ratio": round(mbit / reference, 2), "load": round(os.getloadavg()[0], 1)}
+            figures = {"mbit": round(mbit, 1), "ratio": round(mbit / reference, 2), "load": round(os.getloadavg()[0])}
             print(json.dumps({"case": case, **figures}), flush=True)
 
         report("iperf3, 8 streams", reference)
