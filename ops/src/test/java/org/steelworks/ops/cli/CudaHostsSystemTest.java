@@ -107,7 +107,7 @@ class CudaHostsSystemTest {
         Path log = dir.resolve("nodes").resolve(node).resolve("logs/worker-0.log");
         Awaitility.await(log + " names " + lanes + " lanes")
                 .atMost(Duration.ofMinutes(5))
-                .until(() -> Files.readString(log).contains("vectors of " + lanes + " lanes"));
+                .until(() -> Files.exists(log) && Files.readString(log).contains("vectors of " + lanes + " lanes"));
     }
 
     /** Waits until this many workers have computed ten further steps. */
