@@ -1,5 +1,7 @@
 package org.steelworks.core.run.machine;
 
+import org.steelworks.core.run.balance.BalanceRule;
+import org.steelworks.core.run.balance.StragglerRule;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package org.steelworks.core.run.machine;
+package org.steelworks.core.run.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

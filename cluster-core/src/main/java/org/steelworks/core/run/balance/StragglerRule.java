@@ -1,4 +1,4 @@
-package org.steelworks.core.run.machine;
+package org.steelworks.core.run.balance;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import org.steelworks.core.id.WorkerId;
  * <p>Leaves can differ in size, and their cost is an unknown mixture of the measures in {@link LeafEffort}. The rule
  * therefore uses the measure that is most favourable to the worker.
  */
-final class StragglerRule {
+public final class StragglerRule {
     private static final double SLOW_FACTOR = 1.25;
     private static final double STEADY_FACTOR = 1.15;
     private static final int REQUIRED_REPORTS = 3;
@@ -34,7 +34,7 @@ final class StragglerRule {
     private final Map<WorkerId, Double> slowdowns = new TreeMap<>();
 
     /** Takes all members' efforts for the same steps, and returns the workers that became slow or steady. */
-    List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
+    public List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
         List<WorkerId> changed = new ArrayList<>();
         double[] ratios = ratiosToOthers(efforts);
         for (int member = 0; member < ratios.length; member++) {
@@ -82,21 +82,21 @@ final class StragglerRule {
     }
 
     /** Whether enough reports have arrived since {@link #measureAgain}. */
-    boolean isMeasured(WorkerId worker) {
+    public boolean isMeasured(WorkerId worker) {
         return recent.getOrDefault(worker, List.of()).size() == REQUIRED_REPORTS;
     }
 
-    void measureAgain(WorkerId worker) {
+    public void measureAgain(WorkerId worker) {
         recent.remove(worker);
     }
 
-    void retain(Predicate<WorkerId> kept) {
+    public void retain(Predicate<WorkerId> kept) {
         recent.keySet().removeIf(kept.negate());
         slowdowns.keySet().removeIf(kept.negate());
     }
 
     /** For each straggler, how many times as long as the others it takes. */
-    Map<WorkerId, Double> slowdowns() {
+    public Map<WorkerId, Double> slowdowns() {
         return Collections.unmodifiableMap(slowdowns);
     }
 }

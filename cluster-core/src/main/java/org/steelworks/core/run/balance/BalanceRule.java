@@ -1,4 +1,4 @@
-package org.steelworks.core.run.machine;
+package org.steelworks.core.run.balance;
 
 /**
  * Chooses the fastest way to train with stragglers.
@@ -6,8 +6,8 @@ package org.steelworks.core.run.machine;
  * @param change what to do now
  * @param wantsSpare whether a healthy worker in a straggler's place would be faster still
  */
-record BalanceRule(Change change, boolean wantsSpare) {
-    enum Change {
+public record BalanceRule(Change change, boolean wantsSpare) {
+    public enum Change {
         NONE,
         NEW_RANGES,
         REMOVE
@@ -23,7 +23,7 @@ record BalanceRule(Change change, boolean wantsSpare) {
     private static final double MIN_GAIN_SECONDS = 0.05;
 
     /** Each argument is an estimate of a step's seconds. It is infinite for a plan that does not fit into memory. */
-    static BalanceRule decide(double current, double withNewRanges, double withoutStragglers, double withSpares) {
+    public static BalanceRule decide(double current, double withNewRanges, double withoutStragglers, double withSpares) {
         boolean removes = gains(withoutStragglers, Math.min(current, withNewRanges), WORTH_A_TRANSFER);
         if (removes && gains(withoutStragglers, current, WORTH_A_GENERATION)) {
             // The run claims a free worker for every vacancy anyway.
