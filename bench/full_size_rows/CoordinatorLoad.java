@@ -300,7 +300,7 @@ final class CoordinatorLoad {
             if (decided % 4 == 0) {
                 int leaves = 4 * LEAVES_PER_WORKER;
                 LeafEffort effort = new LeafEffort(4 * STEP_NS, leaves, leaves, leaves, leaves, leaves);
-                report(new StepNotice.Computed(generation(), decided, 4, 4 * STEP_NS, 0, effort));
+                report(new StepNotice.Computed(generation(), decided, 4, 4 * STEP_NS, 0, effort, List.of()));
             }
         }
 

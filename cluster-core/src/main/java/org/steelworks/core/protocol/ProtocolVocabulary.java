@@ -23,6 +23,7 @@ import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.kryo.KryoVocabulary;
 import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reward.AnsweredPrompt;
@@ -159,6 +160,7 @@ public final class ProtocolVocabulary implements KryoVocabulary {
                 SlotProtocol.Inspected.class,
                 DeviceRecord.Present.class,
                 Exclusion.class,
-                DeviceKind.class);
+                DeviceKind.class,
+                InflowMeter.Inflow.class);
     }
 }

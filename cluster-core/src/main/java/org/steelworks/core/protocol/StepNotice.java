@@ -7,6 +7,7 @@ import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.kryo.WireMessage;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.reason.Reason;
 
@@ -82,15 +83,27 @@ public sealed interface StepNotice extends WireMessage {
     record Settled(long generation) implements StepNotice {}
 
     /**
-     * Reports the member's speed every few steps, for straggler detection.
+     * Reports the member's speed every few steps, to detect stragglers and slow links.
      *
      * @param step the last step measured
      * @param steps the number of steps that the other values are summed over
      * @param stepNs their whole duration
      * @param waitNs the part of it that was spent waiting for data or for a reward program
+     * @param inflows what arrived from other machines in these steps
      */
-    record Computed(long generation, long step, int steps, long stepNs, long waitNs, LeafEffort effort)
-            implements StepNotice {}
+    record Computed(
+            long generation,
+            long step,
+            int steps,
+            long stepNs,
+            long waitNs,
+            LeafEffort effort,
+            List<InflowMeter.Inflow> inflows)
+            implements StepNotice {
+        public Computed {
+            inflows = List.copyOf(inflows);
+        }
+    }
 
     /**
      * Reports how long a step was delayed by waiting for data. It is sent only once, because only metrics depend on it.

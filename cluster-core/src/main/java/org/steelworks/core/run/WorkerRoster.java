@@ -171,7 +171,7 @@ final class WorkerRoster {
 
     void release(ActorRef<ToSlot> slot, String reason) {
         Member member = slots.memberOf(slot);
-        slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker()), nowNs());
+        slots.rest(slot, member == null ? 0 : machine.balance().startRest(member.worker(), nowNs()), nowNs());
         slot.tell(new SlotProtocol.Release(run, reason));
     }
 
@@ -280,11 +280,23 @@ final class WorkerRoster {
         }
         slots.setMember(slot, offered.member(), offered.endpoint(), offered.peakFlops());
         machine.balance().onOffered(offered.member().worker(), offered.memory());
-        if (joinsOverTheNetwork(offered.member())) {
+        if (awaitsItsLink(offered.member())) {
+            release(slot, "the run rests this machine, because its link is slow");
+        } else if (joinsOverTheNetwork(offered.member())) {
             joins.add(offered.member(), nowNs());
         } else {
             machine.onRegistered(offered.member(), offered.inGeneration(), nowNs());
         }
+    }
+
+    /** A free worker must not take the place of one that has left the same machine because of its link. */
+    private boolean awaitsItsLink(Member member) {
+        return machine.balance().linkRestNs(member.worker(), nowNs()) > 0
+                && !machine.isRegistered(member)
+                && !machine.possibleHolders().contains(member.worker())
+                && members().stream()
+                        .anyMatch(other -> machine.isRegistered(other)
+                                && !other.worker().node().equals(member.worker().node()));
     }
 
     private boolean joinsOverTheNetwork(Member member) {

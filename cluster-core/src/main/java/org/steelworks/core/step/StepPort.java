@@ -6,6 +6,7 @@ import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 
@@ -112,6 +113,9 @@ public interface StepPort {
     default long roundTripNs() {
         return 0;
     }
+
+    /** Returns the gradients and weights that have arrived from other machines since the last call. */
+    List<InflowMeter.Inflow> takeInflows();
 
     /** Sends a notice to the coordinator. */
     void report(StepNotice notice);

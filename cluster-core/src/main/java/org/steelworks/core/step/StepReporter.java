@@ -66,17 +66,21 @@ final class StepReporter {
         StepState state = context.current();
         if (++computedSteps <= WARM_UP_STEPS
                 || state.step == context.plan().base().step() + 1) {
+            port.takeInflows();
             return;
         }
-        StepNotice.Computed before = speed == null ? new StepNotice.Computed(0, 0, 0, 0, 0, LeafEffort.NONE) : speed;
+        StepNotice.Computed before =
+                speed == null ? new StepNotice.Computed(0, 0, 0, 0, 0, LeafEffort.NONE, List.of()) : speed;
+        boolean due = state.step % SPEED_REPORT_INTERVAL == 0;
         speed = new StepNotice.Computed(
                 context.generation(),
                 state.step,
                 before.steps() + 1,
                 before.stepNs() + durationNs,
                 before.waitNs() + state.dataWaitNs + state.rewardWaitNs,
-                before.effort().plus(state.effort));
-        if (state.step % SPEED_REPORT_INTERVAL == 0) {
+                before.effort().plus(state.effort),
+                due ? port.takeInflows() : List.of());
+        if (due) {
             port.report(speed);
             speed = null;
         }

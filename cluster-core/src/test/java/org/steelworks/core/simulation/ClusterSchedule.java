@@ -65,6 +65,9 @@ final class ClusterSchedule {
         if (world.slots.size() >= 3 && random.nextBoolean() && !world.kinds.areMixed()) {
             addWrongDevice(spanMs);
         }
+        if (seed % 4 == 1) {
+            addSlowLink(new SplittableRandom(~seed), spanMs);
+        }
         if (world.control.policy == Policy.SHARE) {
             new SimIdleCheck(world).run();
         }
@@ -103,6 +106,15 @@ final class ClusterSchedule {
                     () -> !job.devices.record.disputed().isEmpty(),
                     () -> world.faults.inject(SimFaults.Fault.DISK_FULL));
         }
+    }
+
+    /** One host's link falls to between 3 and 300 Mbit/s, and recovers before the other faults end. */
+    private void addSlowLink(SplittableRandom draws, int spanMs) {
+        String host = world.slots.get(draws.nextInt(world.slots.size())).id.node();
+        double bits = 3e6 * Math.pow(100, draws.nextDouble());
+        int fromMs = draws.nextInt(spanMs / 2);
+        world.schedule(fromMs * MS, () -> world.links.limit(host, bits));
+        world.schedule((fromMs + draws.nextInt(spanMs / 2)) * MS, () -> world.links.limit(host, SimLinks.USUAL_BITS));
     }
 
     private void injectFault() {

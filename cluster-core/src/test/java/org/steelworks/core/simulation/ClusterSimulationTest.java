@@ -26,7 +26,7 @@ class ClusterSimulationTest {
         coverage.assertMoreThan(SCHEDULES / 2, ClusterSchedule.Request.values());
         coverage.assertMoreThan(
                 SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR, Situation.ITEM_ON_A_SLOW_LINK);
         coverage.assertMoreThan(SCHEDULES / 40, Situation.TWO_KINDS_IN_USE, Situation.WAIT_FOR_A_KIND);
         // Only the long form reaches these often enough.
         coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.MOVE_TO_ANOTHER_KIND, Situation.RETURN_FOR_ITS_KIND);

@@ -136,6 +136,7 @@ final class SimJobChecks {
     }
 
     void onEvent(RunNotice notice) {
+        world.links.onEvent(notice);
         switch (notice.type()) {
             case GENERATION -> stateGivenUp = false;
             case READY -> training = true;

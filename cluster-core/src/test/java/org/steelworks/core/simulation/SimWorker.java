@@ -32,6 +32,7 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
 import org.steelworks.core.progress.Activity;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
@@ -82,6 +83,7 @@ final class SimWorker implements StepPort {
     /** The host's copy of the weights in this generation, or null if this worker has not mapped it. */
     private SimMachineWeights machineWeights;
 
+    final InflowMeter inflows = new InflowMeter();
     final SimJob job;
     final SimSlot slot;
     final WorkerId id;
@@ -356,6 +358,15 @@ final class SimWorker implements StepPort {
     public Progress progress() {
         received += world.now() < receivingUntilNs ? 1 : 0;
         return device.progress(received);
+    }
+
+    void onBytesArrived() {
+        received++;
+    }
+
+    @Override
+    public List<InflowMeter.Inflow> takeInflows() {
+        return inflows.take();
     }
 
     private void checkNotRepeated(String work) {
@@ -803,8 +814,11 @@ final class SimWorker implements StepPort {
                 long[] payload = copy == null ? payload(item) : copy;
                 // In some schedules a state transfer takes longer than a step.
                 long extraDelayNs = copy != null && world.slowCopies ? world.random.nextInt(300) * MS : 0;
-                Runnable arrive =
-                        () -> world.network.sendFrame(this, to, () -> to.arrive(generation, from, item, payload));
+                Runnable arrive = () -> world.links.carry(
+                        this,
+                        to,
+                        item,
+                        () -> world.network.sendFrame(this, to, () -> to.arrive(generation, from, item, payload)));
                 if (copy != null && to.alive && to.machine.phase() == StepMachine.Phase.CATCHING_UP) {
                     copy(to, generation + " " + peer + " " + item, extraDelayNs, arrive);
                 } else {

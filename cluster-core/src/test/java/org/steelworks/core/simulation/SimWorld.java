@@ -48,6 +48,7 @@ final class SimWorld {
     final SplittableRandom random;
     final SimDurations durations;
     final SimNetwork network = new SimNetwork(this);
+    final SimLinks links = new SimLinks(this);
     final SimJournal journal = new SimJournal(this);
     final SimControlNode control = new SimControlNode(this);
     final SimUser user = new SimUser(this);

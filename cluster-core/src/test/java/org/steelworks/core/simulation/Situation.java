@@ -35,6 +35,7 @@ enum Situation {
     RETURN_FOR_ITS_KIND,
     FAILURE_AT_A_NON_FINITE_STEP,
     OVERDUE_STEP,
+    ITEM_ON_A_SLOW_LINK,
     EXCLUSION,
     /** An ended job has doubtful steps. */
     MARK,

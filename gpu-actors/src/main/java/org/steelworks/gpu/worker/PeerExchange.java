@@ -24,8 +24,10 @@ import org.steelworks.core.frame.MissingFrame;
 import org.steelworks.core.frame.PreparedFrame;
 import org.steelworks.core.generation.ExchangePlan;
 import org.steelworks.core.generation.Generation;
+import org.steelworks.core.generation.Machines;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.leaf.LeafRange;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.step.Item;
 import org.steelworks.core.step.ItemKind;
@@ -57,6 +59,8 @@ final class PeerExchange {
     private final BitSet outageReported = new BitSet();
 
     private List<Endpoint> endpoints = List.of();
+    private Machines machines = Machines.of(List.of());
+    private InflowMeter inflows = new InflowMeter();
     private int activeStateSends;
     private int requestCounter;
 
@@ -80,6 +84,8 @@ final class PeerExchange {
     /** Drops the transfers of older generations and connects to the members and the feed of this one. */
     void enter(Generation generation, ExchangePlan exchange, List<Endpoint> memberEndpoints, Endpoint feed) {
         endpoints = memberEndpoints;
+        machines = Machines.of(generation.members());
+        inflows = new InflowMeter();
         outageReported.clear();
         dataPlane.cancelOlder(runTag, generation.number());
         dataPlane.accept(runTag, generation.number());
@@ -251,7 +257,15 @@ final class PeerExchange {
         if (item == null || item.bucket() < 0 || item.bucket() >= buckets || !machine.claim(key.sender(), item)) {
             return null;
         }
+        // Optimizer state yields to all other items, so its duration says nothing about the link.
+        if (item.kind() != ItemKind.STATE && !isLocal(key.sender())) {
+            inflows.onStarted(item, System.nanoTime());
+        }
         return receiveBuffer(item, totalLength);
+    }
+
+    List<InflowMeter.Inflow> takeInflows() {
+        return inflows.take();
     }
 
     /**
@@ -325,7 +339,11 @@ final class PeerExchange {
                     machine.onItem(key.sender(), item, nowNs);
                 }
             }
-            case GRADIENT, REDUCED, WEIGHTS, SHARED -> machine.onItem(key.sender(), FrameItems.item(key), nowNs);
+            case GRADIENT, REDUCED, WEIGHTS, SHARED -> {
+                Item item = FrameItems.item(key);
+                inflows.onArrived(item, machines.of(key.sender()), memory.remaining(), System.nanoTime());
+                machine.onItem(key.sender(), item, nowNs);
+            }
             case BLOCK, CREDIT, ROUTED, ROUTES -> {}
         }
     }

@@ -21,6 +21,7 @@ import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.leaf.LeafTree;
+import org.steelworks.core.progress.InflowMeter;
 import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.StepNotice;
@@ -367,6 +368,11 @@ final class StepEngine implements StepPort {
         if (!allPresent) {
             peers.requestBlocks(generation, leaves, step);
         }
+    }
+
+    @Override
+    public List<InflowMeter.Inflow> takeInflows() {
+        return peers.takeInflows();
     }
 
     @Override

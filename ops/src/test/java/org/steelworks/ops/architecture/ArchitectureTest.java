@@ -49,6 +49,7 @@ class ArchitectureTest {
         "org.steelworks.core.ledger..",
         "org.steelworks.core.model..",
         "org.steelworks.core.run.machine..",
+        "org.steelworks.core.run.balance..",
         "org.steelworks.core.step..",
         "org.steelworks.core.schedule..",
         "org.steelworks.core.frame..",

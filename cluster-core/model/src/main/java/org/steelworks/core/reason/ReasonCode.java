@@ -125,6 +125,10 @@ public enum ReasonCode {
     WORK_RETURNED("no worker is slow any more, so the leaves are divided evenly again"),
     STRAGGLER_REMOVED("the run is faster without the slow worker, and will try it again later"),
     STRAGGLER_REPLACED("a spare replaces the slow worker"),
+    SLOW_LINK("the link of {0} carries {1} Mbit/s, and those of the other machines {2} Mbit/s"),
+    SLOW_PATH("{0} and {1} exchange {2} Mbit/s, after {3} Mbit/s earlier in the run. Either link may be the cause"),
+    LINK_STEADY("the link no longer slows the run"),
+    SLOW_LINK_REMOVED("the run is faster without the slow link of {0}, and will try that machine again later"),
     RANGES_TOO_LARGE("by estimate, {0} needs {1} MiB of memory for these ranges, but has {2} MiB"),
 
     // Worker processes

@@ -23,7 +23,8 @@ public record BalanceRule(Change change, boolean wantsSpare) {
     private static final double MIN_GAIN_SECONDS = 0.05;
 
     /** Each argument is an estimate of a step's seconds. It is infinite for a plan that does not fit into memory. */
-    public static BalanceRule decide(double current, double withNewRanges, double withoutStragglers, double withSpares) {
+    public static BalanceRule decide(
+            double current, double withNewRanges, double withoutStragglers, double withSpares) {
         boolean removes = gains(withoutStragglers, Math.min(current, withNewRanges), WORTH_A_TRANSFER);
         if (removes && gains(withoutStragglers, current, WORTH_A_GENERATION)) {
             // The run claims a free worker for every vacancy anyway.

@@ -10,7 +10,6 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.steelworks.core.generation.LeafEffort;
-import org.steelworks.core.id.WorkerId;
 
 /**
  * Detects stragglers. A worker is slow when its leaves take at least {@link #SLOW_FACTOR} times as long as the median of
@@ -18,11 +17,13 @@ import org.steelworks.core.id.WorkerId;
  *
  * <p>Leaves can differ in size, and their cost is an unknown mixture of the measures in {@link LeafEffort}. The rule
  * therefore uses the measure that is most favourable to the worker.
+ *
+ * @param <K> a worker, or a machine whose link {@link LinkRule} has measured
  */
-public final class StragglerRule {
+public final class StragglerRule<K extends Comparable<K>> {
     private static final double SLOW_FACTOR = 1.25;
     private static final double STEADY_FACTOR = 1.15;
-    private static final int REQUIRED_REPORTS = 3;
+    static final int REQUIRED_REPORTS = 3;
 
     /** A smaller delay per step is scheduling noise. */
     private static final long MIN_DELAY_NS = 15_000_000;
@@ -30,28 +31,29 @@ public final class StragglerRule {
     private static final List<ToLongFunction<LeafEffort>> MEASURES = List.of(
             LeafEffort::leaves, LeafEffort::tokens, LeafEffort::squaredLengths, LeafEffort::targets, LeafEffort::calls);
 
-    private final Map<WorkerId, List<Double>> recent = new HashMap<>();
-    private final Map<WorkerId, Double> slowdowns = new TreeMap<>();
+    private final Map<K, List<Double>> recent = new HashMap<>();
+    private final Map<K, Double> slowdowns = new TreeMap<>();
 
     /** Takes all members' efforts for the same steps, and returns the workers that became slow or steady. */
-    public List<WorkerId> onReports(List<WorkerId> workers, List<LeafEffort> efforts, int steps) {
-        List<WorkerId> changed = new ArrayList<>();
+    public List<K> onReports(List<K> workers, List<LeafEffort> efforts, int steps) {
+        List<K> changed = new ArrayList<>();
         double[] ratios = ratiosToOthers(efforts);
         for (int member = 0; member < ratios.length; member++) {
             double delayNs = efforts.get(member).busyNs() * (1 - 1 / ratios[member]) / steps;
-            if (update(workers.get(member), delayNs >= MIN_DELAY_NS ? ratios[member] : 1)) {
+            if (update(workers.get(member), ratios[member], delayNs)) {
                 changed.add(workers.get(member));
             }
         }
         return changed;
     }
 
-    private boolean update(WorkerId worker, double ratio) {
+    /** Adds one report, with the time that is lost per step. Returns whether the worker became slow or steady. */
+    boolean update(K worker, double ratio, double delayNs) {
         List<Double> ratios = recent.computeIfAbsent(worker, key -> new ArrayList<>());
         if (isMeasured(worker)) {
             ratios.remove(0);
         }
-        ratios.add(ratio);
+        ratios.add(delayNs >= MIN_DELAY_NS ? ratio : 1);
         if (!isMeasured(worker)) {
             return false;
         }
@@ -82,21 +84,21 @@ public final class StragglerRule {
     }
 
     /** Whether enough reports have arrived since {@link #measureAgain}. */
-    public boolean isMeasured(WorkerId worker) {
+    public boolean isMeasured(K worker) {
         return recent.getOrDefault(worker, List.of()).size() == REQUIRED_REPORTS;
     }
 
-    public void measureAgain(WorkerId worker) {
+    public void measureAgain(K worker) {
         recent.remove(worker);
     }
 
-    public void retain(Predicate<WorkerId> kept) {
+    public void retain(Predicate<K> kept) {
         recent.keySet().removeIf(kept.negate());
         slowdowns.keySet().removeIf(kept.negate());
     }
 
     /** For each straggler, how many times as long as the others it takes. */
-    public Map<WorkerId, Double> slowdowns() {
+    public Map<K, Double> slowdowns() {
         return Collections.unmodifiableMap(slowdowns);
     }
 }

@@ -48,7 +48,7 @@ final class CoordinatorParts {
         notices = new Notices(port, generations, history);
         stopIntent = new StopIntent(saves);
         audits = new Audits(settings, port, generations, notices, rollbacks);
-        balance = new WorkBalance(settings, generations, notices);
+        balance = new WorkBalance(settings, generations, notices, port::isLocal);
         workers = new Membership(settings, port, generations, history, stopRound, liveness, notices, audits, rollbacks);
         recorder = new StepRecorder(settings, port, history, saves, lastStepReports);
         progressWatch = new ProgressWatch(port, generations, workers, liveness, saves, lastStepReports, notices);

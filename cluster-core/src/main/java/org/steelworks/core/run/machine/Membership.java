@@ -9,6 +9,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Generation;
@@ -302,6 +303,21 @@ final class Membership {
      * generation is being journalled.
      */
     boolean remainingWorkersHoldAllBuckets() {
+        return holdAllBuckets(holder -> !draining.containsKey(holder));
+    }
+
+    /** Whether the generation has several machines, and would lose state with one of them. */
+    boolean hasOnlyCopyOnOneMachine() {
+        Set<String> nodes = generations.members().stream()
+                .map(member -> member.worker().node())
+                .collect(Collectors.toSet());
+        return nodes.size() > 1
+                && !nodes.stream()
+                        .allMatch(node ->
+                                holdAllBuckets(holder -> !holder.worker().node().equals(node)));
+    }
+
+    private boolean holdAllBuckets(Predicate<Member> counts) {
         Generation generation = generations.plan().generation();
         return generation.number() == generations.number()
                 && generation.holders().stream().allMatch(holders -> Arrays.stream(holders)
@@ -310,7 +326,7 @@ final class Membership {
                         .limit(holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
                         .anyMatch(holder -> registered.contains(holder)
-                                && !draining.containsKey(holder)
+                                && counts.test(holder)
                                 && !receivingState.contains(holder)));
     }
 

@@ -150,7 +150,7 @@ final class ProgressWatch {
     private void onHeartbeat(Member member, StepNotice.Heartbeat heartbeat, boolean current, long nowNs) {
         Progress before = liveness.onHeartbeat(member, heartbeat.progress(), nowNs);
         if (generations.includes(member)) {
-            stallDetector.onHeartbeat(before, heartbeat.progress());
+            stallDetector.onHeartbeat(before, heartbeat.progress(), workers::hasOnlyCopyOnOneMachine);
         }
         if (current) {
             heartbeats.put(member, heartbeat);

@@ -55,7 +55,10 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
         /** A new run uses the stock kernels, because the fused ones failed. */
         KERNELS,
         /** A finished run has computed its doubtful steps again. */
-        REPAIRED;
+        REPAIRED,
+        /** The notice's worker is the name of a machine. */
+        LINK_SLOW,
+        LINK_STEADY;
     }
 
     public static RunNotice of(Type type, long generation, String worker, long step, Reason reason) {

@@ -3,6 +3,7 @@ package org.steelworks.core.run.machine;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.progress.Activity;
 import org.steelworks.core.progress.Progress;
@@ -13,7 +14,9 @@ import org.steelworks.core.progress.StallLimit;
  * generation is not stalled while any member is working, however long the work takes.
  *
  * <p>Received bytes count as progress while a generation forms, and until the gradient exchange between its machines
- * has been timed. After that, a link that becomes many times slower than measured is treated as broken.
+ * has been timed. After that, a link that becomes many times slower than measured is treated as broken, which may cost a
+ * worker its state. That happens once in a run, and not while a machine has the only copy of some state. Otherwise the
+ * step continues, and {@link WorkBalance} handles the slow link.
  */
 final class StallDetector {
     /** The minimum idle timeout during a step. */
@@ -39,6 +42,13 @@ final class StallDetector {
     private long stepsOnTheseMachines;
     private boolean firstStep;
     private boolean isForming;
+
+    /** Whether a step has timed out although bytes were still arriving. */
+    private boolean gaveUpSlowStep;
+
+    /** The time since any member last received bytes. */
+    private long quietNs;
+
     private int formingAttempts;
     private long idleNs;
     /** The time since any member's device was last busy. Unlike {@link #idleNs}, it is not reset by received bytes. */
@@ -65,12 +75,22 @@ final class StallDetector {
         resetIdleTimers();
     }
 
-    /** Checks two consecutive heartbeats of a member for progress. */
-    void onHeartbeat(Progress before, Progress now) {
+    /**
+     * Checks two consecutive heartbeats of a member for progress.
+     *
+     * @param hasOnlyCopy whether some state exists on only one of several machines
+     */
+    void onHeartbeat(Progress before, Progress now, BooleanSupplier hasOnlyCopy) {
         if (now.activity().isWork() || now.done() != before.done()) {
             onProgress();
-        } else if (now.received() != before.received() && (isForming || stepsOnTheseMachines < WARMUP_STEPS)) {
-            idleNs = 0;
+        } else if (now.received() != before.received()) {
+            quietNs = 0;
+            if (isForming
+                    || stepsOnTheseMachines < WARMUP_STEPS
+                    || gaveUpSlowStep
+                    || (idleNs >= MIN_STEP_TIMEOUT_NS / 2 && hasOnlyCopy.getAsBoolean())) {
+                idleNs = 0;
+            }
         }
     }
 
@@ -98,6 +118,7 @@ final class StallDetector {
     void advance(long ns) {
         idleNs += ns;
         deviceIdleNs += ns;
+        quietNs += ns;
     }
 
     /** Returns the time since any member last worked. */
@@ -111,6 +132,7 @@ final class StallDetector {
         int factor = activities.contains(Activity.WAITING_FOR_DATA) ? DATA_WAIT_MULTIPLIER : 1;
         boolean stalled = idleNs >= stepTimeout.limitNs(floorNs) * factor;
         if (stalled) {
+            gaveUpSlowStep |= quietNs < idleNs / 2;
             stepTimeout.recordTimeout();
         }
         return stalled;

@@ -1,15 +1,16 @@
 package org.steelworks.core.run.machine;
 
-import org.steelworks.core.run.balance.BalanceRule;
-import org.steelworks.core.run.balance.StragglerRule;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.core.generation.LeafEffort;
@@ -23,26 +24,32 @@ import org.steelworks.core.leaf.LeafRange;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
+import org.steelworks.core.run.balance.BalanceRule;
+import org.steelworks.core.run.balance.LinkRule;
+import org.steelworks.core.run.balance.RestSchedule;
+import org.steelworks.core.run.balance.StragglerRule;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
-/** Plans leaf ranges from the workers' memory and measured speed, and applies {@link BalanceRule} to stragglers. */
+/** Plans leaf ranges from the workers' memory and measured speed, and applies {@link BalanceRule} to stragglers and slow links. */
 public final class WorkBalance {
-    /** A removed straggler is tried again after this many of its steps. A trial takes about 20. */
-    private static final long REST_STEPS = 100;
-
-    private static final long MIN_REST_NS = 30_000_000_000L;
-    private static final int MAX_REST_DOUBLINGS = 5;
-
     /** A new generation, or the stragglers that must leave for it. */
     record Rebalance(Reason reason, List<Member> removed) {}
 
     private final RunPlanSettings settings;
     private final Generations generations;
     private final Notices notices;
-    private final StragglerRule stragglers = new StragglerRule();
+    private final Predicate<Member> isLocal;
+    private final StragglerRule<WorkerId> stragglers = new StragglerRule<>();
+    private final LinkRule links = new LinkRule();
+    private final StragglerRule<String> slowLinks = links.verdicts();
     private final Map<WorkerId, WorkerMemory> memory = new HashMap<>();
     private final Map<Member, StepNotice.Computed> reports = new HashMap<>();
-    private final Map<WorkerId, Integer> rests = new HashMap<>();
+    private final RestSchedule rests = new RestSchedule();
+
+    /** The machines whose rest begins when the first of their workers is released. */
+    private final Set<String> leavingMachines = new HashSet<>();
+
+    private final Map<String, Long> restEndsNs = new HashMap<>();
 
     /** The number of members before stragglers were removed. */
     private int fullSize;
@@ -57,7 +64,8 @@ public final class WorkBalance {
     private Member replaceable;
     private List<WorkerTime> times = List.of();
 
-    WorkBalance(RunPlanSettings settings, Generations generations, Notices notices) {
+    WorkBalance(RunPlanSettings settings, Generations generations, Notices notices, Predicate<Member> isLocal) {
+        this.isLocal = isLocal;
         this.settings = settings;
         this.generations = generations;
         this.notices = notices;
@@ -77,12 +85,17 @@ public final class WorkBalance {
         return Optional.ofNullable(replaceable);
     }
 
-    /** Returns how long a released worker stays out of the run, or 0 if it is no straggler. It doubles each time. */
-    public long startRest(WorkerId worker) {
-        return isSlow(worker)
-                ? Math.max(MIN_REST_NS, REST_STEPS * stepNs)
-                        << Math.min(rests.merge(worker, 1, Integer::sum) - 1, MAX_REST_DOUBLINGS)
-                : 0;
+    /** Returns how long a released worker stays out of the run, or 0 if neither it nor its link is slow. */
+    public long startRest(WorkerId worker, long nowNs) {
+        if (leavingMachines.remove(worker.node())) {
+            restEndsNs.put(worker.node(), nowNs + rests.nextNs(worker.node(), stepNs));
+        }
+        return Math.max(linkRestNs(worker, nowNs), isSlow(worker) ? rests.nextNs(worker.toString(), stepNs) : 0);
+    }
+
+    /** Returns how much longer all workers of this worker's machine stay out of the run, because of its link. */
+    public long linkRestNs(WorkerId worker, long nowNs) {
+        return Math.max(0, restEndsNs.getOrDefault(worker.node(), nowNs) - nowNs);
     }
 
     /** The members' latest times. Empty until they have reported in this generation. */
@@ -112,22 +125,45 @@ public final class WorkBalance {
                         .toList());
     }
 
-    /** Reports the stragglers again, because a new generation ends their alerts. */
+    /** Reports the stragglers and slow links again, because a new generation ends their alerts. */
     void onGeneration() {
         reports.clear();
         reportedStep = 0;
         times = List.of();
         Set<WorkerId> members =
                 generations.members().stream().map(Member::worker).collect(Collectors.toSet());
-        stragglers.retain(
-                worker -> members.contains(worker) || (rests.containsKey(worker) && members.size() < fullSize));
+        stragglers.retain(worker ->
+                members.contains(worker) || (rests.hasRested(worker.toString()) && members.size() < fullSize));
         stragglers
                 .slowdowns()
                 .keySet()
                 .forEach(worker -> report(worker, generations.plan().base().step()));
+        Set<String> machines = members.stream().map(WorkerId::node).collect(Collectors.toSet());
+        slowLinks.retain(
+                machine -> machines.contains(machine) || (rests.hasRested(machine) && members.size() < fullSize));
+        if (machines.size() == 1 && machines.containsAll(slowLinks.slowdowns().keySet())) {
+            // A machine that is alone, and waits for no other, measures nothing that could end its alert.
+            slowLinks.retain(machine -> false);
+        }
+        slowLinks
+                .slowdowns()
+                .keySet()
+                .forEach(
+                        machine -> reportLink(machine, generations.plan().base().step()));
+    }
+
+    private void reportLink(String machine, long step) {
+        boolean slow = slowLinks.slowdowns().containsKey(machine);
+        rests.onVerdict(machine, slow, step);
+        notices.emitForWorker(
+                slow ? Type.LINK_SLOW : Type.LINK_STEADY,
+                machine,
+                step,
+                slow ? links.reason(machine) : ReasonCode.LINK_STEADY.of());
     }
 
     private void report(WorkerId worker, long step) {
+        rests.onVerdict(worker.toString(), isSlow(worker), step);
         if (isSlow(worker)) {
             notices.emitForWorker(
                     Type.SLOW,
@@ -136,7 +172,7 @@ public final class WorkBalance {
                     ReasonCode.SLOW_LEAVES.of(String.format(
                             Locale.ROOT, "%.2f", stragglers.slowdowns().get(worker))));
         } else {
-            rests.remove(worker);
+
             notices.emitForWorker(Type.STEADY, worker.toString(), step, ReasonCode.STEADY.of());
         }
     }
@@ -172,7 +208,48 @@ public final class WorkBalance {
                 .mapToObj(i -> WorkerTime.of(
                         workers.get(i), ranges.get(i).size(), all.get(i), slowestNs, isSlow(workers.get(i))))
                 .toList();
-        return rebalance(generations.members(), ranges);
+        links.onReports(generations.members(), all, Math.max(0, stepNs - slowestNs))
+                .forEach(machine -> reportLink(machine, computed.step()));
+        return avoidSlowLinks(generations.members(), ranges).or(() -> rebalance(generations.members(), ranges));
+    }
+
+    /** Other ranges would not shorten the exchange, so the only remedy for a slow link is to continue without its machine. */
+    private Optional<Rebalance> avoidSlowLinks(List<Member> members, List<LeafRange> ranges) {
+        Map<String, List<Member>> byMachine = members.stream()
+                .collect(Collectors.groupingBy(member -> member.worker().node()));
+        List<String> slow = slowLinks.slowdowns().keySet().stream()
+                .filter(byMachine::containsKey)
+                .toList();
+        if (slow.isEmpty() || !slow.stream().allMatch(slowLinks::isMeasured)) {
+            return Optional.empty();
+        }
+        Set<String> leaving = new TreeSet<>(slow);
+        if (slow.size() == byMachine.size()) {
+            // Of two equal machines, the coordinator's stays, because its checkpoints need no network.
+            leaving.remove(Collections.max(
+                    slow,
+                    Comparator.<String>comparingInt(
+                                    machine -> byMachine.get(machine).size())
+                            .thenComparing(machine ->
+                                    isLocal.test(byMachine.get(machine).get(0)))));
+        }
+        Map<Boolean, List<Member>> leaves = members.stream()
+                .collect(Collectors.partitioningBy(
+                        member -> leaving.contains(member.worker().node())));
+        double slowdown =
+                slow.stream().mapToDouble(slowLinks.slowdowns()::get).max().orElseThrow();
+        double current =
+                RankPlan.seconds(inputs(members, stragglers.slowdowns()), ranges) + stepNs / 1e9 * (1 - 1 / slowdown);
+        double without = seconds(inputs(leaves.get(false), stragglers.slowdowns()));
+        if (leaving.isEmpty()
+                || BalanceRule.decide(current, current, without, current).change() != BalanceRule.Change.REMOVE) {
+            return Optional.empty();
+        }
+        slow.forEach(slowLinks::measureAgain);
+        leavingMachines.addAll(leaving);
+        fullSize = members.size();
+        return Optional.of(
+                new Rebalance(ReasonCode.SLOW_LINK_REMOVED.of(String.join(", ", leaving)), leaves.get(true)));
     }
 
     private Optional<Rebalance> rebalance(List<Member> members, List<LeafRange> ranges) {

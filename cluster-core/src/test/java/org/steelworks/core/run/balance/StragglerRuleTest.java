@@ -20,7 +20,7 @@ class StragglerRuleTest {
     private static final List<WorkerId> WORKERS =
             List.of(new WorkerId("n", 0), new WorkerId("n", 1), new WorkerId("n", 2));
 
-    private final StragglerRule rule = new StragglerRule();
+    private final StragglerRule<WorkerId> rule = new StragglerRule<>();
 
     private List<WorkerId> report(long ms, int leaves) {
         LeafEffort usual = new LeafEffort(400 * MS, 4, 0, 0, 0, 0);

@@ -976,7 +976,13 @@ class CoordinatorMachineTest {
     void shouldRepeatAStepForASpareOnlyIfThatIsFasterAndOnlyOnce(int spentSeconds, Phase expected) {
         startRun(member(0, 1), member(1, 1));
         StepNotice.Computed twoLeaves = new StepNotice.Computed(
-                machine.generationNumber(), 1, 1, 2 * SECOND, 0, new LeafEffort(2 * SECOND, 2, 16, 128, 16, 2));
+                machine.generationNumber(),
+                1,
+                1,
+                2 * SECOND,
+                0,
+                new LeafEffort(2 * SECOND, 2, 16, 128, 16, 2),
+                List.of());
         members.forEach(member -> machine.onNotice(member, twoLeaves, nowNs));
         loseSecondMember();
         advanceTime(spentSeconds, member -> busy(Activity.COMPUTING));

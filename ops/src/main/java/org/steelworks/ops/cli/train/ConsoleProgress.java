@@ -33,6 +33,8 @@ final class ConsoleProgress implements JobFollower.Listener {
             "differs",
             "slow",
             "steady",
+            "link_slow",
+            "link_steady",
             "data_slow",
             "data_steady",
             "network",

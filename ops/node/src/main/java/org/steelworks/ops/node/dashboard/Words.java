@@ -227,6 +227,7 @@ record Words(Language language) {
                     case "overdue",
                             "unverified",
                             "slow",
+                            "link_slow",
                             "data_slow",
                             "network",
                             "waiting",

@@ -39,7 +39,7 @@ public record Alert(
     /** Whether the alert is about a job, or about a worker's effect on it. */
     public boolean concernsJob(String job) {
         return switch (kind) {
-            case WORKER_FAULTY, WORKER_EXCLUDED, WORKER_SLOW, WORKERS_REFUSED ->
+            case WORKER_FAULTY, WORKER_EXCLUDED, WORKER_SLOW, LINK_SLOW, WORKERS_REFUSED ->
                 arguments.contains(job) || jobs.contains(job);
             default -> subject.equals(job);
         };
@@ -93,6 +93,7 @@ public record Alert(
         WORKER_RESTARTS(Severity.SOON),
         WORKERS_REFUSED(Severity.SOON),
         WORKER_SLOW(Severity.SOON),
+        LINK_SLOW(Severity.SOON),
         DATA_SLOW(Severity.SOON),
         CONTROL_NODES_MISSING(Severity.SOON),
         CHECKPOINT_OLD(Severity.SOON),

@@ -188,10 +188,10 @@ final class AlertRule {
     }
 
     private void slow(SlowWorkers.Straggler slow) {
-        if (slow.worker() == null || slow.worker().isEmpty()) {
+        if (slow.kind() == Kind.DATA_SLOW) {
             add(Kind.DATA_SLOW, slow.job(), slow.sinceMs(), slow.reason(), slow.job());
         } else {
-            add(Kind.WORKER_SLOW, slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job());
+            add(slow.kind(), slow.worker(), slow.sinceMs(), slow.reason(), slow.worker(), slow.job());
         }
     }
 

@@ -20,7 +20,7 @@ import org.steelworks.ops.platform.machine.NodeFigures;
  * @param unreachableSinceMs when each member became unreachable, by address
  * @param workerExits the number of process exits within {@link AlertRule#RESTART_WINDOW_MS}, by worker
  * @param refusedWorkers the nodes whose workers a run has excluded
- * @param slowWorkers the workers and feeds that slow down their runs
+ * @param slowWorkers the workers, links and feeds that slow down their runs
  * @param mirrors the failing mirrors, by job
  * @param devices the cluster's record of devices
  * @param skippingRuns the latest skipped step of each run that skips many

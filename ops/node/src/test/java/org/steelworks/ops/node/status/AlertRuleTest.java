@@ -108,6 +108,30 @@ class AlertRuleTest {
     }
 
     @Test
+    void shouldAlertOnASlowLinkUntilItRecovers() {
+        updateJob(0, JobState.RUNNING, "", 5);
+        history.event(new RunEvent(
+                START_MS,
+                "pretrain-0001",
+                "link_slow",
+                3L,
+                "gpu-2",
+                8L,
+                ReasonCode.SLOW_LINK.of("gpu-2", "95", "9400"),
+                null));
+        assertThat(alertsAt(MINUTE)).singleElement().satisfies(alert -> {
+            assertThat(alert.kind().key()).isEqualTo("link_slow");
+            assertThat(alert.concernsJob("pretrain-0001")).isTrue();
+            assertThat(AlertMessages.ENGLISH.description(alert))
+                    .isEqualTo("The network link of gpu-2 slows down job pretrain-0001");
+            assertThat(alert.detail().english()).contains("95 Mbit/s", "9400 Mbit/s");
+        });
+
+        history.event(new RunEvent(START_MS, "pretrain-0001", "link_steady", 3L, "gpu-2", 16L, Reason.NONE, null));
+        assertThat(alertsAt(MINUTE)).isEmpty();
+    }
+
+    @Test
     void shouldAlertOnASlowFeedUntilItRecovers() {
         updateJob(0, JobState.RUNNING, "", 5);
         history.event(new RunEvent(START_MS, "pretrain-0001", "data_slow", 3L, null, 8L, Reason.plain("40 %"), null));
