@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.steelworks.gpu.vector.VectorApi;
+import org.steelworks.gpu.tensor.VectorApi;
 
 /** Selects the form of {@link AdamWPass} for this process. All forms give the same bits. Thread-safe. */
 public final class AdamWChoice {

@@ -8,7 +8,7 @@ import jdk.incubator.vector.VectorOperators;
 import jdk.incubator.vector.VectorShape;
 import jdk.incubator.vector.VectorSpecies;
 import org.agrona.UnsafeApi;
-import org.steelworks.gpu.vector.VectorApi;
+import org.steelworks.gpu.tensor.VectorApi;
 
 /**
  * {@link AdamWPass} with the Vector API. Each lane makes the operations of the scalar form, so the bits are equal.

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntUnaryOperator;
+import org.steelworks.gpu.tensor.VectorApi;
 
 /**
  * Selects the scalar kernels until {@link VectorApi} has warmed up the SIMD kernels. Both give bit-identical results.

@@ -1,4 +1,4 @@
-package org.steelworks.gpu.vector;
+package org.steelworks.gpu.tensor;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.ManagementFactory;
@@ -70,7 +70,8 @@ public final class VectorApi {
                 WARM_UP_EXECUTOR);
     }
 
-    static boolean isOn(String flag) {
+    /** Whether a boolean option of the JVM is on. */
+    public static boolean isOn(String flag) {
         return Boolean.parseBoolean(option(flag));
     }
 
