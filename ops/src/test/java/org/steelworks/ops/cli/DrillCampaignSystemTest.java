@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.lab.drill.DrillRun;
 
 /**
- * Tests {@code steel drill campaign}, the fault-injection run, end to end. {@link CampaignSystemTest} is a faster
+ * Tests {@code steel drill campaign}, the fault-injection run, end to end. {@code CampaignSystemTest} is a faster
  * version.
  */
 @Tag("long")

@@ -11,8 +11,8 @@ import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.RunPlanSettings;
 
 /** Makes the workers of real nodes wrong or slow from outside, through a preloaded library. */
-record FaultyDevices(Path folder) {
-    static FaultyDevices build(Path folder) throws IOException, InterruptedException {
+public record FaultyDevices(Path folder) {
+    public static FaultyDevices build(Path folder) throws IOException, InterruptedException {
         Files.createDirectories(folder);
         Process compiler = new ProcessBuilder(
                         "g++",
@@ -30,7 +30,7 @@ record FaultyDevices(Path folder) {
     }
 
     /** The variables for a node. They keep the stand-in for a GPU, if this process has it. */
-    Map<String, String> environment() {
+    public Map<String, String> environment() {
         return Map.of(
                 "LD_PRELOAD",
                 (System.getenv().getOrDefault("LD_PRELOAD", "") + " " + folder.resolve("faulty-device.so")).strip(),
@@ -38,7 +38,7 @@ record FaultyDevices(Path folder) {
                 folder.toString());
     }
 
-    void set(String worker, double error, int millisPerProduct) throws IOException {
+    public void set(String worker, double error, int millisPerProduct) throws IOException {
         Files.createDirectories(folder.resolve(worker).getParent());
         Files.move(
                 Files.writeString(folder.resolve("next"), error + " " + 1000 * millisPerProduct),
@@ -47,7 +47,7 @@ record FaultyDevices(Path folder) {
     }
 
     /** Makes a worker wrong after a clean audit, and waits until the run has repeated the wrong steps. */
-    void breakAndAwaitRepair(TrainedRun run, String worker) throws IOException {
+    public void breakAndAwaitRepair(TrainedRun run, String worker) throws IOException {
         run.awaitAudits(audits -> audits.lastCleanStep() > 0);
         // A wrong Muon update rolls back to the comparison of replicas before it, which must not be the start.
         run.awaitStep(RunPlanSettings.WEIGHTS_DIGEST_EVERY + 2);

@@ -9,7 +9,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Finds ports for nodes that start later. The ports are below the kernel's ephemeral range, so no outgoing connection
  * or bind to port 0 can take one in the meantime.
  */
-final class FreePort {
+public final class FreePort {
     private static final int MIN_PORT = 20_000;
     private static final int MAX_PORT_EXCLUSIVE = 32_000;
     private static final int MAX_ATTEMPTS = 100;
@@ -17,7 +17,7 @@ final class FreePort {
     private FreePort() {}
 
     /** Returns a port that is currently unused. */
-    static int find() throws IOException {
+    public static int find() throws IOException {
         IOException lastFailure = null;
         for (int i = 0; i < MAX_ATTEMPTS; i++) {
             int port = ThreadLocalRandom.current().nextInt(MIN_PORT, MAX_PORT_EXCLUSIVE);

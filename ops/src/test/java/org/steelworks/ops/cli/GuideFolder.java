@@ -11,26 +11,26 @@ import java.util.stream.Stream;
 import org.steelworks.ops.testkit.TinyModel;
 
 /** A folder in which a test follows a guide. */
-record GuideFolder(Path dir) {
+public record GuideFolder(Path dir) {
     /** Splits a command line at spaces. In it, {@code ./} stands for this folder. */
-    List<String> arguments(String line) {
+    public List<String> arguments(String line) {
         return Stream.of(line.split(" +"))
                 .map(word -> word.replace("./", dir + "/"))
                 .toList();
     }
 
     /** Runs a command in this process, asserts that it succeeds, and returns its standard output. */
-    String steel(String line) {
+    public String steel(String line) {
         return Steel.ok(arguments(line).toArray());
     }
 
-    Path write(String name, String text) throws IOException {
+    public Path write(String name, String text) throws IOException {
         Files.createDirectories(dir.resolve(name).getParent());
         return Files.writeString(dir.resolve(name), text);
     }
 
     /** Writes JSON lines. In {@code row}, ' stands for a quotation mark and # for the row's number. */
-    void writeRows(String name, int count, String row) throws IOException {
+    public void writeRows(String name, int count, String row) throws IOException {
         write(
                 name,
                 IntStream.range(0, count)
@@ -39,14 +39,14 @@ record GuideFolder(Path dir) {
     }
 
     /** Copies files from {@code docs/examples}. */
-    void copyExamples(String... names) throws IOException {
+    public void copyExamples(String... names) throws IOException {
         for (String name : names) {
             write(name, Files.readString(TinyModel.home().resolve("docs/examples/" + name)));
         }
     }
 
     /** The first YAML block of a guide that contains a text. */
-    static String yamlBlock(String guide, String text) throws IOException {
+    public static String yamlBlock(String guide, String text) throws IOException {
         return Pattern.compile("(?s)```yaml\n(.*?)```")
                 .matcher(Files.readString(TinyModel.home().resolve("docs/guides/" + guide)))
                 .results()

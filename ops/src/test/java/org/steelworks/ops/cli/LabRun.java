@@ -16,16 +16,17 @@ import org.steelworks.ops.lab.drill.DrillRun;
 /**
  * A lab cluster (several simulated machines on this host), with helpers that run commands against its control nodes.
  */
-final class LabRun implements AutoCloseable {
-    static final Duration TIMEOUT = Duration.ofMinutes(3);
+public final class LabRun implements AutoCloseable {
+    public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /**
      * The model's hidden size. It is small because, with the C2 JIT disabled, gradient encryption would dominate a
      * larger model's step time.
      */
-    static final int HIDDEN_SIZE = 32;
+    public static final int HIDDEN_SIZE = 32;
 
-    static final List<String> SMALL_JVM_FLAGS = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
+    public static final List<String> SMALL_JVM_FLAGS =
+            List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx384m");
 
     private final LabCluster lab;
     private final int controlNodeCount;
@@ -38,11 +39,11 @@ final class LabRun implements AutoCloseable {
      *
      * @param flags additional JVM flags for the nodes
      */
-    LabRun(Path dir, String... flags) throws IOException {
+    public LabRun(Path dir, String... flags) throws IOException {
         this(dir, 1, 1, Map.of(), flags);
     }
 
-    LabRun(Path dir, Map<String, String> environment, String... flags) throws IOException {
+    public LabRun(Path dir, Map<String, String> environment, String... flags) throws IOException {
         this(dir, 1, 1, environment, flags);
     }
 
@@ -61,7 +62,8 @@ final class LabRun implements AutoCloseable {
      * Creates a lab whose first three machines are control nodes that share a job database. Each machine has its own
      * disk and the given number of workers.
      */
-    static LabRun withSharedDatabase(Path dir, int workers, String... flags) throws IOException, InterruptedException {
+    public static LabRun withSharedDatabase(Path dir, int workers, String... flags)
+            throws IOException, InterruptedException {
         LabRun run = new LabRun(dir, 3, workers, Map.of(), flags);
         try {
             run.database =
@@ -79,21 +81,21 @@ final class LabRun implements AutoCloseable {
         return lab.lab().localFolder().resolve("jobs");
     }
 
-    LabCluster lab() {
+    public LabCluster lab() {
         return lab;
     }
 
     /** The shared job database, or null in a lab with one control node. */
-    PostgresServer database() {
+    public PostgresServer database() {
         return database;
     }
 
     /** Runs a command through the ports that are forwarded into the lab. */
-    CliRun steel(Object... arguments) {
+    public CliRun steel(Object... arguments) {
         return steelAs(lab.tokenFile(), arguments);
     }
 
-    CliRun steelAs(Path token, Object... arguments) {
+    public CliRun steelAs(Path token, Object... arguments) {
         List<Object> all = new ArrayList<>(List.of(arguments));
         List<String> addresses =
                 ports.stream().map(port -> "http://127.0.0.1:" + port).toList();
@@ -102,7 +104,7 @@ final class LabRun implements AutoCloseable {
     }
 
     /** Starts the machines. Returns a recipe that has the same path on every control node and on the host. */
-    Path startMachinesAndWriteRecipe(int machines) throws IOException {
+    public Path startMachinesAndWriteRecipe(int machines) throws IOException {
         for (int i = 0; i < machines; i++) {
             lab.add();
         }
@@ -110,7 +112,7 @@ final class LabRun implements AutoCloseable {
     }
 
     /** Writes the drill recipe for machines that are already running. */
-    Path writeDrillRecipe() throws IOException {
+    public Path writeDrillRecipe() throws IOException {
         for (int machine = 2; machine <= controlNodeCount; machine++) {
             DrillRun.write(lab.folder(machine).resolve("drill"), HIDDEN_SIZE);
         }
@@ -123,7 +125,7 @@ final class LabRun implements AutoCloseable {
     /**
      * Submits a recipe that the control nodes can read, once they respond. Returns each control node's copy of the run.
      */
-    List<TrainedRun> submitted(Path recipe) throws IOException {
+    public List<TrainedRun> submitted(Path recipe) throws IOException {
         forwardPorts();
         submitted = recipe;
         CliRun[] submitResult = new CliRun[1];
@@ -142,7 +144,7 @@ final class LabRun implements AutoCloseable {
         return runs;
     }
 
-    void forwardPorts() throws IOException {
+    public void forwardPorts() throws IOException {
         await("the first machine serves").atMost(TIMEOUT).until(lab::isServing);
         for (int machine = ports.size() + 1; machine <= controlNodeCount; machine++) {
             ports.add(FreePort.find());
@@ -151,19 +153,19 @@ final class LabRun implements AutoCloseable {
     }
 
     /** Like {@link #submitted}, for a lab with one control node. */
-    TrainedRun submit(Path recipe) throws IOException {
+    public TrainedRun submit(Path recipe) throws IOException {
         return submitted(recipe).get(0);
     }
 
     /** Repeats the submission with the same idempotency key. */
-    CliRun submitAgain() {
+    public CliRun submitAgain() {
         return steel("submit", submitted, "--key", "once", "--no-upload");
     }
 
     /**
      * Stops the run, and checks that every copy is bit-identical to a fault-free single-worker run of the same length.
      */
-    void stopAndCompare(List<TrainedRun> copies, Path recipe, Path referenceDir) throws IOException {
+    public void stopAndCompare(List<TrainedRun> copies, Path recipe, Path referenceDir) throws IOException {
         for (TrainedRun copy : copies) {
             await("the run ends with a checkpoint, and is copied")
                     .atMost(TIMEOUT)

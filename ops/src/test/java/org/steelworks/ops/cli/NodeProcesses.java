@@ -19,8 +19,8 @@ import org.awaitility.Awaitility;
 import org.steelworks.core.s3.S3Cache;
 
 /** A test cluster of {@code steel node} processes on loopback. It signals only the processes that it started. */
-final class NodeProcesses implements AutoCloseable {
-    static final String CONTROL = "control";
+public final class NodeProcesses implements AutoCloseable {
+    public static final String CONTROL = "control";
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -31,11 +31,11 @@ final class NodeProcesses implements AutoCloseable {
 
     private final Map<String, String> environment;
 
-    NodeProcesses(Path folder) throws IOException {
+    public NodeProcesses(Path folder) throws IOException {
         this(folder, Map.of());
     }
 
-    NodeProcesses(Path folder, Map<String, String> environment) throws IOException {
+    public NodeProcesses(Path folder, Map<String, String> environment) throws IOException {
         this.environment = environment;
         this.folder = Files.createDirectories(folder);
         this.joinPort = FreePort.find();
@@ -47,7 +47,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Starts or restarts a node. The other nodes join {@link #CONTROL}. */
-    void start(String name) throws IOException {
+    public void start(String name) throws IOException {
         start(name, name.equals(CONTROL) ? "control" : "data");
     }
 
@@ -56,12 +56,12 @@ final class NodeProcesses implements AutoCloseable {
      *
      * @param settings configuration lines below the {@code steel} key
      */
-    void start(String name, String roles, String... settings) throws IOException {
+    public void start(String name, String roles, String... settings) throws IOException {
         start(name, roles, Map.of(), settings);
     }
 
     /** Starts a node with additional environment variables. */
-    void start(String name, String roles, Map<String, String> variables, String... settings) throws IOException {
+    public void start(String name, String roles, Map<String, String> variables, String... settings) throws IOException {
         boolean control = name.equals(CONTROL);
         Path file = folder.resolve(name + ".conf");
         Files.writeString(
@@ -91,28 +91,28 @@ final class NodeProcesses implements AutoCloseable {
         }
     }
 
-    S3Cache s3Cache(String name) {
+    public S3Cache s3Cache(String name) {
         return new S3Cache(folder.resolve(name + "-s3"));
     }
 
-    Process process(String name) {
+    public Process process(String name) {
         return processes.get(name);
     }
 
-    Path log(String name) {
+    public Path log(String name) {
         return folder.resolve(name + ".log");
     }
 
     /** Kills a node with SIGKILL. */
-    void kill(String name) throws InterruptedException {
+    public void kill(String name) throws InterruptedException {
         processes.get(name).destroyForcibly().waitFor();
     }
 
-    void pause(String name) throws IOException, InterruptedException {
+    public void pause(String name) throws IOException, InterruptedException {
         signal("STOP", name);
     }
 
-    void resume(String name) throws IOException, InterruptedException {
+    public void resume(String name) throws IOException, InterruptedException {
         signal("CONT", name);
     }
 
@@ -127,7 +127,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Runs a command against the cluster. */
-    CliRun steel(Object... arguments) {
+    public CliRun steel(Object... arguments) {
         List<Object> command = new ArrayList<>(List.of(arguments));
         command.addAll(List.of("--cluster", url()));
         command.addAll(List.of("--token-file", folder.resolve(CONTROL).resolve("token")));
@@ -135,21 +135,21 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Returns the shell commands that make later {@code steel} commands use this cluster. */
-    String shellExports() {
+    public String shellExports() {
         return "export STEEL_CLUSTER=http://127.0.0.1:%d STEEL_TOKEN=$(cat '%s')\n"
                 .formatted(httpPort, folder.resolve(CONTROL).resolve("token"));
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + httpPort;
     }
 
-    String adminToken() throws IOException {
+    public String adminToken() throws IOException {
         return Files.readString(folder.resolve(CONTROL).resolve("token")).strip();
     }
 
     /** Sends a GET request to the control node as its administrator. */
-    HttpResponse<String> get(String path) throws IOException, InterruptedException {
+    public HttpResponse<String> get(String path) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url() + path))
                 .header("Authorization", "Bearer " + adminToken())
                 .build();
@@ -157,7 +157,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Returns a command's JSON output, or an empty object if it fails or the control node is not up yet. */
-    JsonNode json(Object... arguments) {
+    public JsonNode json(Object... arguments) {
         if (!Files.exists(folder.resolve(CONTROL).resolve("token"))) {
             return JSON.createObjectNode();
         }
@@ -170,7 +170,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Runs a command, asserts that it succeeds, and returns its output. */
-    String ok(Object... arguments) {
+    public String ok(Object... arguments) {
         CliRun run = steel(arguments);
         if (run.exitCode() != 0) {
             throw new AssertionError(run.err());
@@ -179,7 +179,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Repeats a command until it succeeds, which it may not while a node joins. */
-    void awaitOk(Object... arguments) {
+    public void awaitOk(Object... arguments) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
@@ -190,7 +190,7 @@ final class NodeProcesses implements AutoCloseable {
      * Waits until the job is in {@code state} with a reason that matches the regex. Fails if the job ends in another
      * state.
      */
-    void awaitJob(String id, String state, String reasonRegex) {
+    public void awaitJob(String id, String state, String reasonRegex) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(200))
@@ -206,7 +206,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Waits until the workers, in the order of their names, have these states. */
-    void awaitWorkers(String... states) {
+    public void awaitWorkers(String... states) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(500))
@@ -215,7 +215,7 @@ final class NodeProcesses implements AutoCloseable {
                         List.of(states)::equals);
     }
 
-    void awaitAlert(String kind) {
+    public void awaitAlert(String kind) {
         Awaitility.await()
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(500))
@@ -225,7 +225,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Returns the number of members with status "up". */
-    long countUpMembers() {
+    public long countUpMembers() {
         long count = 0;
         for (JsonNode member : json("status", "--json").path("members")) {
             count += member.path("status").asText().equals("up") ? 1 : 0;
@@ -234,7 +234,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Fails with the nodes' logs if any node has exited. */
-    void requireAlive() throws IOException {
+    public void requireAlive() throws IOException {
         for (Map.Entry<String, Process> entry : processes.entrySet()) {
             if (!entry.getValue().isAlive()) {
                 throw new AssertionError(
@@ -244,7 +244,7 @@ final class NodeProcesses implements AutoCloseable {
     }
 
     /** Returns the logs of all nodes, for failure messages. */
-    String logs() throws IOException {
+    public String logs() throws IOException {
         StringBuilder all = new StringBuilder();
         for (String name : processes.keySet()) {
             all.append("=== ").append(name).append('\n').append(Files.readString(log(name)));

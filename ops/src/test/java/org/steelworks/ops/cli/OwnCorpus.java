@@ -21,11 +21,11 @@ import org.steelworks.core.tensor.DType;
 import org.steelworks.data.shard.format.ShardHeader;
 
 /** Writes what a user brings to pretraining: a tokenizer, shards, a configuration, a starting model and a recipe. */
-final class OwnCorpus {
-    static final int BLOCK = 17;
-    static final String END = "<|im_end|>";
-    static final String PADDING = "<|endoftext|>";
-    static final String START = "<|im_start|>";
+public final class OwnCorpus {
+    public static final int BLOCK = 17;
+    public static final String END = "<|im_end|>";
+    public static final String PADDING = "<|endoftext|>";
+    public static final String START = "<|im_start|>";
 
     private static final List<String> WORDS = List.of(
             "ferry", "harbour", "lantern", "meadow", "copper", "window", "thistle", "barrel", "orchard", "saddle",
@@ -34,12 +34,12 @@ final class OwnCorpus {
     private final Path folder;
     private final Random random;
 
-    OwnCorpus(Path folder, Random random) throws IOException {
+    public OwnCorpus(Path folder, Random random) throws IOException {
         this.folder = Files.createDirectories(folder);
         this.random = random;
     }
 
-    Path path(String name) {
+    public Path path(String name) {
         return folder.resolve(name);
     }
 
@@ -55,13 +55,13 @@ final class OwnCorpus {
     }
 
     /** Trains a tokenizer. A foreign one learns the words backwards, so its ids mean other tokens. */
-    Path tokenizer(String name, int size, boolean foreign) throws IOException {
+    public Path tokenizer(String name, int size, boolean foreign) throws IOException {
         Steel.ok("tokenizer", "train", "--in", text(name, 60, foreign), "--vocab-size", size, "--out", path(name));
         return path(name);
     }
 
     /** Returns the id of a token, from the tokenizer's file. */
-    static int id(Path tokenizer, String token) throws IOException {
+    public static int id(Path tokenizer, String token) throws IOException {
         JsonNode file = JSON.readTree(tokenizer.resolve("tokenizer.json").toFile());
         for (JsonNode added : file.path("added_tokens")) {
             if (added.path("content").asText().equals(token)) {
@@ -71,13 +71,13 @@ final class OwnCorpus {
         return file.at("/model/vocab").required(token).asInt();
     }
 
-    static void edit(Path file, Consumer<ObjectNode> change) throws IOException {
+    public static void edit(Path file, Consumer<ObjectNode> change) throws IOException {
         ObjectNode json = (ObjectNode) JSON.readTree(file.toFile());
         change.accept(json);
         JSON.writeValue(file.toFile(), json);
     }
 
-    Path pack(String name, Path tokenizer, int documents) throws IOException {
+    public Path pack(String name, Path tokenizer, int documents) throws IOException {
         Steel.ok(
                 "pack",
                 "--in",
@@ -92,7 +92,7 @@ final class OwnCorpus {
     }
 
     /** Returns the blocks of a folder with one shard of 16-bit ids. */
-    static List<int[]> blocks(Path shards) throws IOException {
+    public static List<int[]> blocks(Path shards) throws IOException {
         JsonNode index = JSON.readTree(shards.resolve("index.json").toFile());
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(
                         shards.resolve(index.at("/shards/0/file").asText())))
@@ -108,7 +108,7 @@ final class OwnCorpus {
     }
 
     /** Writes a configuration that names no token. */
-    Path config(String name, String family, int vocabSize) throws IOException {
+    public Path config(String name, String family, int vocabSize) throws IOException {
         return Files.writeString(
                 path(name),
                 """
@@ -119,7 +119,7 @@ final class OwnCorpus {
     }
 
     /** Writes a Hugging Face folder with random weights. They are large, so that every token has a loss of its own. */
-    Path model(String name, Path config, Path tokenizer, List<Integer> endIds) throws IOException {
+    public Path model(String name, Path config, Path tokenizer, List<Integer> endIds) throws IOException {
         ModelExport.Settings settings = new ModelExport.Settings(
                 DType.F32, ModelExport.DEFAULT_SHARD_BYTES, tokenizer, new ModelCard(name, List.of(), List.of()));
         new ModelExport(settings)
@@ -137,7 +137,7 @@ final class OwnCorpus {
     }
 
     /** Writes a recipe for {@code config.json}, {@code shards} and {@code held-out} that names no token. */
-    Path recipe() throws IOException {
+    public Path recipe() throws IOException {
         return Files.writeString(
                 path("recipe.yaml"),
                 """

@@ -21,18 +21,18 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
 
 /** Runs nodes as pods do: with JSON logs on standard error, and with names that the test publishes when it likes. */
-final class PodProcesses {
+public final class PodProcesses {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Path dir;
     private final Map<String, Process> nodes = new LinkedHashMap<>();
 
-    PodProcesses(Path dir) throws IOException {
+    public PodProcesses(Path dir) throws IOException {
         this.dir = dir;
         publish("localhost", "127.0.0.1");
     }
 
-    void publish(String name, String address) throws IOException {
+    public void publish(String name, String address) throws IOException {
         Files.writeString(
                 dir.resolve("hosts"),
                 address + " " + name + "\n",
@@ -41,7 +41,7 @@ final class PodProcesses {
     }
 
     /** Runs {@code steel cert}, and returns the file that it wrote. */
-    String cert(Object... arguments) {
+    public String cert(Object... arguments) {
         List<Object> all = new ArrayList<>(List.of("cert"));
         all.addAll(List.of(arguments));
         all.addAll(List.of("--dir", dir.resolve("certs")));
@@ -50,7 +50,7 @@ final class PodProcesses {
         return run.out().strip();
     }
 
-    void start(String name, int httpPort, Object... arguments) throws IOException {
+    public void start(String name, int httpPort, Object... arguments) throws IOException {
         List<Object> all = new ArrayList<>(List.of("node", "--dir", dir.resolve(name)));
         all.addAll(List.of(arguments));
         List<String> flags = new ArrayList<>(LabRun.SMALL_JVM_FLAGS);
@@ -72,12 +72,12 @@ final class PodProcesses {
                         .start());
     }
 
-    Process process(String name) {
+    public Process process(String name) {
         return nodes.get(name);
     }
 
     /** The complete lines of a node's standard error. Fails if one is not JSON. */
-    List<JsonNode> log(String name) throws IOException {
+    public List<JsonNode> log(String name) throws IOException {
         String text = new String(Files.readAllBytes(dir.resolve(name + ".log")), StandardCharsets.UTF_8);
         List<JsonNode> lines = new ArrayList<>();
         for (String line : text.substring(0, text.lastIndexOf('\n') + 1).lines().toList()) {
@@ -90,15 +90,15 @@ final class PodProcesses {
         return lines;
     }
 
-    boolean said(String name, String text) throws IOException {
+    public boolean said(String name, String text) throws IOException {
         return log(name).stream().anyMatch(line -> line.path("message").asText().contains(text));
     }
 
-    void awaitMessage(String name, String text) throws IOException {
+    public void awaitMessage(String name, String text) throws IOException {
         awaitOrDumpLogs(name + " says: " + text, () -> said(name, text));
     }
 
-    void awaitOrDumpLogs(String description, Callable<Boolean> condition) throws IOException {
+    public void awaitOrDumpLogs(String description, Callable<Boolean> condition) throws IOException {
         try {
             await(description)
                     .atMost(LabRun.TIMEOUT.plusMinutes(1))
@@ -121,7 +121,7 @@ final class PodProcesses {
         return nodes.values().stream().anyMatch(node -> !node.isAlive() && node.exitValue() == 1);
     }
 
-    void killAll() throws InterruptedException {
+    public void killAll() throws InterruptedException {
         for (Process node : nodes.values()) {
             SteelProcess.kill(node);
         }

@@ -63,7 +63,7 @@ public class PromptConsistencyTest {
         Files.writeString(folder.resolve("grpo.jsonl"), "{\"prompt\": \"Tide?\", \"answer\": \"4\"}\n");
     }
 
-    static String chatMl(String system) {
+    public static String chatMl(String system) {
         return "<|im_start|>system\n" + system
                 + "<|im_end|>\n<|im_start|>user\nTide?<|im_end|>\n<|im_start|>assistant\n";
     }
@@ -277,7 +277,7 @@ public class PromptConsistencyTest {
     }
 
     /** The prompt of {@code generate --chat}, for a model with the tokenizer of {@link TinyModel}. */
-    static String inferencePrompt(Path model) throws IOException {
+    public static String inferencePrompt(Path model) throws IOException {
         String output =
                 steel("generate", "--model", model, "--chat", "--prompt", QUESTION, "--max-new-tokens", 1, "--json");
         return text(JSON.readTree(output).path("prompt_ids"));

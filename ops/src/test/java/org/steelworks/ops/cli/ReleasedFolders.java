@@ -23,8 +23,8 @@ import org.steelworks.checkpoint.catalog.CheckpointLocation;
  * Extracts the folders that an earlier release wrote. They go to their original location, because the journals contain
  * absolute paths. A file lock keeps the tests of other checkouts out until {@link #close}.
  */
-final class ReleasedFolders implements AutoCloseable {
-    static final Path ROOT = Path.of("/tmp/steelworks-released");
+public final class ReleasedFolders implements AutoCloseable {
+    public static final Path ROOT = Path.of("/tmp/steelworks-released");
 
     /**
      * The digests of a finished run.
@@ -32,7 +32,7 @@ final class ReleasedFolders implements AutoCloseable {
      * @param state the digest of the last checkpoint's state
      * @param ledger the digest of the ledger file
      */
-    record RunDigests(String state, String ledger) {}
+    public record RunDigests(String state, String ledger) {}
 
     private final Path root;
     private final FileChannel lock;
@@ -42,11 +42,11 @@ final class ReleasedFolders implements AutoCloseable {
         this.lock = lock;
     }
 
-    static ReleasedFolders extract() throws IOException {
+    public static ReleasedFolders extract() throws IOException {
         return extract("folders.zip", ROOT);
     }
 
-    static ReleasedFolders extract(String archive, Path root) throws IOException {
+    public static ReleasedFolders extract(String archive, Path root) throws IOException {
         FileChannel lock = openLockFile(root);
         try {
             lock.lock();
@@ -83,13 +83,13 @@ final class ReleasedFolders implements AutoCloseable {
      *
      * @param run the run's folder, relative to the root
      */
-    static RunDigests expectedDigests(String run) throws IOException {
+    public static RunDigests expectedDigests(String run) throws IOException {
         String[] fields = columns("ends.txt", run);
         return new RunDigests(fields[1], fields[2]);
     }
 
     /** Computes the digests of a run folder. */
-    static RunDigests actualDigests(Path run) throws IOException, NoSuchAlgorithmException {
+    public static RunDigests actualDigests(Path run) throws IOException, NoSuchAlgorithmException {
         byte[] ledger = Files.readAllBytes(run.resolve("ledger.jsonl"));
         return new RunDigests(
                 CheckpointHash.ofState(CheckpointLocation.find(run).checkpoint()),
@@ -97,7 +97,7 @@ final class ReleasedFolders implements AutoCloseable {
     }
 
     /** Returns the columns of a run's line in a table of expected results. */
-    static String[] columns(String table, String run) throws IOException {
+    public static String[] columns(String table, String run) throws IOException {
         try (InputStream in = resource(table)) {
             return new String(in.readAllBytes(), java.nio.charset.StandardCharsets.UTF_8)
                     .lines()

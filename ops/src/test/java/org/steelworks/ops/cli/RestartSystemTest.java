@@ -25,7 +25,7 @@ import org.steelworks.checkpoint.store.DirectoryStore;
  * checkpointing. No step may be trained twice, and the run must be bit-identical to an uninterrupted one.
  * {@code -Dsteel.restarts=N} sets the number of restarts.
  *
- * <p>{@link TrainSystemTest} and {@link ClusterCommandsSystemTest} are faster counterparts with one shutdown each.
+ * <p>{@code TrainSystemTest} and {@code ClusterCommandsSystemTest} are faster counterparts with one shutdown each.
  */
 @Tag("long")
 @Timeout(1800)

@@ -15,17 +15,17 @@ import java.util.stream.Stream;
  * @param serverEnvironment the environment variables for the S3 server
  * @param dir the directory for command output and caches
  */
-record S3Commands(Map<String, String> serverEnvironment, Path dir) {
-    String runExpectingSuccess(Object... arguments) throws IOException, InterruptedException {
+public record S3Commands(Map<String, String> serverEnvironment, Path dir) {
+    public String runExpectingSuccess(Object... arguments) throws IOException, InterruptedException {
         return run(true, arguments);
     }
 
-    String runExpectingFailure(Object... arguments) throws IOException, InterruptedException {
+    public String runExpectingFailure(Object... arguments) throws IOException, InterruptedException {
         return run(false, arguments);
     }
 
     /** Starts a command that the caller ends. */
-    Process start(Path log, List<String> jvmFlags, Object... arguments) throws IOException {
+    public Process start(Path log, List<String> jvmFlags, Object... arguments) throws IOException {
         ProcessBuilder command = SteelProcess.builder(
                 Stream.concat(LabRun.SMALL_JVM_FLAGS.stream(), jvmFlags.stream())
                         .toList(),

@@ -14,11 +14,11 @@ import org.steelworks.ops.cli.console.CommandFailure;
 import org.steelworks.ops.platform.machine.WorkerJvm;
 
 /** Runs {@code steel} in a child process. */
-final class SteelProcess {
+public final class SteelProcess {
     private SteelProcess() {}
 
     /** Starts the command, and appends its standard output and error to {@code log}. */
-    static Process start(Path log, List<String> flags, List<?> arguments) throws IOException {
+    public static Process start(Path log, List<String> flags, List<?> arguments) throws IOException {
         File logFile = log.toFile();
         return builder(flags, arguments)
                 .redirectErrorStream(true)
@@ -31,7 +31,7 @@ final class SteelProcess {
      *
      * @param flags the JVM flags
      */
-    static ProcessBuilder builder(List<String> flags, List<?> arguments) {
+    public static ProcessBuilder builder(List<String> flags, List<?> arguments) {
         // A shell's background jobs ignore SIGINT, and their children inherit that, so restore the default handler.
         List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -49,7 +49,7 @@ final class SteelProcess {
     }
 
     /** Sends SIGINT to a command and its workers, as Ctrl-C does, and waits until the command has saved and ended. */
-    static void interrupt(Process node) throws IOException, InterruptedException {
+    public static void interrupt(Process node) throws IOException, InterruptedException {
         // The shell's built-in kill needs no package.
         List<String> kill = new ArrayList<>(List.of("sh", "-c", "kill -INT \"$@\"", "sh", Long.toString(node.pid())));
         node.descendants().map(worker -> Long.toString(worker.pid())).forEach(kill::add);
@@ -59,7 +59,7 @@ final class SteelProcess {
     }
 
     /** Kills a node with SIGKILL, and waits for its workers to exit. */
-    static void kill(Process node) throws InterruptedException {
+    public static void kill(Process node) throws InterruptedException {
         List<ProcessHandle> children = node.descendants().toList();
         node.destroyForcibly();
         assertThat(node.waitFor(60, TimeUnit.SECONDS)).isTrue();

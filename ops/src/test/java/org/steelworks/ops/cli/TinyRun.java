@@ -9,9 +9,9 @@ import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.data.shard.format.TokenType;
 
 /** A recipe with shards for a model so small that a step takes milliseconds. */
-final class TinyRun {
+public final class TinyRun {
     /** The step count for a run that its test stops. It is too large to finish early, even on a fast machine. */
-    static final int ENDLESS = 1_000_000;
+    public static final int ENDLESS = 1_000_000;
 
     private static final int VOCAB_SIZE = 64;
     private static final int SEQUENCE_LENGTH = 16;
@@ -20,14 +20,14 @@ final class TinyRun {
     private TinyRun() {}
 
     /** Writes a recipe, a model config and one shard set, {@code shards}. Returns the recipe's path. */
-    static Path write(Path dir, int steps) throws IOException {
+    public static Path write(Path dir, int steps) throws IOException {
         writeSet(dir.resolve("shards"), BLOCKS, 7);
         Files.writeString(dir.resolve("config.json"), CONFIG);
         return Files.writeString(dir.resolve("tiny.yaml"), RECIPE.formatted(SEQUENCE_LENGTH, steps));
     }
 
     /** Like {@link #write}, with a second, smaller shard set {@code more} of twice the weight. */
-    static Path writeMixture(Path dir, int steps) throws IOException {
+    public static Path writeMixture(Path dir, int steps) throws IOException {
         Path recipe = write(dir, steps);
         writeSet(dir.resolve("more"), BLOCKS / 8, 11);
         return Files.writeString(
@@ -42,7 +42,7 @@ final class TinyRun {
      * Writes an additional shard set to the folder {@code name}. Different values of {@code tokenStride} give different
      * tokens.
      */
-    static Path writeExtraShards(Path dir, String name, int tokenStride) throws IOException {
+    public static Path writeExtraShards(Path dir, String name, int tokenStride) throws IOException {
         writeSet(dir.resolve(name), BLOCKS / 2, tokenStride);
         return dir.resolve(name);
     }

@@ -16,16 +16,16 @@ import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
 
 /** Reads and compares the output folder of a training run. */
-record TrainedRun(Path dir) {
+public record TrainedRun(Path dir) {
     /** Trains a fault-free reference run with one worker. */
-    static TrainedRun reference(Path recipe, Path dir, int steps) {
+    public static TrainedRun reference(Path recipe, Path dir, int steps) {
         CliRun reference = CliRun.of("train", recipe, "--dir", dir, "--workers", 1, "--set", "train.steps=" + steps);
         assertThat(reference.exitCode()).as(reference.err()).isZero();
         return new TrainedRun(dir);
     }
 
     /** Whether the run has stopped on request. */
-    boolean stopped() throws IOException {
+    public boolean stopped() throws IOException {
         Path events = dir.resolve("events.jsonl");
         return Files.exists(events)
                 && Files.readAllLines(events).stream()
@@ -33,13 +33,13 @@ record TrainedRun(Path dir) {
     }
 
     /** Returns the number of steps recorded in the metrics file. */
-    long steps() throws IOException {
+    public long steps() throws IOException {
         Path metrics = dir.resolve("metrics.jsonl");
         return Files.exists(metrics) ? Files.readAllLines(metrics).size() : 0;
     }
 
     /** Waits until the metrics file has at least this many steps. */
-    void awaitStep(long step) {
+    public void awaitStep(long step) {
         Awaitility.await("step " + step)
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(50))
@@ -47,7 +47,7 @@ record TrainedRun(Path dir) {
     }
 
     /** Waits until a chapter has begun, and the run has recorded some steps in it. */
-    void awaitChapter(int number) throws IOException {
+    public void awaitChapter(int number) throws IOException {
         Awaitility.await("chapter " + number)
                 .atMost(Duration.ofMinutes(3))
                 .until(() ->
@@ -56,23 +56,23 @@ record TrainedRun(Path dir) {
     }
 
     /** Returns the state hash of the given step's checkpoint. */
-    String hash(int step) throws IOException {
+    public String hash(int step) throws IOException {
         return CheckpointHash.ofState(new CheckpointCatalog(new DirectoryStore(dir.resolve("checkpoints"))).open(step));
     }
 
     /** Checks the step count, and that the final state and the ledger are bit-identical to the other run's. */
-    void assertSameAs(TrainedRun other, int steps) throws IOException {
+    public void assertSameAs(TrainedRun other, int steps) throws IOException {
         assertThat(hash(steps)).isEqualTo(other.hash(steps));
         assertThat(dir.resolve("ledger.jsonl")).hasSameBinaryContentAs(other.dir.resolve("ledger.jsonl"));
         assertThat(steps()).isEqualTo(steps);
     }
 
-    AuditRecord awaitAudits(Predicate<AuditRecord> condition) {
+    public AuditRecord awaitAudits(Predicate<AuditRecord> condition) {
         return Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> AuditFile.read(dir), condition);
     }
 
     /** Checks the final state and the ledger entries in force against a run without faults, which it trains. */
-    void assertHealthy(Path recipe, Path referenceDir) throws IOException {
+    public void assertHealthy(Path recipe, Path referenceDir) throws IOException {
         int steps = (int) StepLedgerReader.lastStep(new DirectoryStore(dir), "");
         TrainedRun healthy = reference(recipe, referenceDir, steps);
         assertThat(hash(steps)).isEqualTo(healthy.hash(steps));

@@ -26,7 +26,7 @@ import org.steelworks.ops.testkit.TinyModel;
 /**
  * Tests that SFT, DPO and GRPO runs are bit-identical for any worker count, whichever process is killed.
  *
- * <p>The fast counterparts are {@link PipelineSystemTest} for SFT and DPO, and {@link RewardSystemTest}.
+ * <p>The fast counterparts are {@code PipelineSystemTest} for SFT and DPO, and {@link RewardSystemTest}.
  */
 @Tag("long")
 @Timeout(1800)

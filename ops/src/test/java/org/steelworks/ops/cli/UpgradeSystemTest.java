@@ -30,7 +30,7 @@ import org.steelworks.ops.lab.drill.DrillRun;
  * end with the bits that the old release computes without a cluster.
  *
  * <p>The machines start on the current build by default. {@code -Dsteel.upgrade.from} selects a commit to build
- * instead, or the path of a built checkout. {@link HostsSystemTest} is the fast counterpart, without training.
+ * instead, or the path of a built checkout. {@code HostsSystemTest} is the fast counterpart, without training.
  */
 @Tag("long")
 @Faults({33, 34})

@@ -13,7 +13,7 @@ import java.util.concurrent.Callable;
 import org.steelworks.ops.lab.drill.StepClock;
 
 /** Measures how a run recovers from injected faults. It polls for new steps while a caller waits. Not thread-safe. */
-final class WatchedRun {
+public final class WatchedRun {
     /** The number of steps in one generation after which state transfers are over and timeouts are short again. */
     private static final int STEADY_STEPS = 12;
 
@@ -25,21 +25,21 @@ final class WatchedRun {
     private long generationAtFault;
     private int eventsOffsetAtFault;
 
-    WatchedRun(List<TrainedRun> runCopies) {
+    public WatchedRun(List<TrainedRun> runCopies) {
         this.runCopies = runCopies;
         this.clock = new StepClock(runCopies.stream().map(TrainedRun::dir).toArray(Path[]::new));
     }
 
-    double now() {
+    public double now() {
         return (System.nanoTime() - startNs) / 1e9;
     }
 
-    long step() {
+    public long step() {
         return clock.lastStep();
     }
 
     /** Marks the time of a fault. Later timings and events are relative to this mark. */
-    void markFault() throws IOException {
+    public void markFault() throws IOException {
         eventsOffsetAtFault = allEvents().length();
         clock.poll(now());
         faultAtSeconds = now();
@@ -47,13 +47,13 @@ final class WatchedRun {
     }
 
     /** Returns the events since the mark. */
-    String events() throws IOException {
+    public String events() throws IOException {
         String all = allEvents();
         return all.substring(Math.min(all.length(), eventsOffsetAtFault));
     }
 
     /** Whether the given node currently streams the run's training data. */
-    boolean isFedBy(String node) throws IOException {
+    public boolean isFedBy(String node) throws IOException {
         String all = allEvents();
         return all.lastIndexOf("training data comes from " + node) == all.lastIndexOf("training data comes from ");
     }
@@ -68,7 +68,7 @@ final class WatchedRun {
         return longest;
     }
 
-    void pollUntil(String description, Callable<Boolean> condition) {
+    public void pollUntil(String description, Callable<Boolean> condition) {
         // A run first waits two minutes for a missing machine that may hold its newest state.
         await(description)
                 .atMost(LabRun.TIMEOUT.plusMinutes(2))
@@ -81,27 +81,27 @@ final class WatchedRun {
     }
 
     /** Waits for a condition, and records the time since the mark. */
-    void awaitAndTime(String description, Callable<Boolean> condition) {
+    public void awaitAndTime(String description, Callable<Boolean> condition) {
         pollUntil(description, condition);
         note("%s after %.2f s", description, now() - faultAtSeconds);
     }
 
     /** Waits for the first new step of a generation that started after the mark. */
-    void awaitRecovery() {
+    public void awaitRecovery() {
         awaitAndTime("next step", () -> clock.generation() > generationAtFault);
     }
 
-    void awaitEvent(String text) {
+    public void awaitEvent(String text) {
         pollUntil("an event with " + text, () -> events().contains(text));
     }
 
     /** Waits until the given number of seconds have passed since the mark. */
-    void awaitSecondsAfterMark(double seconds) {
+    public void awaitSecondsAfterMark(double seconds) {
         pollUntil("the fault's end", () -> now() >= faultAtSeconds + seconds);
     }
 
     /** Waits for {@link #STEADY_STEPS} more steps in one generation with the given worker count. */
-    void awaitSteadyTraining(int workers) {
+    public void awaitSteadyTraining(int workers) {
         long startStep = step();
         pollUntil(workers + " workers train", () -> {
             List<StepClock.ObservedStep> steps = clock.steps();
@@ -117,7 +117,7 @@ final class WatchedRun {
      * Records and returns the longest step since the mark, in seconds. Uses the workers' timings, because they may keep
      * training while no steps are being recorded.
      */
-    double noteLongestStep() {
+    public double noteLongestStep() {
         List<StepClock.ObservedStep> stepsSinceFault = clock.steps().stream()
                 .filter(step -> step.atSeconds() > faultAtSeconds)
                 .toList();
@@ -135,7 +135,7 @@ final class WatchedRun {
     }
 
     /** Returns the notes since the last report, plus the longest gap between recorded steps after {@code fromSeconds}. */
-    String report(double fromSeconds) {
+    public String report(double fromSeconds) {
         double longest = 0;
         double previousStepSeconds = fromSeconds;
         for (StepClock.ObservedStep step : clock.steps()) {
