@@ -19,7 +19,7 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.cli.CliRun;
-import org.steelworks.ops.cli.PromptConsistencyTest;
+import org.steelworks.ops.cli.finetune.PromptConsistencyTest;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.SettingsRule.Cpus;
 import org.steelworks.ops.run.finetune.TuningRun;

@@ -1,0 +1,114 @@
+package org.steelworks.ops.cli.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.zip.ZipFile;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobAnswer;
+import org.steelworks.core.job.JobScheduler;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.job.JobView;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyRun;
+import org.steelworks.ops.cli.TrainedRun;
+import org.steelworks.ops.node.wiring.LocalNode;
+
+/** Backs up, deletes and restores a node's folder, and checks that its jobs survive. */
+@Timeout(900)
+class BackupSystemTest {
+    private static final int STEPS = 12;
+
+    @TempDir
+    private Path dir;
+
+    private LocalNode start() throws Exception {
+        return LocalNode.start(new LocalNode.Options(dir.resolve("node"), 1, 1, 0, Map.of()));
+    }
+
+    private static JobView job(LocalNode node, JobId id) {
+        return ((JobAnswer.Found) node.ask(replyTo -> new JobScheduler.Get(id, replyTo))).job();
+    }
+
+    private JobId trainJob(LocalNode node) throws IOException {
+        Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), STEPS);
+        String text = Files.readString(recipe);
+        JobAnswer answer = node.ask(replyTo -> new JobScheduler.Submit(
+                null, text, "tiny.yaml", recipe.getParent().toString(), null, "saved", 0, null, replyTo));
+        JobId id = ((JobAnswer.Accepted) answer).job().id();
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(2))
+                .until(() -> job(node, id).state().ended());
+        return id;
+    }
+
+    @Test
+    void shouldRestoreJobsAndRuns() throws Exception {
+        Path file = dir.resolve("node.zip");
+        JobId id;
+        try (LocalNode node = start()) {
+            id = trainJob(node);
+            CliRun backupWhileRunning = CliRun.of("backup", dir.resolve("node"), "--out", file);
+            assertThat(backupWhileRunning.exitCode()).isNotZero();
+            assertThat(backupWhileRunning.err()).contains("is running: stop it first");
+
+            CliRun support = CliRun.of("support", dir.resolve("node"), "--out", dir.resolve("support.zip"));
+            assertThat(support.exitCode()).as(support.err()).isZero();
+            assertSupportBundleHasNoToken(Files.readString(node.tokenFile()).strip(), id);
+        }
+        assertThat(file).doesNotExist();
+        CliRun backup = CliRun.of("backup", dir.resolve("node"), "--out", file);
+        assertThat(backup.exitCode()).as(backup.err()).isZero();
+        assertThat(CliRun.of("restore", file).err()).contains("already exists: move it away first");
+        new DirectoryStore(dir).delete("node");
+
+        assertDamagedBackupIsRejected(file);
+        CliRun restored = CliRun.of("restore", file);
+
+        assertThat(restored.exitCode()).as(restored.err()).isZero();
+        try (LocalNode node = start()) {
+            JobView job = job(node, id);
+            assertThat(job.state()).isEqualTo(JobState.SUCCEEDED);
+            assertThat(Path.of(job.dir()).resolve("checkpoints")).isDirectory();
+            assertThat(new TrainedRun(Path.of(job.dir())).steps()).isEqualTo(STEPS);
+        }
+    }
+
+    private void assertSupportBundleHasNoToken(String token, JobId id) throws IOException {
+        try (ZipFile zip = new ZipFile(dir.resolve("support.zip").toFile())) {
+            assertThat(zip.stream().map(entry -> entry.getName()).collect(Collectors.toSet()))
+                    .contains("version.json", "doctor.txt", "status.json", "jobs/" + id + "/events.jsonl")
+                    .noneMatch(name -> name.contains("token"));
+            for (var entries = zip.entries(); entries.hasMoreElements(); ) {
+                try (var in = zip.getInputStream(entries.nextElement())) {
+                    assertThat(new String(in.readAllBytes(), StandardCharsets.UTF_8))
+                            .doesNotContain(token);
+                }
+            }
+        }
+    }
+
+    private void assertDamagedBackupIsRejected(Path file) throws IOException {
+        Path damaged = Files.copy(file, dir.resolve("damaged.zip"));
+        try (RandomAccessFile bytes = new RandomAccessFile(damaged.toFile(), "rw")) {
+            bytes.seek(bytes.length() / 2);
+            int value = bytes.read();
+            bytes.seek(bytes.length() / 2);
+            bytes.write(value ^ 1);
+        }
+        assertThat(CliRun.of("restore", damaged).exitCode()).isNotZero();
+        assertThat(dir.resolve("node")).doesNotExist();
+    }
+}

@@ -1,0 +1,245 @@
+package org.steelworks.ops.cli.cuda;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.TinyRun;
+import org.steelworks.ops.cli.TrainedRun;
+import org.steelworks.ops.node.wiring.LocalNode;
+import org.steelworks.ops.testkit.TinyModel;
+
+/** Tests that end-to-end runs on two emulated GPUs match the same runs on the CPU. All runs share one node. */
+@Tag("cuda")
+class CudaRunsSystemTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    /** A generous timeout that only a hung run reaches. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+    private static final int STEPS = 12;
+    /** A different summation order changes a value by about 1e-7, and each update propagates the difference. */
+    private static final double FP32_TOLERANCE = 1e-5;
+    /** The two devices round to bf16 at different places, by up to 0.4 % each time. */
+    private static final double BF16_TOLERANCE = 0.015;
+    /** A step's entropy is a mean over 24 sampled tokens, and differs by about 1 % between samples. */
+    private static final double SAMPLING_TOLERANCE = 0.05;
+
+    private static final AtomicInteger KILLS = new AtomicInteger();
+
+    private static Path folder;
+    private static LocalNode node;
+
+    private record Job(String id, TrainedRun run) {}
+
+    @BeforeAll
+    static void start(@TempDir Path temporary) throws Exception {
+        folder = temporary;
+        TinyModel.write(folder.resolve("model"));
+        TinyRun.write(folder, STEPS);
+        writeRows("sft", "{\"instruction\": \"%d squared\", \"output\": \"%d\"}");
+        writeRows("dpo", "{\"prompt\": \"%d squared\", \"chosen\": \"%d\", \"rejected\": \"many\"}");
+        writeRows("grpo", "{\"prompt\": \"%d squared\", \"answer\": \"%d\"}");
+        // A random model never answers correctly, so the reward is a checksum.
+        Files.writeString(
+                folder.resolve("reward.sh"), "while read -r line; do printf %s \"$line\" | cksum | cut -c 3; done\n");
+        node = LocalNode.start(new LocalNode.Options(folder.resolve("node"), 2, 1, 0, Map.of()));
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        node.close();
+    }
+
+    @ParameterizedTest(name = "LoRA rank {0}, {1}, sums in {2}, kill: {3}")
+    @CsvSource({"0, bf16-mixed, bf16, true", "4, fp32, fp32, false"})
+    void pretrainingMatchesTheCpu(int loraRank, String precision, String reduceDtype, boolean kill) throws IOException {
+        assertGpuMatchesCpu("pretrain", loraRank, precision, reduceDtype, kill);
+    }
+
+    @ParameterizedTest(name = "{0}, LoRA rank {1}, {2}, kill: {3}")
+    @CsvSource({
+        "sft,  0, fp32,       false",
+        "sft,  4, bf16-mixed, true",
+        "dpo,  0, fp32,       true",
+        "dpo,  4, bf16-mixed, false",
+        "grpo, 0, fp32,       false",
+        "grpo, 4, fp32,       false",
+        "grpo, 4, bf16-mixed, true"
+    })
+    void fineTuningMatchesTheCpu(String kind, int loraRank, String precision, boolean kill) throws IOException {
+        assertGpuMatchesCpu(kind, loraRank, precision, "fp32", kill);
+    }
+
+    /**
+     * Compares a GPU run of each set of kernels with a CPU run. With {@code kill}, a further run loses one of its two workers and must be
+     * bit-identical to the fault-free GPU run.
+     */
+    private static void assertGpuMatchesCpu(
+            String kind, int loraRank, String precision, String reduceDtype, boolean kill) throws IOException {
+        Path recipe = recipe(kind, loraRank, precision, reduceDtype);
+        Job cpu = submit(recipe, "cpu", 1);
+        Job gpu = submit(recipe, "cuda", 1);
+        Job stock = submit(
+                Files.writeString(
+                        Path.of(recipe + "-stock.yaml"),
+                        Files.readString(recipe).replace("train:\n", "train:\n  kernels: stock\n")),
+                "cuda",
+                1);
+        List<JsonNode> expected = awaitMetrics(cpu);
+        List<List<JsonNode>> bothSets = List.of(awaitMetrics(gpu), awaitMetrics(stock));
+
+        if (kill) {
+            Job jobWithKill = submit(recipe, "cuda", 2);
+            killAWorker(jobWithKill);
+            List<JsonNode> steps = awaitMetrics(jobWithKill);
+            assertThat(steps.get(STEPS - 1).required("generation").asInt())
+                    .as("the kill came before the last step")
+                    .isGreaterThan(steps.get(0).required("generation").asInt());
+            jobWithKill.run.assertSameAs(gpu.run, STEPS);
+        }
+
+        assertThat(steel("checkpoint", "inspect", gpu.run.dir())).contains("cuda.self_test", "fused");
+        assertThat(steel("checkpoint", "inspect", stock.run.dir())).doesNotContain("fused");
+        bothSets.forEach(actual -> assertFollows(actual, expected, kind, precision));
+    }
+
+    private static void assertFollows(List<JsonNode> actual, List<JsonNode> expected, String kind, String precision) {
+        if (kind.equals("grpo") && !precision.equals("fp32")) {
+            // The two devices soon sample different tokens, which get other rewards.
+            assertClose("entropy", actual, expected, SAMPLING_TOLERANCE);
+        } else {
+            double tolerance = precision.equals("fp32") ? FP32_TOLERANCE : BF16_TOLERANCE;
+            assertClose("loss", actual, expected, tolerance);
+            assertClose("grad_norm", actual, expected, tolerance);
+        }
+    }
+
+    /** The tolerance is relative to the metric's largest value, because a loss can pass through zero. */
+    private static void assertClose(String metric, List<JsonNode> actual, List<JsonNode> expected, double tolerance) {
+        double scale = expected.stream()
+                .mapToDouble(step -> Math.abs(step.required(metric).asDouble()))
+                .max()
+                .orElseThrow();
+        assertThat(scale).as(metric).isPositive();
+        assertThat(column(actual, metric))
+                .as(metric)
+                .containsExactly(column(expected, metric), within(tolerance * scale));
+    }
+
+    private static double[] column(List<JsonNode> steps, String metric) {
+        return steps.stream()
+                .mapToDouble(step -> step.required(metric).asDouble())
+                .toArray();
+    }
+
+    private static void writeRows(String kind, String format) throws IOException {
+        List<String> rows = new ArrayList<>();
+        for (int i = 0; i < 60; i++) {
+            rows.add(format.formatted(i, i * i));
+        }
+        Files.write(folder.resolve(kind + ".jsonl"), rows);
+    }
+
+    private static Path recipe(String kind, int loraRank, String precision, String reduceDtype) throws IOException {
+        String config = kind.equals("pretrain") ? ", config: model/config.json" : "";
+        String data =
+                switch (kind) {
+                    case "pretrain" -> "data: {train: [{path: shards}], sequence_length: 16}";
+                    case "sft" -> "data: {train: [{path: sft.jsonl}], sequence_length: 200, packing: apart}";
+                    case "dpo" -> "data: {train: [{path: dpo.jsonl}]}";
+                    default ->
+                        """
+                            data: {train: [{path: grpo.jsonl}]}
+                            grpo: {completions: 3, prompt_tokens: 120, new_tokens: 4, reward: {command: [sh, "%s"]}}
+                            """
+                                .formatted(folder.resolve("reward.sh"));
+                };
+        return Files.writeString(
+                folder.resolve(kind + "-" + loraRank + "-" + precision + ".yaml"),
+                """
+                kind: %s
+                model: {init: model%s}
+                lora: {rank: %d}
+                %s
+                train:
+                  steps: %d
+                  global_batch: 2
+                  micro_batch: 1
+                  precision: %s
+                  reduce_dtype: %s
+                  optimizer: {lr: 1.0e-3}
+                  schedule: {name: constant, warmup_steps: 1}
+                cluster: {threads_per_worker: 1}
+                """
+                        .formatted(kind, config, loraRank, data, STEPS, precision, reduceDtype));
+    }
+
+    private static Job submit(Path recipe, String device, int workers) {
+        Path dir = Path.of(recipe + "-" + device + "-" + workers);
+        String id = runOnCluster(
+                "submit",
+                recipe,
+                "--dir=" + dir,
+                "--set=train.device=" + device,
+                "--set=cluster.workers.min=" + workers,
+                "--set=cluster.workers.max=" + workers);
+        return new Job(id.strip(), new TrainedRun(dir));
+    }
+
+    /** Kills one of the two workers, alternating between calls. The run needs both, so it waits for the restart. */
+    private static void killAWorker(Job job) throws IOException {
+        JsonNode workers = JSON.readTree(runOnCluster("status", "--json")).required("workers");
+        ProcessHandle worker = ProcessHandle.of(
+                        workers.get(KILLS.getAndIncrement() % 2).required("pid").asLong())
+                .orElseThrow();
+        await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> job.run.steps() > 0);
+        assertThat(worker.destroyForcibly()).isTrue();
+    }
+
+    /** Waits for the job's success, and returns the metrics of its steps. */
+    private static List<JsonNode> awaitMetrics(Job job) throws IOException {
+        JsonNode finalStatus = await().atMost(TIMEOUT)
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> JSON.readTree(runOnCluster("job", job.id, "--json")), view -> List.of(
+                                "succeeded", "failed")
+                        .contains(view.path("state").asText()));
+        assertThat(finalStatus.path("state").asText())
+                .as("%s", finalStatus.path("reason"))
+                .isEqualTo("succeeded");
+        List<JsonNode> steps = new ArrayList<>();
+        for (String line : Files.readAllLines(job.run.dir().resolve("metrics.jsonl"))) {
+            steps.add(JSON.readTree(line));
+        }
+        assertThat(steps).hasSize(STEPS);
+        return steps;
+    }
+
+    private static String runOnCluster(Object... arguments) {
+        List<Object> all = new ArrayList<>(List.of(arguments));
+        all.addAll(List.of("--cluster", node.url(), "--token-file", folder.resolve("node/token")));
+        return steel(all.toArray());
+    }
+
+    private static String steel(Object... arguments) {
+        CliRun run = CliRun.of(arguments);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run.out();
+    }
+}

@@ -1,0 +1,184 @@
+package org.steelworks.ops.cli.trust;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.json.Mappers;
+import org.steelworks.eval.result.ResultFiles;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.RunFolder;
+import org.steelworks.ops.run.scores.EvalTrust;
+import org.steelworks.ops.run.trust.ModelTrust;
+import org.steelworks.ops.testkit.TinyModel;
+
+/** Tests that the commands which read a run's folder tell its state. Step 10 is audited, and step 20 is disputed. */
+class TrustCommandsTest {
+    static final String DISPUTED =
+            """
+            {"last_clean_step": 10, "unchecked": [], "unverified": [], "faulty": [], "superseded": [],
+             "disputed": [{"worker": "n/w0", "from": 11, "to": 20}]}
+            """;
+    private static final String CLEAN = "step-00000010";
+
+    @TempDir
+    private Path folder;
+
+    private Path run;
+
+    @BeforeEach
+    void writeRun() throws IOException {
+        run = TinyModel.writeRun(folder.resolve("run"), 10, 20);
+        Files.writeString(
+                run.resolve(RunFolder.RECIPE),
+                "# recipe digest recipe-a\nkind: pretrain\nmodel: {config: model/config.json}\n"
+                        + "data: {train: [{path: /gone}]}\ntrain: {steps: 20, global_batch: 8}\n");
+        Files.writeString(run.resolve(AuditFile.FILE), DISPUTED);
+    }
+
+    private static CliRun steel(Object... arguments) {
+        CliRun result = CliRun.of(arguments);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result;
+    }
+
+    private Path checkpoint(String name) {
+        return run.resolve("checkpoints").resolve(name);
+    }
+
+    private Trust inheritedFrom(Path init) throws IOException {
+        Path child = folder.resolve("child");
+        ModelTrust.inherit(init.toString(), child);
+        return AuditFile.read(child).trustAt(Long.MAX_VALUE);
+    }
+
+    @Test
+    void shouldListTheStateOfEachCheckpoint() throws IOException {
+        CliRun list = steel("checkpoint", "ls", run);
+
+        assertThat(list.out()).containsPattern("10 .* audited .*\n.* 20 .* doubtful ");
+        assertThat(list.err()).contains("warning: ", "after 10 may be wrong", "steel resume");
+        assertThat(Mappers.JSON
+                        .readTree(steel("checkpoint", "ls", run, "--json").out())
+                        .findValuesAsText("last_good_step"))
+                .containsExactly("null", "10");
+        assertThat(steel("checkpoint", "ls", checkpoint(CLEAN)).err()).isEmpty();
+    }
+
+    @Test
+    void shouldExportADoubtfulModelWithAWarningThatStaysWithIt() throws IOException {
+        Path model = folder.resolve("exported");
+        Path gguf = folder.resolve("model.gguf");
+
+        assertThat(steel("export", run, "--out", model, "--tokenizer", TinyModel.tokenizer())
+                        .err())
+                .containsOnlyOnce("is doubtful");
+        assertThat(model.resolve("README.md"))
+                .content()
+                .contains("- trust: doubtful", "after step 10")
+                .doesNotContain("n/w0");
+        assertThat(steel("chat", model).err()).contains("is doubtful: its model card");
+        assertThat(steel("export", model, "--format", "gguf", "--out", gguf).err())
+                .contains("is doubtful");
+        // A GGUF key is followed by the type 8 for a string, in 4 bytes, and by the string's length, in 8 bytes.
+        assertThat(gguf)
+                .content(StandardCharsets.ISO_8859_1)
+                .contains("steelworks.trust.state\b\0\0\0\b\0\0\0\0\0\0\0doubtful");
+        assertThat(inheritedFrom(model).inherited()).isTrue();
+    }
+
+    @Test
+    void shouldNotWarnAboutAnAuditedOrUncheckedModel() throws IOException {
+        assertThat(steel("export", checkpoint(CLEAN), "--out", folder.resolve("a"))
+                        .err())
+                .doesNotContain("warning");
+        Files.delete(run.resolve(AuditFile.FILE));
+        assertThat(steel("export", run, "--out", folder.resolve("u")).err()).doesNotContain("warning");
+
+        assertThat(folder.resolve("a/README.md")).content().contains("- trust: audited");
+        assertThat(folder.resolve("u/README.md")).content().contains("- trust: unchecked");
+    }
+
+    @Test
+    void shouldStoreTheStateWithTheResultsOfAnEvaluation() throws IOException {
+        Path text = Files.writeString(folder.resolve("text.jsonl"), "{\"text\": \"one two\"}\n");
+        Path scores = folder.resolve("scores");
+
+        CliRun eval = steel(
+                "eval", run, "--tokenizer", TinyModel.tokenizer(), "--tasks", "bpb", "--data", text, "--out", scores);
+
+        assertThat(eval.err()).containsOnlyOnce("is doubtful");
+        ResultFiles results = ResultFiles.newest(scores);
+        assertThat(results.read().at("/trust/state").asText()).isEqualTo("doubtful");
+        assertThat(EvalTrust.storedWarning(List.of(results.results())).orElseThrow())
+                .contains("after 10 may be wrong");
+    }
+
+    @Test
+    void shouldInheritTheStateOfTheStartingStep() throws IOException {
+        for (Path init : List.of(run, run.resolve("checkpoints"), checkpoint("step-00000020"), Path.of(run + "@11"))) {
+            assertThat(inheritedFrom(init).inherited()).as("%s", init).isTrue();
+        }
+        for (Path init : List.of(checkpoint(CLEAN), Path.of(run + "@10"))) {
+            assertThat(inheritedFrom(init).isDoubtful()).as("%s", init).isFalse();
+        }
+        inheritedFrom(run);
+        assertThat(inheritedFrom(run.resolve("model")).isDoubtful())
+                .as("a model from elsewhere")
+                .isFalse();
+    }
+
+    @Test
+    void shouldDoubtAnExportInsideARunThatWasMarkedOrRepairedLater() throws IOException {
+        Path export = run.resolve("export");
+        Files.delete(run.resolve(AuditFile.FILE));
+        steel("export", run, "--out", export);
+        assertThat(ModelTrust.warning(export)).isEmpty();
+
+        Files.writeString(run.resolve(AuditFile.FILE), DISPUTED);
+        assertThat(inheritedFrom(export).inherited()).isTrue();
+
+        Files.writeString(
+                run.resolve(AuditFile.FILE),
+                """
+                {"last_clean_step": 20, "superseded_generation": 1, "unchecked": [], "unverified": [], "faulty": [],
+                 "superseded": [], "disputed": []}
+                """);
+        Files.writeString(
+                run.resolve("ledger.jsonl"),
+                "{\"chapter\":2,\"after_step\":0,\"supersedes\":{\"from\":1,\"to\":20},\"fingerprint\":null}\n");
+        assertThat(ModelTrust.warning(run)).isEmpty();
+        assertThat(ModelTrust.warning(export).orElseThrow()).contains("use the model of the repaired run");
+    }
+
+    @Test
+    void shouldDoubtACheckpointThatARepairHasSetAside() throws IOException {
+        Files.delete(run.resolve(AuditFile.FILE));
+        Path aside = Files.move(checkpoint("step-00000020"), checkpoint("step-00000020.doubtful"));
+
+        assertThat(steel("checkpoint", "ls", aside).err()).contains("is doubtful: a rollback");
+        assertThat(steel("export", aside, "--out", folder.resolve("o")).err()).contains("is doubtful: a rollback");
+        assertThat(steel("checkpoint", "ls", run).err()).isEmpty();
+    }
+
+    @Test
+    void shouldNeverTakeADamagedRecordForACleanOne() throws IOException {
+        for (String text : List.of(
+                "{", DISPUTED.replace("n/w0", "n/wx"), DISPUTED.replace("\"faulty\": []", "\"faulty\": [\"..\"]"))) {
+            Files.writeString(run.resolve(AuditFile.FILE), text);
+
+            assertThat(steel("checkpoint", "ls", checkpoint(CLEAN)).err())
+                    .contains("is doubtful", "audits.json is damaged");
+            assertThatThrownBy(() -> inheritedFrom(checkpoint(CLEAN))).hasMessageContaining("audits.json is damaged");
+        }
+    }
+}
