@@ -51,9 +51,10 @@ class CudaHostsSystemTest {
             startHost(nodes, "amd", AMD, "-XX:MaxVectorSize=32", 3);
             awaitLanes("amd", 8);
             awaitStepsOf(run, 2);
-            CliRun onCpus = nodes.steel("submit", recipe, "--set", "train.device=cpu", "--set", "cluster.device_model=none");
-assertThat(onCpus.err()).as("the CPUs that the hosts report").contains("Old Xeon", "Rented EPYC");
-nodes.kill("intel");
+            CliRun onCpus =
+                    nodes.steel("submit", recipe, "--set", "train.device=cpu", "--set", "cluster.device_model=none");
+            assertThat(onCpus.err()).as("the CPUs that the hosts report").contains("Old Xeon", "Rented EPYC");
+            nodes.kill("intel");
             awaitStepsOf(run, 1);
 
             nodes.ok("stop", job);

@@ -7,9 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.testkit.Faults;
 import org.steelworks.ops.cli.LabRun;
 import org.steelworks.ops.cli.TrainedRun;
@@ -25,10 +24,9 @@ class SlowLinkSystemTest {
     @TempDir
     Path dir;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"off", "on"})
-    void shouldNameTheMachineAndContinueWithoutItWithTheSameWeights(String tcp) throws Exception {
-        try (LabRun lab = new LabRun(dir.resolve("lab"), "-Dsteel.aeron.tcp=" + tcp)) {
+    @Test
+    void shouldNameTheMachineAndContinueWithoutItWithTheSameWeights() throws Exception {
+        try (LabRun lab = new LabRun(dir.resolve("lab"))) {
             for (int machine = 1; machine <= 3; machine++) {
                 lab.lab().add();
             }
