@@ -17,6 +17,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
 
 /**
@@ -81,7 +82,7 @@ class Screenshots {
                 await("a new generation", () -> job().path("generation").asLong() > generation);
                 awaitStep(job().path("step").asLong() + KILL_STEP);
                 assertThat(job().path("lost_steps").asLong()).isZero();
-                takeScreenshots(browser.newSession("en-US", WIDTH, 1600).page());
+                takeScreenshots(browser.newSession("en-US", WIDTH, 1600));
             } finally {
                 SteelProcess.kill(node);
             }
@@ -100,11 +101,9 @@ class Screenshots {
         return Files.copy(DOCS.resolve("examples/tutorial.yaml"), folder.resolve("tutorial.yaml"));
     }
 
-    private void takeScreenshots(Page page) throws IOException {
-        page.navigate(url + "/ui/login");
-        page.fill("#token", Files.readString(token()).strip());
-        page.click("button[type=submit]");
-        page.waitForURL(url + "/");
+    private void takeScreenshots(BrowserSession visit) throws IOException {
+        Page page = visit.page();
+        visit.signIn(url, Files.readString(token()).strip());
         page.navigate(url + "/ui/runs/" + JOB);
         save(page, "run.png", "#chart-loss");
         page.navigate(url + "/");

@@ -35,6 +35,14 @@ public final class BrowserSession {
         return page;
     }
 
+    /** Signs in to the dashboard through its form, and waits for the overview page. */
+    public void signIn(String server, String token) {
+        page.navigate(server + "/ui/login");
+        page.fill("#token", token);
+        page.click("button[type=submit]");
+        page.waitForURL(server + "/");
+    }
+
     public void setOffline(boolean offline) {
         context.setOffline(offline);
     }

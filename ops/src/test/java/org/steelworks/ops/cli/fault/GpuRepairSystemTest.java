@@ -75,10 +75,7 @@ class GpuRepairSystemTest {
             BrowserSession session = browser.newAccessibilitySession("en-US", 1280, 900);
             Page page = session.page();
             page.onDialog(Dialog::accept);
-            page.navigate(nodes.url() + "/ui/login");
-            page.fill("#token", nodes.adminToken());
-            page.click("button[type=submit]");
-            page.waitForURL(nodes.url() + "/");
+            session.signIn(nodes.url(), nodes.adminToken());
             page.navigate(nodes.url() + "/ui/cluster");
 
             page.click(workerButton("Exclude"));

@@ -232,10 +232,7 @@ class BlameSystemTest {
     private static BrowserSession signIn(TestBrowser browser, String language, int width) throws IOException {
         BrowserSession visit = browser.newAccessibilitySession(language, width, 900);
         Page page = visit.page();
-        page.navigate(url + "/ui/login");
-        page.fill("#token", Files.readString(token()).strip());
-        page.click("button[type=submit]");
-        page.waitForURL(url + "/");
+        visit.signIn(url, Files.readString(token()).strip());
         page.navigate(url + "/ui/runs/" + JOB);
         page.waitForSelector("#link.on");
         return visit;

@@ -81,10 +81,7 @@ class ComparisonPageTest {
     void signIn() {
         visit = browser.newAccessibilitySession("en-GB", 1280, 900);
         page = visit.page();
-        page.navigate(server.url() + "/ui/login");
-        page.fill("#token", server.admin);
-        page.click("button[type=submit]");
-        page.waitForURL(server.url() + "/");
+        visit.signIn(server.url(), server.admin);
     }
 
     @AfterEach

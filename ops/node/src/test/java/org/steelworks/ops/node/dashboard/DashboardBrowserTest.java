@@ -235,10 +235,7 @@ class DashboardBrowserTest {
     }
 
     private void signIn(String path) {
-        page.navigate(server.url() + "/ui/login");
-        page.fill("#token", server.admin);
-        page.click("button[type=submit]");
-        page.waitForURL(server.url() + "/");
+        visit.signIn(server.url(), server.admin);
         if (!path.equals("/")) {
             page.navigate(server.url() + path);
         }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.browser.BrowserSession;
 import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.StatusBoard;
@@ -91,12 +92,10 @@ class LargeClusterTest {
         clock.lag = Duration.ZERO;
         cluster.reportMachines();
         cluster.step(2);
-        page = browser.newSession("en-GB", 1280, 900).page();
+        BrowserSession visit = browser.newSession("en-GB", 1280, 900);
+        page = visit.page();
         page.onDialog(Dialog::dismiss);
-        page.navigate(server.url() + "/ui/login");
-        page.fill("#token", server.admin);
-        page.click("button[type=submit]");
-        page.waitForURL(server.url() + "/");
+        visit.signIn(server.url(), server.admin);
         // The scheduler reports every 5 s, and the board considers it unresponsive until then.
         assertThat(page.locator("#attention .alarm"))
                 .hasCount(1, new LocatorAssertions.HasCountOptions().setTimeout(LONG_TIMEOUT_MS));
