@@ -28,7 +28,9 @@ class SharingSystemTest {
     @TempDir
     Path dir;
 
+    /** The short forms are {@code SharingSimulationTest} and the next test, which pauses a real run. */
     @Test
+    @Tag("long")
     void shouldShrinkAndPauseALongRunWithoutLosingAStep() throws Exception {
         Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
         Files.writeString(

@@ -75,7 +75,9 @@ class DataAddSystemTest extends ChangingDataScenario {
         assertMatchesUninterruptedRun(recipe, run);
     }
 
+    /** The short forms are {@code GrowingCorpusScenarioTest} and {@link DataMixSystemTest}. */
     @Test
+    @Tag("long")
     void shouldUseAddedDataWhenAKilledRunResumes() throws Exception {
         Path recipe = enableShuffling(TinyRun.write(dir, TinyRun.ENDLESS));
         Path run = dir.resolve("run");

@@ -65,7 +65,7 @@ class DataMixSystemTest extends ChangingDataScenario {
             assertThat(steel("resume", id).exitCode()).isZero();
             stopAfter(id, run, 3);
         } finally {
-            node.destroyForcibly();
+            SteelProcess.kill(node);
         }
         assertThat(lastStepBeforeChange(run, 3)).isGreaterThanOrEqualTo(lastStepBeforeChange(run, 2));
         assertThat(Files.readAllLines(run.resolve("events.jsonl")))
@@ -74,9 +74,19 @@ class DataMixSystemTest extends ChangingDataScenario {
                 .hasSizeBetween(2, 3);
         assertLedgerVerifies(run);
         assertMatchesUninterruptedRun(recipe, run);
+        assertAddsToTheFolderOnlyOnce(run);
     }
 
-    /** In the default suite, {@link DataAddSystemTest} changes the data of a killed run. */
+    private void assertAddsToTheFolderOnlyOnce(Path run) throws IOException {
+        Path shards = TinyRun.writeExtraShards(dir, "last", 17);
+        CliRun added = CliRun.of("data", "add", "--dir", run, shards, "--set", "0");
+        assertThat(added.exitCode()).as(added.err()).isZero();
+        CliRun repeated = CliRun.of("data", "add", "--dir", run, shards, "--set", "0");
+        assertThat(repeated.exitCode()).isEqualTo(2);
+        assertThat(repeated.err()).contains("last/tiny_process0_0000000000.bin has the same content");
+    }
+
+    /** The short forms are {@code GrowingCorpusScenarioTest} and the test above. */
     @Test
     @Tag("long")
     void shouldUseNewWeightsWhenAKilledRunResumes() throws Exception {

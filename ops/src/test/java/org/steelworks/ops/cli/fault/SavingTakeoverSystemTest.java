@@ -21,7 +21,9 @@ class SavingTakeoverSystemTest {
     @TempDir
     Path dir;
 
+    /** The short form of both tests is {@code ClusterSimulationTest}. */
     @Test
+    @Tag("long")
     void shouldSaveEveryStepForAStop() throws Exception {
         try (NodeProcesses nodes = new NodeProcesses(dir.resolve("nodes"))) {
             String job = trainWithoutCheckpoints(nodes);

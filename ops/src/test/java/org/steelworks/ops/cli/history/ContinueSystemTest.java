@@ -66,10 +66,12 @@ class ContinueSystemTest {
                 .content()
                 .contains("steps: 5")
                 .contains("decay_steps: 3");
+
+        assertRejectsAnUnfinishedRun();
     }
 
     @Test
-    void shouldRejectRunsThatCannotBeContinued() throws IOException {
+    void shouldRejectAMissingRunAndMalformedSteps() {
         CliRun missing = CliRun.of("continue", run, "--steps", "+4");
         assertThat(missing.exitCode()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(missing.err()).contains("holds no run").contains("recipe.resolved.yaml");
@@ -80,13 +82,15 @@ class ContinueSystemTest {
                     .contains("--steps is '" + invalidSteps + "'")
                     .contains("+N");
         }
+    }
 
-        train(recipe(4, "min_lr: 0.0"), run, 1);
+    /** Edits the recipe of a run that has done five steps, so that two steps remain. */
+    private void assertRejectsAnUnfinishedRun() throws IOException {
         Path resolvedRecipe = run.resolve("recipe.resolved.yaml");
-        Files.writeString(resolvedRecipe, Files.readString(resolvedRecipe).replace("steps: 4", "steps: 6"));
+        Files.writeString(resolvedRecipe, Files.readString(resolvedRecipe).replace(" steps: 5", " steps: 7"));
         CliRun early = CliRun.of("continue", run, "--steps", "+4");
         assertThat(early.exitCode()).isEqualTo(CommandFailure.USAGE);
-        assertThat(early.err()).contains("has done 4 of its 6 steps").contains("--resume");
+        assertThat(early.err()).contains("has done 5 of its 7 steps").contains("--resume");
     }
 
     private Path recipe(int steps, String schedule) throws IOException {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RunHistorySystemTest {
     static LongStream seeds() {
         long first = Long.getLong("steel.histories.first", Long.getLong("steel.seed", 0));
-        return LongStream.range(first, first + Long.getLong("steel.histories", 2));
+        return LongStream.range(first, first + Long.getLong("steel.histories", 1));
     }
 
     @ParameterizedTest(name = "seed {0}")

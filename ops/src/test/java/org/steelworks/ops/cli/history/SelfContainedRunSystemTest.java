@@ -44,7 +44,9 @@ class SelfContainedRunSystemTest {
                         .formatted(init));
     }
 
+    /** {@link ForkChangesSystemTest} and {@link ForkSystemTest} have the short forms. */
     @Test
+    @Tag("long")
     void everyChapterOfAMovedForkVerifiesAfterItsAncestorsAreDeleted() throws IOException {
         Path baseRun = TinyModel.writeRun(folder.resolve("earlier"), 1);
         TinyModel.write(baseRun.resolve("tokenizer"));

@@ -50,6 +50,7 @@ class ClusterPlanTest {
         assertThat(run.train().recomputeLayers()).isZero();
         assertThat(run.cluster().maxWorkers()).isGreaterThanOrEqualTo(2);
         assertThat(output.toString()).contains("Device: 2 GPUs", "an assumed speed");
+        assertRequiresDiskSpaceForABf16Export(run);
     }
 
     @Test
@@ -96,10 +97,8 @@ class ClusterPlanTest {
         assertThat(hardware(TrainSpec.Device.CPU).gpus()).isEmpty();
     }
 
-    @Test
-    void shouldRequireDiskSpaceForABf16Export() throws Exception {
-        node("a", 89, 24, 0);
-        OutputSize size = new OutputSize(plan(10, FinetuneRule.Method.AUTO));
+    private static void assertRequiresDiskSpaceForABf16Export(RunSpec.Training run) throws Exception {
+        OutputSize size = new OutputSize(run);
 
         size.requireFreeSpace(16 * GIB);
         assertThatThrownBy(() -> size.requireFreeSpace(14 * GIB)).hasMessageContaining("14.00 GiB free");

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +28,9 @@ class ReleasedQuickstartSystemTest {
         private static final long serialVersionUID = 1L;
     }
 
+    /** The short forms are {@link QuickstartSystemTest} and {@code ReleasedFoldersSystemTest}. */
     @Test
+    @Tag("long")
     void shouldResumeWithTheRecipeInItsFolder(@TempDir Path folder) throws Exception {
         unpack(folder);
         Path ledger = folder.resolve("run/ledger.jsonl");
