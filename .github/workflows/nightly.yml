@@ -9,8 +9,25 @@ permissions:
   contents: read
 
 jobs:
+  slices:
+    timeout-minutes: 5
+    runs-on: ubuntu-24.04
+    outputs:
+      numbers: ${{ steps.table.outputs.numbers }}
+    steps:
+      - uses: actions/checkout@v7
+      - id: table
+        run: |
+          . .ci/long-slices.sh
+          echo "numbers=[$(seq -s, "$(slice_count .ci/long-tests)")]" >>"$GITHUB_OUTPUT"
+
   long:
-    timeout-minutes: 360
+    needs: slices
+    strategy:
+      fail-fast: false
+      matrix:
+        slice: ${{ fromJSON(needs.slices.outputs.numbers) }}
+    timeout-minutes: 60
     runs-on: ubuntu-24.04
     # The tests install Debian packages and create network namespaces and sandboxes, which needs a privileged root.
     container:
@@ -25,11 +42,11 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
-      - run: ./steel test --long
+      - run: ./steel test --long --slice ${{ matrix.slice }}
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: long-logs
+          name: long-logs-${{ matrix.slice }}
           path: |
             .steel/*.log
             **/target/surefire-reports
