@@ -339,6 +339,10 @@ long_tests() {
             </dev/null
     done <"$state/long-calls"
     selection=$(long_rows | awk '{ print $4 }' | paste -sd,)
+    if [ "$result" -eq 0 ] && ! grep -q 'Tests run: [1-9]' "$log"; then
+        echo "steel test: no long test ran${slice:+ in slice $slice}. Run it as root, on a system that allows namespaces."
+        result=1
+    fi
 }
 
 # Classes and methods whose @Faults has the number. Those of LabFaults are run by FailureMatrixSystemTest.

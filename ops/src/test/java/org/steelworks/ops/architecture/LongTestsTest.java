@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.ops.testkit.MavenModules;
 
 /** Checks that {@code steel test --long} runs every test that {@code --all} excludes. */
@@ -34,13 +37,13 @@ class LongTestsTest {
     }
 
     @Test
-    void shouldNumberSlicesConsecutivelyAndKeepEachWithinTwentyMinutes() throws Exception {
+    void shouldNumberSlicesConsecutivelyAndKeepEachWithinSixteenMinutes() throws Exception {
         Map<Integer, Double> minutes = new TreeMap<>();
         rows().forEach(row -> minutes.merge(row.slice(), row.minutes(), Double::sum));
 
         assertThat(minutes).allSatisfy((slice, sum) -> {
             assertThat(slice).isBetween(1, minutes.size());
-            assertThat(sum).as("minutes of slice %d", slice).isLessThanOrEqualTo(20);
+            assertThat(sum).as("minutes of slice %d", slice).isLessThanOrEqualTo(16);
         });
     }
 
@@ -76,38 +79,42 @@ class LongTestsTest {
                 .containsExactly("1", "0");
     }
 
-    @Test
-    void shouldRunTheSliceInCiWhileThereIsTimeForIt(@TempDir Path folder) throws Exception {
-        assertThat(runCi(folder, 55, 0))
-                .containsExactly("test --all", "test --long --slice 1 -Dsteel.checks", "exit code 0");
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void shouldRunTheSliceInCiHoweverLateItIsAndEndWithItsExitCode(int exitCode, @TempDir Path folder)
+            throws Exception {
+        assertThat(runCi(folder, 0, exitCode))
+                .containsExactly("test --all", "test --long --slice 1 -Dsteel.checks", "exit code " + exitCode);
     }
 
     @Test
-    void shouldNameTheSliceThatCiHasNoTimeFor(@TempDir Path folder) throws Exception {
-        assertThat(runCi(folder, 80, 0))
-                .containsExactly(
-                        "test --all",
-                        "steel test: left out, because --all took 80 of CI's 90 minutes: ./steel test --long --slice 1",
-                        "exit code 0");
+    void shouldEndCiAfterAFailureOfTheShortForms(@TempDir Path folder) throws Exception {
+        assertThat(runCi(folder, 1, 0)).containsExactly("test --all", "exit code 1");
     }
 
-    @Test
-    void shouldFailCiAfterASlowFailure(@TempDir Path folder) throws Exception {
-        assertThat(runCi(folder, 80, 1)).containsExactly("test --all", "exit code 1");
-    }
-
-    /** Runs {@code .ci/run} with a launcher that prints its arguments and advances the clock. */
-    private static List<String> runCi(Path folder, int minutes, int exitCode) throws Exception {
+    /** Runs {@code .ci/run} with a launcher that prints its arguments and advances the clock by two hours. */
+    private static List<String> runCi(Path folder, int exitCodeOfAll, int exitCodeOfSlice) throws Exception {
         String commands =
                 """
                 mkdir -p project/.ci && cd project && cp "$home/.ci/run" "$0" .ci
                 echo 1 >.ci/long-tests && echo 0 >clock
                 echo 'cat clock' >date
-                echo 'echo "$*"; echo %d >clock; exit %d' >steel
+                echo 'echo "$*"; echo 7200 >clock; [ "$2" = --long ] || exit %d; exit %d' >steel
                 chmod +x date steel
                 PATH=$PWD:$PATH .ci/run; echo "exit code $?"
                 """;
-        return CiScript.run("long-slices.sh", folder, commands.formatted(minutes * 60, exitCode));
+        return CiScript.run("long-slices.sh", folder, commands.formatted(exitCodeOfAll, exitCodeOfSlice));
+    }
+
+    /** Maven succeeds if the unmet needs of this machine exclude every test. */
+    @ParameterizedTest
+    @CsvSource({"0, 1", "10, 0"})
+    void shouldFailASliceOnlyIfItRanNoTest(int tests, String exitCode, @TempDir Path folder) throws Exception {
+        Files.writeString(Files.createDirectory(folder.resolve(".ci")).resolve("long-tests"), "1 1 ops ATest\n");
+        String commands = "report() { echo 'Tests run: " + tests + ", Failures: 0, Errors: 0'; };"
+                + " home=. state=. log=log result=0 runner=report slice=1; long_tests >/dev/null; echo $result";
+
+        assertThat(CiScript.run("tests.sh", folder, commands)).containsExactly(exitCode);
     }
 
     @Test
