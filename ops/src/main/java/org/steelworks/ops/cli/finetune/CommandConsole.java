@@ -7,11 +7,13 @@ import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.ops.cli.console.DataArguments;
+import org.steelworks.ops.cli.console.ExportProgress;
 import org.steelworks.ops.cli.console.HubArguments;
 import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.StepArguments;
 import org.steelworks.ops.cli.recipe.HubRecipes;
 import org.steelworks.ops.cli.recipe.RecipeOptions;
+import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.workflow.finetune.FinetuneConsole;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -56,5 +58,10 @@ public record CommandConsole(CommandSpec command) implements FinetuneConsole {
     @Override
     public void downloadTokenizer(Recipe recipe) {
         HubRecipes.downloadTokenizer(command, recipe);
+    }
+
+    @Override
+    public ModelExporter.Listener exportProgress() {
+        return new ExportProgress(command);
     }
 }

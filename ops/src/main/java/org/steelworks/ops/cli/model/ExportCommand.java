@@ -13,7 +13,9 @@ import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.core.s3.S3Url;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.cli.console.ExportProgress;
 import org.steelworks.ops.cli.console.HubArguments;
+import org.steelworks.ops.cli.console.Invocation;
 import org.steelworks.ops.cli.console.S3Arguments;
 import org.steelworks.ops.remote.s3.S3Output;
 import org.steelworks.ops.run.export.ExportDetails;
@@ -162,8 +164,12 @@ public final class ExportCommand implements Callable<Integer> {
     }
 
     private ModelExporter exporter() {
-        return new ModelExporter(
-                checkpoint.path(), base.folder(), tokenizer, spec.commandLine().getErr()::println);
+        Path model = checkpoint.path();
+        if (Invocation.of(spec).streams().terminal()) {
+            // Opening verifies a checkpoint's checksums, and reports no progress.
+            Invocation.of(spec).note("checking " + model);
+        }
+        return new ModelExporter(model, base.folder(), tokenizer, new ExportProgress(spec));
     }
 
     public static DType dtype(String text) {

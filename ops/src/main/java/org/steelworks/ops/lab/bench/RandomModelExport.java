@@ -56,6 +56,7 @@ final class RandomModelExport {
                         ModelLicence.NONE,
                         Optional.empty(),
                         opened,
+                        opened.source(),
                         model,
                         InferenceDefaults.PRETRAINED,
                         GgufType.F32,

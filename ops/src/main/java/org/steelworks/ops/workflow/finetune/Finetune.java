@@ -173,7 +173,7 @@ public final class Finetune {
     private void export(RunSpec.Training run, BestStep best) throws IOException {
         Path checkpoint = best.step() == best.lastStep() ? folder.run() : console.localStep(best.name(folder.run()));
         DType dtype = new OutputSize(run).exportsBf16() ? DType.BF16 : DType.F32;
-        new ModelExporter(checkpoint, null, null, console::println)
+        new ModelExporter(checkpoint, null, null, console.exportProgress())
                 .toFolder(String.valueOf(folder.dir().getFileName()), dtype, false, List.of(), folder.model());
     }
 

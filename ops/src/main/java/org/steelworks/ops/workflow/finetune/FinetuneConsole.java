@@ -6,6 +6,7 @@ import java.util.List;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.hub.HubPart;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.ops.run.export.ModelExporter;
 
 /** Receives the messages of a fine-tuning, and does the downloads and replays that show their progress. */
 public interface FinetuneConsole {
@@ -39,4 +40,7 @@ public interface FinetuneConsole {
     void download(Recipe recipe);
 
     void downloadTokenizer(Recipe recipe);
+
+    /** Returns the display for one export. */
+    ModelExporter.Listener exportProgress();
 }

@@ -239,7 +239,7 @@ final class Planner {
         if (!Files.exists(modelDir.resolve("config.json"))) {
             // A pretraining recipe needs that file, which a run or an adapter lacks.
             modelDir = folder.initialModel();
-            new ModelExporter(Path.of(init), null, null, log)
+            new ModelExporter(Path.of(init), null, null, console.exportProgress())
                     .toFolder(modelDir.getFileName().toString(), DType.F32, false, List.of(), modelDir);
             init = folder.dir().relativize(modelDir).toString();
             config = init + "/config.json";

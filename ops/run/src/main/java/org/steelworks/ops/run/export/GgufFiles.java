@@ -23,6 +23,7 @@ import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.gguf.GgufVocabulary;
 import org.steelworks.checkpoint.huggingface.InferenceDefaults;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.checkpoint.store.Store;
@@ -60,6 +61,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
             ModelLicence licence,
             Optional<Trust> trust,
             ModelFolder model,
+            WeightSource weights,
             Path tokenizer,
             InferenceDefaults usage,
             GgufType type,
@@ -94,7 +96,7 @@ public record GgufFiles(Path file, Path modelfile, long bytes, List<String> note
                 .orElse(Map.of());
         GgufExport.Report report = new GgufExport(
                         title, licence, metadata, architecture, ggufTokenizer.vocabulary(), type)
-                .write(model.source(), store, name);
+                .write(weights, store, name);
         new AtomicPublish(store).file("", modelfile.getFileName().toString(), text);
         notes.addAll(notes(spec, ggufTokenizer, report));
         return new GgufFiles(file, modelfile, report.bytes(), notes);

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.steelworks.checkpoint.gguf.GgufType;
 import org.steelworks.checkpoint.huggingface.AdaptedModel;
@@ -15,7 +16,9 @@ import org.steelworks.checkpoint.huggingface.ModelCard;
 import org.steelworks.checkpoint.huggingface.ModelExport;
 import org.steelworks.checkpoint.huggingface.ModelLicence;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
+import org.steelworks.checkpoint.huggingface.WeightSource;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.model.ParameterTable;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.eval.inference.ModelFolder;
 import org.steelworks.eval.inference.TrainedChatFormat;
@@ -31,7 +34,16 @@ import org.steelworks.ops.run.trust.TrustText;
  * @param base the base model of an adapter, or null for the one that it names
  * @param tokenizer a tokenizer folder, or null for the run's own
  */
-public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer<String> log) {
+public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Listener log) {
+    /** Receives the messages and the progress of an export, which closes it at its end. */
+    public interface Listener extends Consumer<String>, AutoCloseable {
+        /** Counts the weights that were read. A folder's weights are read twice, to write and to verify them. */
+        void onProgress(long done, long total);
+
+        @Override
+        void close();
+    }
+
     /**
      * Writes a Hugging Face folder.
      *
@@ -40,7 +52,8 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
      */
     public ModelExport.Report toFolder(String title, DType dtype, boolean adapter, List<Path> scores, Path target)
             throws IOException {
-        try (ModelFolder model = ModelFolder.open(checkpoint, base)) {
+        try (log;
+                ModelFolder model = ModelFolder.open(checkpoint, base)) {
             model.notes().forEach(log);
             Path tokenizerDir = tokenizer(model);
             ModelCard card =
@@ -50,7 +63,7 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
             ModelExport export = new ModelExport(settings, usage(model, tokenizerDir));
             ModelExport.Report report = adapter
                     ? export.exportAdapter(adapterOf(model), target)
-                    : export.export(model.specFor(tokenizerDir), model.source(), target);
+                    : export.export(model.specFor(tokenizerDir), counted(model, 2), target);
             if (tokenizerDir != null) {
                 TokenizerFiles.autoTokenizer(tokenizerDir)
                         .caveat(model.spec())
@@ -69,12 +82,32 @@ public record ModelExporter(Path checkpoint, Path base, Path tokenizer, Consumer
 
     /** Writes a GGUF file and its Modelfile. */
     public GgufFiles toGguf(String title, GgufType type, Path target) throws IOException {
-        try (ModelFolder model = ModelFolder.open(checkpoint, base)) {
+        try (log;
+                ModelFolder model = ModelFolder.open(checkpoint, base)) {
             model.notes().forEach(log);
             Path tokenizerDir = tokenizer(model);
             return GgufFiles.export(
-                    title, licence(model), trust(model), model, tokenizerDir, usage(model, tokenizerDir), type, target);
+                    title,
+                    licence(model),
+                    trust(model),
+                    model,
+                    counted(model, 1),
+                    tokenizerDir,
+                    usage(model, tokenizerDir),
+                    type,
+                    target);
         }
+    }
+
+    /** Returns the model's weights, and reports progress as they are read {@code passes} times. */
+    private WeightSource counted(ModelFolder model, int passes) {
+        long total = passes * ParameterTable.of(model.spec()).elements();
+        AtomicLong done = new AtomicLong();
+        return (parameter, first, out) -> {
+            int count = out.remaining() / Float.BYTES;
+            model.source().read(parameter, first, out);
+            log.onProgress(done.addAndGet(count), total);
+        };
     }
 
     /**
