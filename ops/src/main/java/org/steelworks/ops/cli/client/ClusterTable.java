@@ -2,15 +2,23 @@ package org.steelworks.ops.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.steelworks.core.job.JobState;
 import org.steelworks.data.finetune.row.InputReport;
 import org.steelworks.ops.workflow.text.DisplayWidth;
 
 /** A text table whose columns are aligned by terminal display width. The last column is not padded. */
 public final class ClusterTable {
+    /** The status lists this many ended jobs. */
+    private static final int RECENT_JOBS = 10;
+
     private final List<List<String>> rows = new ArrayList<>();
 
     public ClusterTable(String... titles) {
@@ -84,7 +92,7 @@ public final class ClusterTable {
         table.print(out);
     }
 
-    /** Prints the alerts, members, workers and jobs. */
+    /** Prints the alerts, members and workers, and the unfinished and recently ended jobs. */
     static void status(JsonNode status, PrintWriter out) {
         AlertList.print(status, out);
         MemberTable.print(status, out);
@@ -109,7 +117,11 @@ public final class ClusterTable {
         out.println();
         ClusterTable jobs =
                 new ClusterTable("JOB", "KIND", "STATE", "STEP", "WORKERS", "GENERATION", "LOST STEPS", "REASON");
+        Set<String> omitted = endedEarlier(status.path("jobs"));
         for (JsonNode job : status.path("jobs")) {
+            if (omitted.contains(text(job, "id"))) {
+                continue;
+            }
             jobs.row(
                     text(job, "id"),
                     text(job, "kind"),
@@ -121,6 +133,21 @@ public final class ClusterTable {
                     JobWarnings.reason(job));
         }
         jobs.print(out);
+        if (!omitted.isEmpty()) {
+            out.println("Not shown: " + omitted.size() + " that ended earlier. To list all jobs, run steel jobs");
+        }
+    }
+
+    /** The ids of the ended jobs that are not recent. Earlier releases report no time, so their order decides. */
+    private static Set<String> endedEarlier(JsonNode jobs) {
+        List<String> ended = StreamSupport.stream(jobs.spliterator(), false)
+                .filter(job -> Stream.of(JobState.values())
+                        .anyMatch(state -> state.ended() && state.name().equalsIgnoreCase(text(job, "state"))))
+                .sorted(Comparator.comparing(
+                        job -> Instant.parse(job.path("changed").asText(Instant.EPOCH.toString()))))
+                .map(job -> text(job, "id"))
+                .toList();
+        return Set.copyOf(ended.subList(0, Math.max(0, ended.size() - RECENT_JOBS)));
     }
 
     static String text(JsonNode node, String field) {

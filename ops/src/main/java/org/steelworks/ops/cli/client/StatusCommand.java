@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 /** {@code steel status}. */
 @Command(
         name = "status",
-        description = "Show the nodes, workers and jobs of a cluster.",
+        description = "Show a cluster's nodes, workers, unfinished jobs, and the ten jobs that ended last.",
         mixinStandardHelpOptions = true)
 public final class StatusCommand implements Callable<Integer> {
     @Spec
@@ -21,7 +21,7 @@ public final class StatusCommand implements Callable<Integer> {
     @Mixin
     private ClusterOptions cluster;
 
-    @Option(names = "--json", description = "Print JSON.")
+    @Option(names = "--json", description = "Print JSON, with all jobs.")
     private boolean json;
 
     @Override
