@@ -52,7 +52,8 @@ $usage" 2 ;;
     copy_jars
     "$jdk/bin/java" -cp "$class_path" org.steelworks.ops.admin.notices.ThirdPartyNotices \
         "$home/ops/licenses" "$third_party" "$top/THIRD-PARTY-NOTICES.txt" || fail "the third-party notices could not be written"
-    cp "$home/steel" "$home/README.md" "$home/README.zh.md" "$home/LICENSE" "$home/NOTICE" "$top/" \
+    cp "$home/steel" "$home/README.md" "$home/README.zh.md" "$home/LICENSE" "$home/NOTICE" "$home/SECURITY.md" "$top/" \
+        && (source_commit) >"$top/lib/commit" \
         && cp -R "$home/docs" "$top/" \
         && cp -R "$home/ops/kit" "$top/share/" \
         && cp "$home/data-actors/src/main/resources/quickstart/tokenizer/"* "$top/lib/tokenizer/" \

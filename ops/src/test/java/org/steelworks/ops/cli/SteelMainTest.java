@@ -132,6 +132,7 @@ class SteelMainTest {
                 new ObjectMapper().readTree(CliRun.of("version", "--json").out());
         assertThat(json.path("steel").asText()).matches("\\d+\\.\\d+\\.\\d+.*");
         assertThat(json.path("build").asText()).matches("[0-9a-f]{8}");
+        assertThat(json.path("commit").asText()).as("no launcher").isEqualTo("unknown");
         assertThat(json.path("java").asText()).startsWith("17");
     }
 

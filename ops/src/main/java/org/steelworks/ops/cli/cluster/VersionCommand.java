@@ -37,6 +37,7 @@ public final class VersionCommand implements Callable<Integer> {
         ObjectNode versions = JsonNodeFactory.instance.objectNode();
         versions.put("steel", build.product());
         versions.put("build", build.build());
+        versions.put("commit", build.commit());
         versions.put("java", Runtime.version().toString());
         versions.put("protocol", WireProtocol.version());
         versions.put("libtorch", build.libtorch());

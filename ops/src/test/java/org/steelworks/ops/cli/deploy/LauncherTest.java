@@ -253,4 +253,90 @@ class LauncherTest {
         Files.createSymbolicLink(substitute, dir);
         assertThat(refusal()).contains(substitute.toString(), "set HOME");
     }
+
+    private String commit() throws Exception {
+        return jvmFlags(2, "version").stream()
+                .filter(flag -> flag.startsWith("-Dsteel.commit="))
+                .findFirst()
+                .orElseThrow()
+                .substring("-Dsteel.commit=".length());
+    }
+
+    @Test
+    void shouldPassTheCommitThatAnArchiveRecords() throws Exception {
+        assertThat(commit()).isEqualTo("unknown");
+        write("lib/commit", "0123456789ab-modified\n");
+        assertThat(commit()).isEqualTo("0123456789ab-modified");
+    }
+
+    /** Turns the installation into a checkout whose sources are built. */
+    private void becomeCheckout() throws IOException {
+        Files.delete(dir.resolve("lib/classpath"));
+        writeExecutable("jdk/bin/javac", "");
+        writeExecutable("bin/find", "");
+        writeExecutable("bin/cksum", "cat >/dev/null; echo sum");
+        write(".steel/build", "sum sum\n");
+        write(".steel/builds/sum/classpath", "@/classpath");
+        write(".steel/builds/sum/archives/place", dir + "/.steel/builds/sum " + dir + "/jdk");
+    }
+
+    private String git(String... arguments) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("git", "-c", "user.name=a", "-c", "user.email=a@example.org");
+        builder.command().addAll(List.of(arguments));
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        Process process =
+                builder.directory(dir.toFile()).redirectErrorStream(true).start();
+        String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(out).isZero();
+        return out;
+    }
+
+    private String commitSources() throws Exception {
+        write("ops/src/main/A.java", "");
+        Files.copy(Path.of(System.getProperty("steel.home"), ".gitattributes"), dir.resolve(".gitattributes"));
+        git("init");
+        git("add", "steel", "ops", ".gitattributes");
+        git("commit", "-m", "first");
+        return git("rev-parse", "HEAD").substring(0, 12);
+    }
+
+    @Test
+    void shouldPassTheCommitOfACloneAndSayIfItIsModified() throws Exception {
+        becomeCheckout();
+        String head = commitSources();
+        write("my-recipe.yaml", "");
+        assertThat(commit()).isEqualTo(head);
+
+        Path added = write("ops/src/main/extra/B.java", "");
+        assertThat(commit()).isEqualTo(head + "-modified");
+        Files.delete(added);
+        write("ops/src/main/A.java", "class A {}");
+        assertThat(commit()).isEqualTo(head + "-modified");
+
+        git("commit", "-am", "second");
+        assertThat(commit()).isEqualTo(git("rev-parse", "HEAD").substring(0, 12));
+    }
+
+    @Test
+    void shouldFindTheCommitWithoutGit() throws Exception {
+        becomeCheckout();
+        assertThat(commit()).isEqualTo("unknown");
+        String unchecked = commitSources() + "-unchecked";
+        writeExecutable("bin/git", "echo 'git: not found' >&2; exit 127");
+
+        assertThat(commit()).isEqualTo(unchecked);
+        git("pack-refs", "--all");
+        assertThat(commit()).isEqualTo(unchecked);
+        git("checkout", "--detach");
+        assertThat(commit()).isEqualTo(unchecked);
+
+        git("archive", "-o", "source.tar", "HEAD");
+        Files.move(dir.resolve(".git"), dir.resolve("removed"));
+        assertThat(new ProcessBuilder("tar", "xf", "source.tar")
+                        .directory(dir.toFile())
+                        .start()
+                        .waitFor())
+                .isZero();
+        assertThat(commit()).isEqualTo(unchecked);
+    }
 }

@@ -30,6 +30,7 @@ public final class SupportBundle implements Closeable {
             "data.json",
             "shard-checks.json",
             "audits.json",
+            "builds.jsonl",
             "evaluation.log");
 
     private final ZipOutputStream out;

@@ -88,6 +88,7 @@ public final class StatusJson {
             long memoryFreeBytes,
             String version,
             String build,
+            String commit,
             double clockAheadSeconds,
             Hardware processors,
             List<Disk> disks,
@@ -166,7 +167,8 @@ public final class StatusJson {
                 .put("seconds_left", secondsLeft(snapshot, job))
                 .put("workers", job.workers())
                 .put("generation", job.generation())
-                .put("lost_steps", job.lostSteps());
+                .put("lost_steps", job.lostSteps())
+                .put("changed", time(job.changedMs()));
         return ReasonJson.put(summary, job.cause()).set(TrustJson.FIELD, TrustJson.of(job.trust()));
     }
 
@@ -199,6 +201,7 @@ public final class StatusJson {
                 node.memoryFree(),
                 node.version(),
                 node.build(),
+                node.commit(),
                 node.clockAheadMs() / 1000.0,
                 new Hardware(hardware.cpuBf16(), hardware.gpus(), hardware.gpuCapability(), hardware.gpuMemory()),
                 map(node.disks(), disk -> new Disk(disk.path(), disk.total(), disk.free())),

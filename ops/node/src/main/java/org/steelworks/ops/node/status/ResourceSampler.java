@@ -142,6 +142,7 @@ public final class ResourceSampler extends AbstractBehavior<ResourceSampler.Comm
                 processors,
                 version.product(),
                 version.build(),
+                version.commit(),
                 0);
     }
 

@@ -7,6 +7,7 @@ import org.steelworks.checkpoint.huggingface.InitialModelOrigin;
 import org.steelworks.checkpoint.ledger.StepLedgerFile;
 import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.ops.run.files.AuditFile;
+import org.steelworks.ops.run.files.BuildsFile;
 import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
@@ -43,6 +44,7 @@ final class MirrorNames {
             RunInputCopies.CONFIG,
             InitialModelOrigin.FILE,
             FirstArithmetic.FILE,
+            BuildsFile.FILE,
             "model.json",
             SCORES);
 
@@ -73,6 +75,6 @@ final class MirrorNames {
 
     /** Whether a run can resume without the file. */
     static boolean isOptional(String name) {
-        return name.equals(EVENTS) || name.equals(SCORES);
+        return name.equals(EVENTS) || name.equals(SCORES) || name.equals(BuildsFile.FILE);
     }
 }

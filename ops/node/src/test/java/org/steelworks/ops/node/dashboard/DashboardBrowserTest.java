@@ -375,6 +375,7 @@ class DashboardBrowserTest {
                 new Processors(false, 0, 0, 0),
                 "0.1.0",
                 "3f2a91bc",
+                "0123456789ab",
                 0)));
 
         Locator first = page.locator("#attention .alarm").first();

@@ -183,6 +183,7 @@ final class LargeCluster {
                 new Processors(false, 0, 0, 0),
                 "0.1.0",
                 "3f2a91bc",
+                "0123456789ab",
                 0)));
     }
 

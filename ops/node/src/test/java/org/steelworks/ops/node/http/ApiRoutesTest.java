@@ -332,6 +332,7 @@ class ApiRoutesTest {
                 new Processors(false, 0, 0, 0),
                 "1.0",
                 "aaaaaaaa",
+                "0123456789ab",
                 0)));
         server.board.tell(new StatusBoard.NodeRead(new NodeFigures(
                 "gpu-2",
@@ -346,6 +347,7 @@ class ApiRoutesTest {
                 new Processors(false, 0, 0, 0),
                 "1.0",
                 "bbbbbbbb",
+                "0123456789ab",
                 0)));
 
         JsonNode status = server.pollUntil(

@@ -120,6 +120,7 @@ class StatusJsonTest {
                 new Processors(true, 1, 80, 9),
                 "1.0",
                 "build-" + name,
+                "0123456789ab",
                 1000);
     }
 

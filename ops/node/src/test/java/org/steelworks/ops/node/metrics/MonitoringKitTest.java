@@ -90,6 +90,7 @@ class MonitoringKitTest {
                 new Processors(false, 0, 0, 0),
                 "1",
                 "b",
+                "0123456789ab",
                 1);
         ClusterSnapshot snapshot = new ClusterSnapshot(
                 2,

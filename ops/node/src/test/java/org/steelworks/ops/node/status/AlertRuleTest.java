@@ -245,6 +245,7 @@ class AlertRuleTest {
                 new Processors(false, 0, 0, 0),
                 "1",
                 "a",
+                "0123456789ab",
                 START_MS));
     }
 
@@ -487,6 +488,7 @@ class AlertRuleTest {
                 new Processors(false, 0, 0, 0),
                 "1",
                 "a",
+                "0123456789ab",
                 START_MS));
 
         Alert missing = alertsAt(0).get(0);
@@ -520,6 +522,7 @@ class AlertRuleTest {
                 new Processors(false, 0, 0, 0),
                 "1",
                 "a",
+                "0123456789ab",
                 START_MS);
     }
 
@@ -613,7 +616,8 @@ class AlertRuleTest {
                         0,
                         GpuHealth.unreadable("", List.of(new GpuHealth.Xid(code, 1, START_MS)), null)))
                 .toList();
-        nodes.add(new NodeFigures("gpu-2", START_MS, 1, 1, null, 1, 1, List.of(), gpus, null, null, null, 0));
+        nodes.add(new NodeFigures(
+                "gpu-2", START_MS, 1, 1, null, 1, 1, List.of(), gpus, null, null, null, "0123456789ab", 0));
         assertThat(alertsAt(0))
                 .extracting(Alert::kind, Alert::arguments)
                 .containsExactly(tuple(Kind.GPU_ERRORS, List.of("gpu-2", "cuda:79")));

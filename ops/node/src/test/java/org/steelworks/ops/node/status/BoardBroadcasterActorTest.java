@@ -49,7 +49,20 @@ class BoardBroadcasterActorTest {
         broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.RunHappened(
                 new RunEvent(7, "pretrain-0001", "checkpoint", 1L, null, 100L, Reason.plain("complete"), null))));
         broadcaster.tell(new BoardBroadcaster.Broadcast(new StatusBoard.NodeRead(new NodeFigures(
-                "node-2", 8, 1, 4, 0.5, 10, 5, List.of(), List.of(), new Processors(false, 0, 0, 0), "1", "a", 0))));
+                "node-2",
+                8,
+                1,
+                4,
+                0.5,
+                10,
+                5,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1",
+                "a",
+                "0123456789ab",
+                0))));
 
         ActorRef<StatusBoard.Command> lateBoard = kit.spawn(StatusBoard.create(Clock.systemUTC(), "node-1", dir));
 
@@ -80,6 +93,7 @@ class BoardBroadcasterActorTest {
                                 new Processors(false, 0, 0, 0),
                                 "1",
                                 "a",
+                                "0123456789ab",
                                 0)),
                         true);
         kit.serializationTestKit()

@@ -18,7 +18,20 @@ class BuildRuleTest {
 
     private static NodeFigures runs(String node, String build) {
         return new NodeFigures(
-                node, 1, 1, 2, null, 1, 1, List.of(), List.of(), new Processors(false, 0, 0, 0), "1", build, 1);
+                node,
+                1,
+                1,
+                2,
+                null,
+                1,
+                1,
+                List.of(),
+                List.of(),
+                new Processors(false, 0, 0, 0),
+                "1",
+                build,
+                "0123456789ab",
+                1);
     }
 
     @Test

@@ -18,6 +18,7 @@ import org.steelworks.ops.platform.health.StatusMessage;
  * @param processors the compute capabilities of its workers
  * @param version the Steelworks version; null if the node is too old to report it
  * @param build an id that is equal for identical code; null if the node is too old to report it
+ * @param commit the commit that was built; null if the node is too old to report it
  * @param heardMs the time of receipt on the receiver's clock; 0 until received
  */
 public record NodeFigures(
@@ -33,6 +34,7 @@ public record NodeFigures(
         Processors processors,
         String version,
         String build,
+        String commit,
         long heardMs)
         implements StatusMessage {
     public NodeFigures {
@@ -55,6 +57,7 @@ public record NodeFigures(
                 processors,
                 version,
                 build,
+                commit,
                 nowMs);
     }
 

@@ -213,6 +213,7 @@ public final class RunFiles implements RunStorage {
             shardIntegrity.open(lock, files.lastRecordedStep(), newest == null ? 0 : newest.step());
             new AtomicPublish(new DirectoryStore(folder.dir()))
                     .fileIfChanged("", RunFolder.RECIPE, FolderRecipe.text(folder));
+            BuildsFile.record(folder.dir(), newest == null ? 0 : newest.step());
             RunTokenizer.ensureCopied(folder);
             InitialModelCopy.saveConfig(folder.model(), folder.dir());
             var unused = executor.scheduleWithFixedDelay(

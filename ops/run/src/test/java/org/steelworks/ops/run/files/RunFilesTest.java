@@ -982,4 +982,18 @@ class RunFilesTest {
                 .contains("node-1/w0#11")
                 .contains("no space left");
     }
+
+    @Test
+    void shouldRecordEachBuildThatOpensTheRun() throws Exception {
+        String earlier = "{\"steel\":\"0.3.0\",\"commit\":\"0123456789ab\",\"build\":\"0a0a0a0a\",\"after_step\":0}\n";
+        Files.writeString(Files.createDirectories(folder.resolve("D")).resolve("builds.jsonl"), earlier);
+
+        open(1).close();
+        open(2).close();
+
+        List<JsonNode> builds = lines("builds.jsonl");
+        assertThat(builds).map(line -> line.path("commit").asText()).containsExactly("0123456789ab", "unknown");
+        assertThat(builds.get(1).path("build").asText()).matches("[0-9a-f]{8}");
+        assertThat(builds.get(1).path("after_step").asLong(-1)).isZero();
+    }
 }
