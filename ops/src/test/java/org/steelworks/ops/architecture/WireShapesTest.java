@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.TreeSet;
@@ -32,8 +33,7 @@ import org.steelworks.ops.transfer.standby.StandbyProtocol;
  * protocol version.
  */
 class WireShapesTest {
-    private static final Path GOLDEN_FILE =
-            Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
+    static final Path GOLDEN_FILE = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
     private static final Path FRAME_SCHEMA_FILE = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
     private static final String PACKAGE_PREFIX = "org.steelworks.";
 
@@ -79,6 +79,12 @@ class WireShapesTest {
                 pending.add(type.reflect());
             }
         }
+        return reachableFrom(pending);
+    }
+
+    /** Returns our records and enums among these types and all that they contain, sorted by name. */
+    static List<Class<?>> reachableFrom(Collection<Class<?>> roots) {
+        Deque<Class<?>> pending = new ArrayDeque<>(roots);
         TreeSet<String> names = new TreeSet<>();
         List<Class<?>> found = new ArrayList<>();
         while (!pending.isEmpty()) {
@@ -111,7 +117,7 @@ class WireShapesTest {
         }
     }
 
-    private static String schemaOf(Class<?> type) {
+    static String schemaOf(Class<?> type) {
         String parts = type.isEnum()
                 ? Arrays.stream(type.getEnumConstants())
                         .map(constant -> ((Enum<?>) constant).name())
