@@ -60,6 +60,7 @@ import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.data.growth.Addition;
 import org.steelworks.data.growth.MixtureChange;
+import org.steelworks.ops.platform.version.BuildsFile;
 
 /**
  * Manages the files in a run folder: {@code ledger.jsonl}, {@code metrics.jsonl}, {@code events.jsonl},

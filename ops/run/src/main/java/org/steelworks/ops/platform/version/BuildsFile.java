@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.files;
+package org.steelworks.ops.platform.version;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
 import org.steelworks.core.json.Mappers;
-import org.steelworks.ops.platform.version.ProductVersion;
 
 /** Records which builds have run in a run's folder. No result depends on this file. Blocks on disk I/O. */
 public final class BuildsFile {
@@ -17,7 +16,7 @@ public final class BuildsFile {
     private BuildsFile() {}
 
     /** Adds a line for this build, unless the last line names it. The caller holds the folder's lock. */
-    static void record(Path dir, long afterStep) throws IOException {
+    public static void record(Path dir, long afterStep) throws IOException {
         ProductVersion version = ProductVersion.read();
         ObjectNode line = Mappers.JSON
                 .createObjectNode()
