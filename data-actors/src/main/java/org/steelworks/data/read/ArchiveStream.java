@@ -1,9 +1,12 @@
 package org.steelworks.data.read;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
+import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.apache.commons.compress.archivers.tar.TarConstants;
+import org.apache.commons.compress.archivers.zip.ZipEncodingHelper;
 import org.steelworks.data.read.record.DamagedInput;
 
 /**
@@ -11,33 +14,15 @@ import org.steelworks.data.read.record.DamagedInput;
  * corrupt archive throws {@link DamagedInput}. Not thread-safe.
  */
 final class ArchiveStream extends BlockStream {
-    private static final int BLOCK = 512;
-    private static final int NAME_BYTES = 100;
-    private static final int SIZE_OFFSET = 124;
-    private static final int SIZE_BYTES = 12;
-    private static final int CHECKSUM_OFFSET = 148;
-    private static final int CHECKSUM_BYTES = 8;
-    private static final int TYPE_OFFSET = 156;
     private static final String EXTENSION = ".jsonl";
-    /** The size limit of an extended header, which is an entry that describes the next entry. */
-    private static final int MAX_EXTENDED_HEADER_BYTES = 1 << 16;
 
-    private final InputStream in;
-    private final byte[] header = new byte[BLOCK];
-    private long remaining;
-    private long padding;
-    /** The next entry's name from an extended header, or empty if there is none. */
-    private String longName = "";
-
-    /** The next entry's size from an extended header, or negative if there is none. */
-    private long longSize = -1;
-
+    private final CheckedTar tar;
+    private boolean inFile;
     private boolean foundFile;
     private boolean needsNewline;
-    private boolean ended;
 
     ArchiveStream(InputStream in) {
-        this.in = in;
+        this.tar = new CheckedTar(new EntryBytes(in));
     }
 
     @Override
@@ -45,170 +30,133 @@ final class ArchiveStream extends BlockStream {
         if (length == 0) {
             return 0;
         }
-        if (remaining == 0) {
+        while (inFile || nextFile()) {
+            int read = tar.read(into, from, length);
+            if (read > 0) {
+                needsNewline = into[from + read - 1] != '\n';
+                return read;
+            }
+            inFile = false;
             if (needsNewline) {
                 needsNewline = false;
                 into[from] = '\n';
                 return 1;
             }
-            if (ended || !nextFile()) {
-                return -1;
-            }
         }
-        int read = in.read(into, from, (int) Math.min(length, remaining));
-        if (read < 0) {
-            throw truncated();
-        }
-        remaining -= read;
-        needsNewline = into[from + read - 1] != '\n';
-        return read;
+        return -1;
     }
 
     @Override
     public void close() throws IOException {
-        in.close();
+        tar.source.in.close();
     }
 
-    /** Advances to the next non-empty JSONL file. Returns false at the end of the archive. */
+    /** Advances to the next JSONL file. Returns false at the end of the archive. */
     private boolean nextFile() throws IOException {
-        while (true) {
-            skip(padding, in);
-            padding = 0;
-            int read = in.readNBytes(header, 0, BLOCK);
-            // An archive ends with blocks of zeroes; some writers leave them out.
-            if (read == 0 || (read == BLOCK && isZero())) {
-                return end();
-            }
-            if (read < BLOCK) {
-                throw truncated();
-            }
-            verifyChecksum();
-            long size = longSize < 0 || isExtendedHeader() ? size() : longSize;
-            padding = (BLOCK - size % BLOCK) % BLOCK;
-            if (isJsonl()) {
-                foundFile = true;
-                clearExtendedHeader();
-                remaining = size;
-                if (remaining > 0) {
+        try {
+            for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
+                if (isJsonl(entry)) {
+                    inFile = true;
+                    foundFile = true;
                     return true;
                 }
-            } else if (isExtendedHeader() && size <= MAX_EXTENDED_HEADER_BYTES) {
-                parseExtendedHeader(new String(in.readNBytes((int) size), StandardCharsets.UTF_8));
-            } else {
-                skip(size, in);
-                clearExtendedHeader();
+                // Left to the library, the holes of a sparse file would be read byte by byte.
+                long unused = tar.skip(Long.MAX_VALUE);
             }
+        } catch (IOException | IllegalArgumentException e) {
+            throw tar.source.failure == null ? invalidHeader() : tar.source.failure;
         }
-    }
-
-    private boolean end() throws DamagedInput {
-        ended = true;
         if (!foundFile) {
             throw new DamagedInput("the archive holds no file that ends in " + EXTENSION);
         }
         return false;
     }
 
-    private boolean isJsonl() {
-        String name = longName.isEmpty() ? text(0, NAME_BYTES) : longName;
-        String fileName = name.substring(name.lastIndexOf('/') + 1);
-        boolean regular = header[TYPE_OFFSET] == '0' || header[TYPE_OFFSET] == 0;
+    private static boolean isJsonl(TarArchiveEntry entry) {
+        String fileName = entry.getName().substring(entry.getName().lastIndexOf('/') + 1);
+        boolean regular =
+                entry.getLinkFlag() == TarConstants.LF_NORMAL || entry.getLinkFlag() == TarConstants.LF_OLDNORM;
         // macOS stores file attributes in extra entries whose names start with "._".
-        return regular && fileName.endsWith(EXTENSION) && !fileName.startsWith("._");
-    }
-
-    /** Whether the entry is an extended header for the next entry, in GNU (L) or POSIX (x) format. */
-    private boolean isExtendedHeader() {
-        return header[TYPE_OFFSET] == 'L' || header[TYPE_OFFSET] == 'x';
-    }
-
-    private void parseExtendedHeader(String content) {
-        if (header[TYPE_OFFSET] == 'L') {
-            longName = content.replace("\0", "");
-            return;
-        }
-        // Each line has the form "length key=value".
-        for (String line : (Iterable<String>) content.lines()::iterator) {
-            String entry = line.substring(line.indexOf(' ') + 1);
-            if (entry.startsWith("path=")) {
-                longName = entry.substring("path=".length());
-            } else if (entry.matches("size=\\d{1,18}")) {
-                longSize = Long.parseLong(entry.substring("size=".length()));
-            }
-        }
-    }
-
-    private void clearExtendedHeader() {
-        longName = "";
-        longSize = -1;
-    }
-
-    private long size() throws DamagedInput {
-        if ((header[SIZE_OFFSET] & 0x80) != 0) {
-            long size = 0;
-            for (int i = 1; i < SIZE_BYTES; i++) {
-                if (size >>> 48 != 0) {
-                    throw invalidHeader();
-                }
-                size = size << 8 | (header[SIZE_OFFSET + i] & 0xFF);
-            }
-            return size;
-        }
-        return octal(SIZE_OFFSET, SIZE_BYTES);
-    }
-
-    private void verifyChecksum() throws DamagedInput {
-        long sum = 0;
-        for (int i = 0; i < BLOCK; i++) {
-            boolean inChecksumField = i >= CHECKSUM_OFFSET && i < CHECKSUM_OFFSET + CHECKSUM_BYTES;
-            sum += inChecksumField ? ' ' : header[i] & 0xFF;
-        }
-        if (sum != octal(CHECKSUM_OFFSET, CHECKSUM_BYTES)) {
-            throw invalidHeader();
-        }
-    }
-
-    private long octal(int offset, int bytes) throws DamagedInput {
-        String digits = text(offset, bytes).strip();
-        try {
-            return digits.isEmpty() ? 0 : Long.parseUnsignedLong(digits, 8);
-        } catch (NumberFormatException e) {
-            throw invalidHeader();
-        }
+        return regular && !entry.isSparse() && fileName.endsWith(EXTENSION) && !fileName.startsWith("._");
     }
 
     private static DamagedInput invalidHeader() {
         return new DamagedInput(
-                "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not "
-                        + "read");
+                "this is not a tar archive, or it is damaged: an entry's header is invalid; the rest was not read");
     }
 
-    private String text(int offset, int bytes) {
-        int end = offset;
-        while (end < offset + bytes && header[end] != 0) {
-            end++;
+    /** Adds what the library omits: it verifies each header, reports a truncated one, and bounds extended headers. */
+    private static final class CheckedTar extends TarArchiveInputStream {
+        /** An extended header describes the next entry. The library holds it in memory, so a larger one is skipped. */
+        private static final int MAX_EXTENDED_HEADER_BYTES = 1 << 16;
+        /** The library recurses for each consecutive extended header. */
+        private static final int MAX_EXTENDED_HEADERS = 64;
+
+        private final EntryBytes source;
+        private int extendedHeaders;
+
+        CheckedTar(EntryBytes source) {
+            super(source, TarConstants.DEFAULT_BLKSIZE, TarConstants.DEFAULT_RCDSIZE, "UTF-8", /* lenient= */ true);
+            this.source = source;
         }
-        return new String(header, offset, end - offset, StandardCharsets.UTF_8);
+
+        @Override
+        protected byte[] readRecord() throws IOException {
+            byte[] header = new byte[getRecordSize()];
+            // An archive ends with blocks of zeroes; some writers leave them out.
+            int read = source.readOrEnd(header, 0, header.length);
+            if (read < 0 && extendedHeaders == 0) {
+                return null;
+            }
+            source.readNBytes(header, Math.max(0, read), header.length - Math.max(0, read));
+            if (isEOFRecord(header)) {
+                return null;
+            }
+            TarArchiveEntry entry =
+                    new TarArchiveEntry(header, ZipEncodingHelper.getZipEncoding(StandardCharsets.UTF_8), true);
+            boolean extended = entry.isPaxHeader()
+                    || entry.isGlobalPaxHeader()
+                    || entry.isGNULongNameEntry()
+                    || entry.isGNULongLinkEntry();
+            extendedHeaders = extended ? extendedHeaders + 1 : 0;
+            if (!entry.isCheckSumOK() || extendedHeaders > MAX_EXTENDED_HEADERS) {
+                throw invalidHeader();
+            }
+            if (extended && entry.getSize() > MAX_EXTENDED_HEADER_BYTES) {
+                source.skipNBytes(entry.getSize() + Math.floorMod(-entry.getSize(), header.length));
+                return readRecord();
+            }
+            return header;
+        }
     }
 
-    private boolean isZero() {
-        for (byte b : header) {
-            if (b != 0) {
-                return false;
+    /** The archive's bytes, which must not end within an entry. */
+    private static final class EntryBytes extends BlockStream {
+        private final InputStream in;
+        /** The error of the last read, or null. It tells an unreadable archive from one that the library rejects. */
+        private IOException failure;
+
+        EntryBytes(InputStream in) {
+            this.in = in;
+        }
+
+        int readOrEnd(byte[] into, int from, int length) throws IOException {
+            try {
+                return in.read(into, from, length);
+            } catch (IOException e) {
+                failure = e;
+                throw e;
             }
         }
-        return true;
-    }
 
-    private static void skip(long bytes, InputStream from) throws IOException {
-        try {
-            from.skipNBytes(bytes);
-        } catch (EOFException e) {
-            throw truncated();
+        @Override
+        public int read(byte[] into, int from, int length) throws IOException {
+            int read = length == 0 ? 0 : readOrEnd(into, from, length);
+            if (read < 0) {
+                failure = new DamagedInput("the archive ends in the middle of an entry; the rest was not read");
+                throw failure;
+            }
+            return read;
         }
-    }
-
-    private static DamagedInput truncated() {
-        return new DamagedInput("the archive ends in the middle of an entry; the rest was not read");
     }
 }

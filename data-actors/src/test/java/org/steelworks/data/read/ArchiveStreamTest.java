@@ -99,4 +99,27 @@ class ArchiveStreamTest {
             assertThat(read(gzip(damaged))).as("byte %d", i).hasSizeLessThan(10);
         }
     }
+
+    @Test
+    void shouldReportAnArchiveThatEndsInOrBetweenHeaders() throws IOException {
+        // The archive starts with an extended header, whose content fills one block.
+        byte[] tar = gunzip(resource("size.jsonl.tar.gz"));
+        for (int length : new int[] {100, 1024, 1100}) {
+            assertThat(problems(read(gzip(Arrays.copyOf(tar, length)))))
+                    .containsExactly("the archive ends in the middle of an entry; the rest was not read");
+        }
+    }
+
+    @Test
+    void shouldReportAWrongChecksumAndEndlessExtendedHeaders() throws IOException {
+        byte[] tar = gunzip(resource("size.jsonl.tar.gz"));
+        ByteArrayOutputStream endless = new ByteArrayOutputStream();
+        for (int i = 0; i < 10_000; i++) {
+            endless.write(tar, 0, 1024);
+        }
+        tar[1024] ^= 1;
+        for (byte[] damaged : List.of(tar, endless.toByteArray())) {
+            assertThat(problems(read(gzip(damaged)))).singleElement().asString().contains("header is invalid");
+        }
+    }
 }
