@@ -1,16 +1,11 @@
 package org.steelworks.gpu.reduce;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.steelworks.core.aeron.RemoteItem;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.digest.DigestStream;
@@ -32,6 +27,13 @@ public final class BucketReducer implements AutoCloseable {
     /** The sum of squares and the digest of a reduced bucket. */
     public record Reduced(double sumOfSquares, Digest128 digest) {}
 
+    /** The value of a tree node: either a root's buffer, or the sum of two terms. The other components are null. */
+    private record Term(ByteBuffer root, Term left, Term right) {
+        boolean isSum() {
+            return root == null;
+        }
+    }
+
     private final LeafTree tree;
     private final RootMemory roots;
     private final ReducedMemory reduced;
@@ -39,7 +41,7 @@ public final class BucketReducer implements AutoCloseable {
     private final int partBytes;
     private final PartThreads pool;
     /** Per-thread scratch buffers for partial sums. A thread's working set fits its L2 cache. */
-    private final ThreadLocal<Deque<ByteBuffer>> scratchBuffers = ThreadLocal.withInitial(ArrayDeque::new);
+    private final ThreadLocal<List<ByteBuffer>> scratchBuffers = ThreadLocal.withInitial(ArrayList::new);
 
     /**
      * @param reduced the destination of the results
@@ -64,8 +66,13 @@ public final class BucketReducer implements AutoCloseable {
      *     then be corrupted.
      */
     public Optional<Reduced> reduce(int bucket, List<ExchangePlan.Root> gathered, int selfIndex) {
-        return withRoots(
-                bucket, gathered, selfIndex, rootBuffers -> reduce(rootBuffers, reduced.reductionBuffer(bucket)));
+        try (OpenRoots open = new OpenRoots(bucket)) {
+            if (!open.addAll(gathered, selfIndex)) {
+                return Optional.empty();
+            }
+            Reduced result = mean(open.term(tree.root()), reduced.reductionBuffer(bucket));
+            return open.finish() ? Optional.of(result) : Optional.empty();
+        }
     }
 
     /**
@@ -74,52 +81,28 @@ public final class BucketReducer implements AutoCloseable {
      * @return false if another member's root became invalid before it was added
      */
     public boolean sum(int bucket, ExchangePlan.Sum sum, int selfIndex) {
-        return withRoots(bucket, sum.parts(), selfIndex, rootBuffers -> {
-                    ByteBuffer out = roots.sumBuffer(bucket, sum.node());
-                    pool.run(parts(out), part -> sumPart(sum.node(), rootBuffers, out, part), part -> {});
-                    return sum;
-                })
-                .isPresent();
-    }
-
-    private <T> Optional<T> withRoots(
-            int bucket,
-            List<ExchangePlan.Root> gathered,
-            int selfIndex,
-            Function<Map<LeafTree.Node, ByteBuffer>, T> work) {
-        Map<LeafTree.Node, ByteBuffer> rootBuffers = new HashMap<>();
-        List<RemoteItem.View> views = new ArrayList<>();
-        try {
-            for (ExchangePlan.Root root : gathered) {
-                LeafTree.Node node = root.node();
-                RemoteItem remote = root.from() == selfIndex ? null : roots.remote(bucket, node);
-                if (remote == null) {
-                    rootBuffers.put(
-                            node, root.from() == selfIndex ? roots.local(bucket, node) : roots.inbox(bucket, node));
-                    continue;
-                }
-                RemoteItem.View view = remote.open();
-                if (view == null) {
-                    return Optional.empty();
-                }
-                views.add(view);
-                rootBuffers.put(node, view.bytes());
+        try (OpenRoots open = new OpenRoots(bucket)) {
+            if (!open.addAll(sum.parts(), selfIndex)) {
+                return false;
             }
-            T result = work.apply(rootBuffers);
-            HostTraffic.count(HostTraffic.Pass.SUM, bucket, (rootBuffers.size() + 1L) * roots.bytesOf(bucket));
-            return views.stream().allMatch(RemoteItem.View::intact) ? Optional.of(result) : Optional.empty();
-        } finally {
-            views.forEach(RemoteItem.View::close);
+            Term total = open.term(sum.node());
+            ByteBuffer out = roots.sumBuffer(bucket, sum.node());
+            pool.run(
+                    parts(out),
+                    part -> arithmetic.add(
+                            part(out, part), value(total.left, part, 0), value(total.right, part, rightSlot(total, 0))),
+                    part -> {});
+            return open.finish();
         }
     }
 
-    private Reduced reduce(Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out) {
+    private Reduced mean(Term total, ByteBuffer out) {
         int parts = parts(out);
         double[] sumOfSquaresByPart = new double[parts];
         DigestStream digest = new DigestStream();
         pool.run(
                 parts,
-                part -> sumOfSquaresByPart[part] = reducePart(rootBuffers, out, part),
+                part -> sumOfSquaresByPart[part] = meanOfPart(total, out, part),
                 part -> digest.put(part(out, part)));
         double sumOfSquares = 0;
         for (double partSumOfSquares : sumOfSquaresByPart) {
@@ -128,40 +111,40 @@ public final class BucketReducer implements AutoCloseable {
         return new Reduced(sumOfSquares, digest.digest());
     }
 
+    /** Fuses the last addition with the division, and returns the part's sum of squares. */
+    private double meanOfPart(Term total, ByteBuffer out, int part) {
+        ByteBuffer left = value(total.isSum() ? total.left : total, part, 0);
+        ByteBuffer right = total.isSum() ? value(total.right, part, rightSlot(total, 0)) : GradientMean.NO_ADDEND;
+        return arithmetic.meanInto(part(out, part), left, right, 0);
+    }
+
+    /** Computes one part of a term. A sum goes into the scratch buffer {@code slot}, and may overwrite later ones. */
+    private ByteBuffer value(Term term, int part, int slot) {
+        if (!term.isSum()) {
+            return part(term.root, part);
+        }
+        ByteBuffer left = value(term.left, part, slot);
+        ByteBuffer right = value(term.right, part, rightSlot(term, slot));
+        ByteBuffer sum = term.left.isSum() ? left : scratch(slot, left.remaining());
+        arithmetic.add(sum, left, right);
+        return sum;
+    }
+
+    /** The first scratch buffer that the left operand leaves free. A root needs none. */
+    private static int rightSlot(Term sum, int slot) {
+        return sum.left.isSum() ? slot + 1 : slot;
+    }
+
+    private ByteBuffer scratch(int slot, int bytes) {
+        List<ByteBuffer> buffers = scratchBuffers.get();
+        if (slot == buffers.size()) {
+            buffers.add(AlignedBuffers.allocate(partBytes));
+        }
+        return buffers.get(slot).slice(0, bytes).order(buffers.get(slot).order());
+    }
+
     private int parts(ByteBuffer bucket) {
         return (bucket.capacity() + partBytes - 1) / partBytes;
-    }
-
-    private double reducePart(Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {
-        return addPart(
-                tree.root(),
-                rootBuffers,
-                part,
-                (sum, lastAddend) -> arithmetic.meanInto(part(out, part), sum, lastAddend, 0));
-    }
-
-    private void sumPart(LeafTree.Node node, Map<LeafTree.Node, ByteBuffer> rootBuffers, ByteBuffer out, int part) {
-        addPart(node, rootBuffers, part, (sum, lastAddend) -> {
-            arithmetic.add(part(out, part), sum, lastAddend);
-            return out;
-        });
-    }
-
-    /** @param lastAddition performs the last addition, of the sums of the two children of {@code node} */
-    private <T> T addPart(
-            LeafTree.Node node,
-            Map<LeafTree.Node, ByteBuffer> rootBuffers,
-            int part,
-            BiFunction<ByteBuffer, ByteBuffer, T> lastAddition) {
-        Map<LeafTree.Node, ByteBuffer> parts = new HashMap<>();
-        rootBuffers.forEach((root, value) -> parts.put(root, part(value, part)));
-        Additions additions = new Additions(parts.size() - 1, scratchBuffers.get());
-        try {
-            ByteBuffer sum = tree.sum(node, parts, additions::add);
-            return lastAddition.apply(sum, additions.lastAddend);
-        } finally {
-            additions.releaseAll();
-        }
     }
 
     private ByteBuffer part(ByteBuffer whole, int part) {
@@ -174,50 +157,56 @@ public final class BucketReducer implements AutoCloseable {
         pool.close();
     }
 
-    /** Performs all additions of a part except the last, which is fused with the division. */
-    private final class Additions {
-        /** Free scratch buffers. */
-        private final Deque<ByteBuffer> freeBuffers;
-        /** Maps each live sum to its scratch buffer, by identity. */
-        private final Map<ByteBuffer, ByteBuffer> sums = new IdentityHashMap<>();
+    /** The roots of one bucket. Those in other members' memory stay open until this object is closed. */
+    private final class OpenRoots implements AutoCloseable {
+        private final int bucket;
+        private final Map<LeafTree.Node, Term> terms = new HashMap<>();
+        private final List<RemoteItem.View> views = new ArrayList<>();
 
-        private int remaining;
-        /** Right side of the last addition. */
-        private ByteBuffer lastAddend = GradientMean.NO_ADDEND;
-
-        Additions(int count, Deque<ByteBuffer> freeBuffers) {
-            this.remaining = count;
-            this.freeBuffers = freeBuffers;
+        OpenRoots(int bucket) {
+            this.bucket = bucket;
         }
 
-        ByteBuffer add(ByteBuffer value, ByteBuffer addend) {
-            remaining--;
-            if (remaining == 0) {
-                lastAddend = addend;
-                return value;
+        /** Returns false if another member's root is already invalid. */
+        boolean addAll(List<ExchangePlan.Root> gathered, int selfIndex) {
+            for (ExchangePlan.Root root : gathered) {
+                ByteBuffer bytes = root.from() == selfIndex ? roots.local(bucket, root.node()) : received(root.node());
+                if (bytes == null) {
+                    return false;
+                }
+                terms.put(root.node(), new Term(bytes, null, null));
             }
-            ByteBuffer sum = sums.containsKey(value) ? value : acquire(value.remaining());
-            arithmetic.add(sum, value, addend);
-            release(addend);
-            return sum;
+            return true;
         }
 
-        private ByteBuffer acquire(int bytes) {
-            ByteBuffer memory = freeBuffers.isEmpty() ? AlignedBuffers.allocate(partBytes) : freeBuffers.pop();
-            ByteBuffer sum = memory.slice(0, bytes).order(memory.order());
-            sums.put(sum, memory);
-            return sum;
-        }
-
-        private void release(ByteBuffer sum) {
-            ByteBuffer memory = sums.remove(sum);
-            if (memory != null) {
-                freeBuffers.push(memory);
+        /** Returns another member's root, or null if it is invalid. */
+        private ByteBuffer received(LeafTree.Node node) {
+            RemoteItem remote = roots.remote(bucket, node);
+            if (remote == null) {
+                return roots.inbox(bucket, node);
             }
+            RemoteItem.View view = remote.open();
+            if (view == null) {
+                return null;
+            }
+            views.add(view);
+            return view.bytes();
         }
 
-        void releaseAll() {
-            sums.values().forEach(freeBuffers::push);
+        /** The additions that compute a node, in the tree's order. */
+        Term term(LeafTree.Node node) {
+            return tree.sum(node, terms, (left, right) -> new Term(null, left, right));
+        }
+
+        /** Counts the memory traffic of the sum, and returns whether every root stayed valid. */
+        boolean finish() {
+            HostTraffic.count(HostTraffic.Pass.SUM, bucket, (terms.size() + 1L) * roots.bytesOf(bucket));
+            return views.stream().allMatch(RemoteItem.View::intact);
+        }
+
+        @Override
+        public void close() {
+            views.forEach(RemoteItem.View::close);
         }
     }
 }
