@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.steelworks.ops.run.export.ProbeConversation.Slot;
+import org.steelworks.ops.run.export.ProbeConversation.Turn;
 
 /**
  * A part of a template in Ollama's Go template language. It also computes what Ollama would write for a sample, so that a translation
@@ -35,12 +36,12 @@ record GoTemplate(String source, Function<Context, String> output) {
     static final Condition FIRST = new Condition("eq $previous \"none\"", context -> context.turn == 0);
 
     static final Condition LAST = new Condition(
-            "$last", context -> context.turn == context.sample.turns().length() - 1);
+            "$last", context -> context.turn == context.sample.turns().size() - 1);
     static final Condition FIRST_USER = new Condition(
             "eq $i $firstUser",
-            context -> context.turn == context.sample.turns().indexOf('u'));
+            context -> context.turn == context.sample.turns().indexOf(Turn.USER));
     static final Condition LAST_USER = new Condition(
-            "eq $i $lastUser", context -> context.turn == context.sample.turns().lastIndexOf('u'));
+            "eq $i $lastUser", context -> context.turn == context.sample.turns().lastIndexOf(Turn.USER));
     static final Condition AFTER_TOOL_RESULT = new Condition(
             "eq $previous \"tool\"",
             context -> context.sample.role(context.turn - 1).equals("tool"));
@@ -136,7 +137,7 @@ record GoTemplate(String source, Function<Context, String> output) {
                 + (needsPreviousRole ? "{{ if ne .Role \"system\" }}{{ $previous = .Role }}{{ end }}" : "")
                 + "{{ end }}";
         return new GoTemplate(
-                source, context -> IntStream.range(0, context.sample.turns().length())
+                source, context -> IntStream.range(0, context.sample.turns().size())
                         .mapToObj(turn -> body.output.apply(new Context(context.sample, turn, turn)))
                         .collect(Collectors.joining()));
     }

@@ -4,6 +4,12 @@ import static org.steelworks.ops.run.export.GoTemplate.EMPTY;
 import static org.steelworks.ops.run.export.GoTemplate.LAST;
 import static org.steelworks.ops.run.export.GoTemplate.join;
 import static org.steelworks.ops.run.export.GoTemplate.text;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.ANSWER;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.ANSWER_AND_CALL;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.CALL;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.RESULT;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.TWO_CALLS;
+import static org.steelworks.ops.run.export.ProbeConversation.Turn.USER;
 import static org.steelworks.ops.run.export.RenderedSample.commonPrefix;
 import static org.steelworks.ops.run.export.RenderedSample.commonSuffix;
 import static org.steelworks.ops.run.export.RenderedSample.require;
@@ -19,6 +25,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.steelworks.ops.run.export.GoTemplate.Condition;
 import org.steelworks.ops.run.export.ProbeConversation.Slot;
+import org.steelworks.ops.run.export.ProbeConversation.Turn;
 import org.steelworks.text.chat.ModelTemplate;
 import org.steelworks.text.chat.template.value.RefusedConversation;
 import org.steelworks.text.chat.template.value.UnknownConstruct;
@@ -30,12 +37,19 @@ import org.steelworks.text.chat.template.value.UnknownConstruct;
  */
 final class OllamaTemplate {
 
-    private static final ProbeConversation PLAIN = new ProbeConversation("uau", false, 0);
+    private static final ProbeConversation PLAIN = new ProbeConversation(List.of(USER, ANSWER, USER), false, 0);
     /** A probe with two tools, which reveals the separator between tool definitions. */
-    private static final ProbeConversation WITH_TOOLS = new ProbeConversation("uau", false, 2);
+    private static final ProbeConversation WITH_TOOLS = new ProbeConversation(List.of(USER, ANSWER, USER), false, 2);
 
-    private static final List<String> CHECKED_CHATS = List.of("u", "uau", "uauauau");
-    private static final List<String> CHECKED_CALLS = List.of("ucr", "ubr", "udrr", "ucrcr", "uaucr", "udrraubrau");
+    private static final List<List<Turn>> CHECKED_CHATS = List.of(
+            List.of(USER), List.of(USER, ANSWER, USER), List.of(USER, ANSWER, USER, ANSWER, USER, ANSWER, USER));
+    private static final List<List<Turn>> CHECKED_CALLS = List.of(
+            List.of(USER, CALL, RESULT),
+            List.of(USER, ANSWER_AND_CALL, RESULT),
+            List.of(USER, TWO_CALLS, RESULT, RESULT),
+            List.of(USER, CALL, RESULT, CALL, RESULT),
+            List.of(USER, ANSWER, USER, CALL, RESULT),
+            List.of(USER, TWO_CALLS, RESULT, RESULT, ANSWER, USER, ANSWER_AND_CALL, RESULT, ANSWER, USER));
     private static final Pattern TOOL_WORDS = Pattern.compile("\\b(tools|tool_calls)\\b");
     private static final Pattern REASONING_WORDS = Pattern.compile("</think>|reasoning_content|enable_thinking");
 
@@ -54,14 +68,14 @@ final class OllamaTemplate {
         this.bos = bos;
         this.now = now;
         this.includeTools = includeTools;
-        supportsSystem = tryRender(new ProbeConversation("u", true, 0))
+        supportsSystem = tryRender(new ProbeConversation(List.of(USER), true, 0))
                 .filter(prompt -> prompt.text().contains(Slot.SYSTEM.marker(0)))
                 .isPresent();
 
-        RenderedSample chat = prompt(PLAIN.withTurns("uauau"));
+        RenderedSample chat = prompt(PLAIN.withTurns(USER, ANSWER, USER, ANSWER, USER));
         String userToAssistant = chat.user(0).textUntil(chat.assistant(1));
         userSuffix = commonPrefix(
-                userToAssistant, render(PLAIN.withTurns("u"), false).user(0).after());
+                userToAssistant, render(PLAIN.withTurns(USER), false).user(0).after());
         assistantPrefix = withoutPrefix(userToAssistant, userSuffix);
 
         String assistantToUser = chat.assistant(1).textUntil(chat.user(2));
@@ -69,7 +83,9 @@ final class OllamaTemplate {
                 assistantToUser,
                 commonPrefix(
                         assistantToUser,
-                        render(PLAIN.withTurns("ua"), false).assistant(1).after()));
+                        render(PLAIN.withTurns(USER, ANSWER), false)
+                                .assistant(1)
+                                .after()));
         // Text that does not precede the first user message is treated as part of the preceding assistant turn's
         // suffix.
         userPrefix = chat.user(0).before().contains(rest)
@@ -150,8 +166,8 @@ final class OllamaTemplate {
         return translated.source();
     }
 
-    private void check(GoTemplate translated, List<String> conversations, int toolCount) {
-        for (String turns : conversations) {
+    private void check(GoTemplate translated, List<List<Turn>> conversations, int toolCount) {
+        for (List<Turn> turns : conversations) {
             for (ProbeConversation sample : List.of(
                     new ProbeConversation(turns, false, toolCount),
                     new ProbeConversation(turns, supportsSystem, toolCount))) {
@@ -183,7 +199,7 @@ final class OllamaTemplate {
         String first = withoutPrefix(prompt(request).user(0).before(), preamble(request));
         GoTemplate earlier = GoTemplate.FIRST_USER.ifElse(withToolLoop(first), text(userPrefix));
         String last = secondUserPrefix(request);
-        String beforeCall = includeTools ? secondUserPrefix(request.withTurns("uaucr")) : last;
+        String beforeCall = includeTools ? secondUserPrefix(request.withTurns(USER, ANSWER, USER, CALL, RESULT)) : last;
         return last.equals(userPrefix) && beforeCall.equals(userPrefix)
                 ? earlier
                 : GoTemplate.LAST_USER.ifElse(LAST.ifElse(withToolLoop(last), withToolLoop(beforeCall)), earlier);
@@ -194,8 +210,8 @@ final class OllamaTemplate {
      * if the template does not support that case.
      */
     private GoTemplate leadingAssistantPrefix(boolean afterSystem) {
-        ProbeConversation sample = new ProbeConversation("au", afterSystem, 0);
-        String preamble = preamble(sample.withTurns(PLAIN.turns()));
+        ProbeConversation sample = new ProbeConversation(List.of(ANSWER, USER), afterSystem, 0);
+        String preamble = preamble(new ProbeConversation(PLAIN.turns(), afterSystem, 0));
         return text(tryRender(sample)
                 .filter(chat -> chat.text().contains(Slot.ANSWER.marker(0)))
                 .map(chat -> chat.assistant(0).before())
@@ -222,8 +238,8 @@ final class OllamaTemplate {
     }
 
     private GoTemplate toolCallTemplate() {
-        RenderedSample callOnly = prompt(WITH_TOOLS.withTurns("ucr"));
-        RenderedSample withText = prompt(WITH_TOOLS.withTurns("ubr"));
+        RenderedSample callOnly = prompt(WITH_TOOLS.withTurns(USER, CALL, RESULT));
+        RenderedSample withText = prompt(WITH_TOOLS.withTurns(USER, ANSWER_AND_CALL, RESULT));
         // Ollama looks for the name and a JSON object in what the model generates
         require(callOnly.text().contains(Slot.CALL_NAME.marker(0))
                 && callOnly.text().contains(Slot.ARGUMENTS.marker(0)));
@@ -236,7 +252,7 @@ final class OllamaTemplate {
         String tag =
                 commonSuffix(new RenderedSample(generated).toolCall(0).before(), commonSuffix(prefix, prefixWithText));
         // if a message may have only one call, each call becomes a message
-        String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
+        String separator = tryRender(WITH_TOOLS.withTurns(USER, TWO_CALLS, RESULT, RESULT))
                 .map(twoCalls -> twoCalls.toolCall(0).textUntil(twoCalls.toolCall(1)))
                 .orElse(toolCallSuffix() + prefix);
         return join(
@@ -246,24 +262,26 @@ final class OllamaTemplate {
     }
 
     private String toolCallSuffix() {
-        RenderedSample chat = prompt(WITH_TOOLS.withTurns("ucr"));
+        RenderedSample chat = prompt(WITH_TOOLS.withTurns(USER, CALL, RESULT));
         return commonPrefix(
                 chat.toolCall(0).textUntil(chat.toolResult(2)),
-                render(WITH_TOOLS.withTurns("uc"), false).toolCall(0).after());
+                render(WITH_TOOLS.withTurns(USER, CALL), false).toolCall(0).after());
     }
 
     private GoTemplate toolResultTemplate() {
-        RenderedSample chat = prompt(WITH_TOOLS.withTurns("ucrau"));
+        RenderedSample chat = prompt(WITH_TOOLS.withTurns(USER, CALL, RESULT, ANSWER, USER));
         String prefix = withoutPrefix(chat.toolCall(0).textUntil(chat.toolResult(2)), toolCallSuffix());
         String suffix = withoutSuffix(chat.toolResult(2).textUntil(chat.assistant(3)), assistantPrefix);
-        String separator = tryRender(WITH_TOOLS.withTurns("udrr"))
+        String separator = tryRender(WITH_TOOLS.withTurns(USER, TWO_CALLS, RESULT, RESULT))
                 .map(twoCalls -> twoCalls.toolResult(2).textUntil(twoCalls.toolResult(3)))
                 .orElse(suffix + prefix);
         return join(
                 GoTemplate.AFTER_TOOL_RESULT.ifElse(text(separator), text(prefix)),
                 text(chat.toolResult(2).text()),
                 LAST.ifElse(
-                        text(prompt(WITH_TOOLS.withTurns("ucr")).toolResult(2).after()),
+                        text(prompt(WITH_TOOLS.withTurns(USER, CALL, RESULT))
+                                .toolResult(2)
+                                .after()),
                         GoTemplate.BEFORE_TOOL_RESULT.ifElse(EMPTY, text(suffix))));
     }
 

@@ -18,12 +18,11 @@ import org.steelworks.text.chat.ToolCall;
  * A synthetic conversation for probing a chat template. Its values are unique markers that can be located in the
  * rendered output.
  *
- * @param turns one letter per message, at most ten: {@code u} for user, {@code a} for assistant text, {@code c} for a
- *     tool call, {@code d} for two tool calls, {@code b} for both text and a tool call, and {@code r} for a tool result
+ * @param turns the messages, at most ten, because a marker has one digit
  * @param system whether a system message comes first
  * @param tools the number of tool definitions
  */
-record ProbeConversation(String turns, boolean system, int tools) {
+record ProbeConversation(List<Turn> turns, boolean system, int tools) {
 
     private static final String PREFIX = "Sample0";
     /**
@@ -31,6 +30,24 @@ record ProbeConversation(String turns, boolean system, int tools) {
      * are the slot letter and the index.
      */
     static final Pattern MARKER = Pattern.compile(PREFIX + "([A-O])(\\d)");
+
+    /** A kind of message, with its role and its number of tool calls. */
+    enum Turn {
+        USER("user", 0),
+        ANSWER("assistant", 0),
+        CALL("assistant", 1),
+        TWO_CALLS("assistant", 2),
+        ANSWER_AND_CALL("assistant", 1),
+        RESULT("tool", 0);
+
+        private final String role;
+        private final int calls;
+
+        Turn(String role, int calls) {
+            this.role = role;
+            this.calls = calls;
+        }
+    }
 
     /** A field of a conversation, with the Go template expression that reads it in Ollama. */
     enum Slot {
@@ -68,37 +85,26 @@ record ProbeConversation(String turns, boolean system, int tools) {
     }
 
     /** Returns a copy with different turns. */
-    ProbeConversation withTurns(String otherTurns) {
-        return new ProbeConversation(otherTurns, system, tools);
+    ProbeConversation withTurns(Turn... otherTurns) {
+        return new ProbeConversation(List.of(otherTurns), system, tools);
     }
 
     /** Returns the role of a turn, or an empty string if the index is out of range. */
     String role(int turn) {
-        if (turn < 0 || turn >= turns.length()) {
-            return "";
-        }
-        return switch (turns.charAt(turn)) {
-            case 'u' -> "user";
-            case 'r' -> "tool";
-            default -> "assistant";
-        };
+        return turn < 0 || turn >= turns.size() ? "" : turns.get(turn).role;
     }
 
     int calls(int turn) {
-        return switch (turns.charAt(turn)) {
-            case 'b', 'c' -> 1;
-            case 'd' -> 2;
-            default -> 0;
-        };
+        return turns.get(turn).calls;
     }
 
     String content(int turn) {
-        return switch (turns.charAt(turn)) {
-            case 'u' -> Slot.USER.marker(turn);
-            case 'a', 'b' -> Slot.ANSWER.marker(turn);
+        return switch (turns.get(turn)) {
+            case USER -> Slot.USER.marker(turn);
+            case ANSWER, ANSWER_AND_CALL -> Slot.ANSWER.marker(turn);
             // the quotation mark shows whether the template writes a result as JSON
-            case 'r' -> Slot.RESULT.marker(turn) + '"';
-            default -> "";
+            case RESULT -> Slot.RESULT.marker(turn) + '"';
+            case CALL, TWO_CALLS -> "";
         };
     }
 
@@ -107,7 +113,7 @@ record ProbeConversation(String turns, boolean system, int tools) {
         if (system) {
             messages.add(new ChatMessage("system", Slot.SYSTEM.marker(0)));
         }
-        for (int turn = 0; turn < turns.length(); turn++) {
+        for (int turn = 0; turn < turns.size(); turn++) {
             List<ToolCall> calls = IntStream.range(0, calls(turn))
                     .mapToObj(call ->
                             new ToolCall(Slot.CALL_NAME.marker(call), arguments(call), Slot.CALL_ID.marker(call)))
@@ -136,7 +142,7 @@ record ProbeConversation(String turns, boolean system, int tools) {
             text = replace(text, tool(index).at("/function"), Slot.FUNCTION.marker(index));
             text = replace(text, tool(index).at("/function/parameters"), Slot.PARAMETERS.marker(index));
         }
-        for (int turn = 0; turn < turns.length(); turn++) {
+        for (int turn = 0; turn < turns.size(); turn++) {
             for (int call = 0; call < calls(turn); call++) {
                 text = replace(text, arguments(call), Slot.ARGUMENTS.marker(call));
             }
