@@ -7,7 +7,7 @@ import org.steelworks.core.spec.RunKind;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.data.finetune.example.RowLengths;
-import org.steelworks.gpu.plan.ThroughputPlan;
+import org.steelworks.gpu.plan.ThroughputPlan.ComputedFractions;
 
 /**
  * The size of a run's micro-batches, for time and memory estimates.
@@ -26,7 +26,7 @@ public record Workload(
         int maxLength,
         int validationLength,
         int validationBatches,
-        ThroughputPlan.ComputedFractions computed,
+        ComputedFractions computed,
         List<Long> samples) {
     /** A micro-batch is padded to a multiple of 8 positions, which adds 3.5 on average. */
     private static final double MEAN_PADDING = 3.5;
@@ -34,21 +34,13 @@ public record Workload(
     /** Every row has {@code data.sequence_length} positions, as in pretraining. */
     public static Workload full(RunSpec.Training run) {
         int length = run.data().sequenceLength();
-        boolean validates = !run.data().validation().isEmpty()
-                || (run.kind().isFineTuning()
-                        && (run.examples().validationShare() > 0
-                                || !run.examples().validation().isEmpty()));
-        ObjectiveSpec.Grpo grpo = run.kind() == RunKind.GRPO ? run.objective().grpo() : null;
-        double completionTokens = grpo == null ? 0 : (double) grpo.completions() * grpo.newTokens();
         return new Workload(
                 run.train().steps(),
                 length,
                 length,
                 length,
-                validates ? run.train().validateBatches() : 0,
-                grpo == null
-                        ? ThroughputPlan.ComputedFractions.ALL
-                        : sharedPromptFractions(run, length, grpo.promptTokens(), completionTokens),
+                validates(run) ? run.train().validateBatches() : 0,
+                run.kind() == RunKind.GRPO ? grpoFractions(run, length) : ComputedFractions.ALL,
                 List.of());
     }
 
@@ -71,47 +63,62 @@ public record Workload(
 
     private static Workload of(RunSpec.Training run, RowLengths rows, RowLengths validation) {
         TrainSpec train = run.train();
-        long steps = run.data().train().isEmpty()
-                ? TuningRun.steps(
-                        train,
-                        run.examples(),
-                        rows.sourceRows().stream().mapToLong(Long::longValue).sum())
-                : train.steps();
+        long steps = steps(run, rows);
         double samplesSeen = (double) steps * train.globalBatch();
         boolean seesAllRows = steps == 0 || samplesSeen >= rows.count().orElse(Long.MAX_VALUE);
+        int length = paddedLength(run, rows, train.microBatch());
+        int maxLength = paddedLength(run, rows, seesAllRows ? Double.POSITIVE_INFINITY : samplesSeen);
+        int validationLength = paddedLength(run, validation, train.microBatch());
         long validationRows = validation.count().orElse(Integer.MAX_VALUE);
-        int length = padded(run, rows.expectedMaxLength(train.microBatch()));
-        return new Workload(
-                steps,
-                length,
-                padded(run, rows.expectedMaxLength(seesAllRows ? Double.POSITIVE_INFINITY : samplesSeen)),
-                padded(run, validation.expectedMaxLength(train.microBatch())),
-                (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch()),
-                run.objective().kind() != RunKind.DPO
-                        ? sftFractions(run, length, rows)
-                        : sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens()),
-                rows.sourceRows());
+        int validationBatches =
+                (int) Math.min(train.validateBatches(), (validationRows + train.microBatch() - 1) / train.microBatch());
+        ComputedFractions computed = run.objective().kind() == RunKind.DPO
+                ? sharedPromptFractions(run, length, rows.meanPromptTokens(), rows.meanAnswerTokens())
+                : sftFractions(run, length, rows);
+        return new Workload(steps, length, maxLength, validationLength, validationBatches, computed, rows.sourceRows());
     }
 
-    private static ThroughputPlan.ComputedFractions sftFractions(RunSpec.Training run, int length, RowLengths rows) {
-        double padded = (double) run.train().microBatch() * length;
+    private static boolean validates(RunSpec.Training run) {
+        boolean hasValidationExamples = run.kind().isFineTuning()
+                && (run.examples().validationShare() > 0
+                        || !run.examples().validation().isEmpty());
+        return hasValidationExamples || !run.data().validation().isEmpty();
+    }
+
+    private static long steps(RunSpec.Training run, RowLengths rows) {
+        if (!run.data().train().isEmpty()) {
+            return run.train().steps();
+        }
+        long examples = rows.sourceRows().stream().mapToLong(Long::longValue).sum();
+        return TuningRun.steps(run.train(), run.examples(), examples);
+    }
+
+    private static ComputedFractions grpoFractions(RunSpec.Training run, int length) {
+        ObjectiveSpec.Grpo grpo = run.objective().grpo();
+        return sharedPromptFractions(run, length, grpo.promptTokens(), (double) grpo.completions() * grpo.newTokens());
+    }
+
+    private static ComputedFractions sftFractions(RunSpec.Training run, int length, RowLengths rows) {
+        double batchPositions = (double) run.train().microBatch() * length;
         double tokens = run.train().microBatch() * rows.expectedMaxLength(1);
         boolean sharesPrefix = !run.model().spec().feedForward().mixesPositions();
-        return new ThroughputPlan.ComputedFractions(
-                sharesPrefix ? rows.sftTokens().layerPositions(tokens) / padded : 1,
-                rows.sftTokens().headPositions(tokens) / padded);
+        return new ComputedFractions(
+                sharesPrefix ? rows.sftTokens().layerPositions(tokens) / batchPositions : 1,
+                rows.sftTokens().headPositions(tokens) / batchPositions);
     }
 
     /** The computed fractions of a group or pair, given its prompt length and the total length of its completions. */
-    private static ThroughputPlan.ComputedFractions sharedPromptFractions(
+    private static ComputedFractions sharedPromptFractions(
             RunSpec.Training run, int length, double promptTokens, double completionTokens) {
-        double padded = (double) run.objective().sequencesPerSample() * length;
+        double samplePositions = (double) run.objective().sequencesPerSample() * length;
         boolean sharesPrompt = !run.model().spec().feedForward().mixesPositions();
-        return new ThroughputPlan.ComputedFractions(
-                sharesPrompt ? (promptTokens + completionTokens) / padded : 1, completionTokens / padded);
+        return new ComputedFractions(
+                sharesPrompt ? (promptTokens + completionTokens) / samplePositions : 1,
+                completionTokens / samplePositions);
     }
 
-    private static int padded(RunSpec.Training run, double length) {
-        return (int) Math.min(run.data().sequenceLength(), Math.round(length + MEAN_PADDING));
+    /** The expected length of the longest of {@code draws} random rows, after padding. */
+    private static int paddedLength(RunSpec.Training run, RowLengths rows, double draws) {
+        return (int) Math.min(run.data().sequenceLength(), Math.round(rows.expectedMaxLength(draws) + MEAN_PADDING));
     }
 }
