@@ -8,15 +8,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,17 +22,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.LongSupplier;
-import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocketFactory;
+import org.steelworks.core.hub.HubException;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobAnswer;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.node.http.ErrorCode;
+import org.steelworks.ops.remote.hub.HttpConnections;
+import org.steelworks.ops.remote.hub.ProxyChoice;
 import org.steelworks.ops.run.curves.StepMetrics;
 import org.steelworks.ops.run.curves.StepMetricsJson;
 import org.steelworks.ops.run.files.UploadId;
@@ -67,23 +59,27 @@ public final class ApiClient {
 
     private URI currentNode;
     private final UserToken.ResolvedToken token;
-    private final HttpClient http;
+    private final HttpConnections connections;
 
-    /** @param sslContext the TLS context for an HTTPS cluster, or null for Java's default trust store */
-    public ApiClient(URI currentNode, UserToken.ResolvedToken token, SSLContext sslContext) {
-        this(List.of(currentNode), token, sslContext);
+    public ApiClient(URI currentNode, UserToken.ResolvedToken token) {
+        this(List.of(currentNode), token, null, System.getenv());
     }
 
-    /** Creates a client that fails over between control nodes. Any of them can serve any request. */
-    ApiClient(List<URI> addresses, UserToken.ResolvedToken token, SSLContext sslContext) {
+    /**
+     * Creates a client that fails over between control nodes. Any of them can serve any request.
+     *
+     * @param trust the sockets for an HTTPS cluster, or null for Java's default trust store
+     * @param environment the variables that name proxies
+     */
+    ApiClient(
+            List<URI> addresses,
+            UserToken.ResolvedToken token,
+            SSLSocketFactory trust,
+            Map<String, String> environment) {
         this.addresses = new ArrayDeque<>(addresses);
         this.currentNode = this.addresses.remove();
         this.token = token;
-        HttpClient.Builder client =
-                HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).version(HttpClient.Version.HTTP_1_1);
-        this.http = sslContext == null
-                ? client.build()
-                : client.sslContext(sslContext).build();
+        this.connections = new HttpConnections(environment, RESPONSE_TIMEOUT, trust);
     }
 
     /** Returns the cluster's members, workers and jobs. */
@@ -92,7 +88,7 @@ public final class ApiClient {
     }
 
     public JsonNode job(String id) {
-        return json(send(request(path(id, "")).GET()));
+        return get(path(id, ""));
     }
 
     /** Returns all jobs, following pagination. */
@@ -100,8 +96,7 @@ public final class ApiClient {
         List<JsonNode> jobs = new ArrayList<>();
         String after = "";
         while (true) {
-            JsonNode page =
-                    json(send(request("/api/v1/jobs?limit=" + PAGE_SIZE + after).GET()));
+            JsonNode page = get("/api/v1/jobs?limit=" + PAGE_SIZE + after);
             page.path("jobs").forEach(jobs::add);
             if (!page.path("next").isTextual()) {
                 return jobs;
@@ -112,21 +107,17 @@ public final class ApiClient {
 
     /** @param key the idempotency key, or null; submitting again with the same key returns the first job */
     public JsonNode submit(ObjectNode body, String key) {
-        return json(send(submission(body, key)));
-    }
-
-    private HttpRequest.Builder submission(ObjectNode body, String key) {
-        HttpRequest.Builder request = request("/api/v1/jobs");
-        if (key != null) {
-            // header values must be printable ASCII
-            request.header(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key));
+        if (key == null) {
+            return post("/api/v1/jobs", body);
         }
-        return post(request, body);
+        // header values must be printable ASCII
+        return json(
+                post("/api/v1/jobs", body, Map.of(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key))));
     }
 
     /** Asks whether this many jobs like the given one would be accepted, and fails if not. Creates no job. */
     void trySubmit(ObjectNode body, String key, int jobs) {
-        send(submission(body.deepCopy().put("trial", jobs), key));
+        submit(body.deepCopy().put("trial", jobs), key);
     }
 
     /** Returns the jobs of a group, and fails if it has none. */
@@ -163,28 +154,25 @@ public final class ApiClient {
 
     /** Applies an action to a job, such as stop, resume, scale or priority. */
     public JsonNode change(String id, String action, ObjectNode body) {
-        return json(send(post(request(path(id, "/" + action)), body)));
+        return post(path(id, "/" + action), body);
     }
 
     /** Drains a node's workers from their runs, or returns them to service. */
     JsonNode drain(String node, boolean drained) {
-        return json(send(
-                post(request(nodePath(node) + "/drain"), JSON.createObjectNode().put("drained", drained))));
+        return post(nodePath(node) + "/drain", JSON.createObjectNode().put("drained", drained));
     }
 
     /** Excludes one worker from all runs, or returns it to service. The reason may be null. */
     JsonNode drain(WorkerId worker, boolean drained, String reason) {
         String path = "/api/v1/workers/" + requireValidName(worker.node(), "node", "status") + "%2Fw" + worker.slot();
-        return json(send(post(
-                request(path + "/drain"),
-                JSON.createObjectNode()
-                        .put("drained", drained)
-                        .put("reason", Objects.requireNonNullElse(reason, "")))));
+        return post(
+                path + "/drain",
+                JSON.createObjectNode().put("drained", drained).put("reason", Objects.requireNonNullElse(reason, "")));
     }
 
     /** Stops listing a lost node. */
     JsonNode dismiss(String node) {
-        return json(send(post(request(nodePath(node) + "/dismiss"), JSON.createObjectNode())));
+        return post(nodePath(node) + "/dismiss", JSON.createObjectNode());
     }
 
     /**
@@ -194,37 +182,32 @@ public final class ApiClient {
      * @return the result or, if the change takes longer than 2 s, its status with the path to poll in the "place" field
      */
     JsonNode changeData(String id, String resource, ObjectNode body) {
-        HttpResponse<byte[]> response =
-                send(post(request(path(id, "/" + resource)), body).header("Prefer", "respond-async, wait=2"));
+        ApiExchange.Response response = post(path(id, "/" + resource), body, Map.of("Prefer", "respond-async, wait=2"));
         JsonNode result = json(response);
-        return result.has("state")
-                ? ((ObjectNode) result)
-                        .put("place", response.headers().firstValue("Location").orElse(""))
-                : result;
+        return result.has("state") ? ((ObjectNode) result).put("place", response.location()) : result;
     }
 
     /** Sends a GET request to the given API path, and returns the JSON response. */
     JsonNode get(String path) {
-        return json(send(request(path).GET()));
+        return json(send("GET", path));
     }
 
     /** Removes a finished job from the job list. */
     JsonNode delete(String id, boolean files) {
-        return json(send(request(path(id, files ? "?files=true" : "")).DELETE()));
+        return json(send("DELETE", path(id, files ? "?files=true" : "")));
     }
 
     /** Lists the valid tokens. */
     JsonNode tokens() {
-        return json(send(request(TOKENS).GET()));
+        return get(TOKENS);
     }
 
     JsonNode createToken(ObjectNode body) {
-        return json(send(post(request(TOKENS), body)));
+        return post(TOKENS, body);
     }
 
     JsonNode revokeToken(String id) {
-        return json(send(request(TOKENS + "/" + requireValidName(id, "token", "token ls"))
-                .DELETE()));
+        return json(send("DELETE", TOKENS + "/" + requireValidName(id, "token", "token ls")));
     }
 
     /**
@@ -240,7 +223,7 @@ public final class ApiClient {
             throw new CommandFailure(
                     CommandFailure.NOT_FOUND, "there is no upload '" + id + "'; steel uploads ls lists them");
         }
-        return json(send(request(UPLOADS + "/" + id).DELETE()));
+        return json(send("DELETE", UPLOADS + "/" + id));
     }
 
     /**
@@ -249,12 +232,11 @@ public final class ApiClient {
      */
     JsonNode stream(String method, String path, CountingRequestBody body) {
         try {
-            return json(sendToCurrentNode(request(path).method(method, body.publisher()), body::bytesSent));
-        } catch (CommandFailure failure) {
-            if (failure.getCause() instanceof IOException || failure.getCause() instanceof TimeoutException) {
-                nextNode();
-            }
-            throw failure;
+            HttpURLConnection connection = open(method, path, RESPONSE_TIMEOUT);
+            connection.setRequestProperty("Content-Type", "application/octet-stream");
+            return json(exchange(connection, body));
+        } catch (IOException e) {
+            throw failOver(e);
         }
     }
 
@@ -266,39 +248,28 @@ public final class ApiClient {
      */
     HttpURLConnection download(String id, String query) {
         try {
-            // unlike HttpClient, this class has a timeout for reads
-            HttpURLConnection connection = (HttpURLConnection) URI.create(currentNode + path(id, "/download?" + query))
-                    .toURL()
-                    .openConnection();
-            if (connection instanceof HttpsURLConnection secure) {
-                secure.setSSLSocketFactory(http.sslContext().getSocketFactory());
-            }
-            connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
-            connection.setReadTimeout((int) RESPONSE_TIMEOUT.toMillis());
-            connection.setInstanceFollowRedirects(false);
-            connection.setRequestProperty("Accept", "*/*");
-            connection.setRequestProperty("Authorization", "Bearer " + token.token());
+            HttpURLConnection connection = open("GET", path(id, "/download?" + query), RESPONSE_TIMEOUT);
             int status = connection.getResponseCode();
             if (status == 200 || status == 202 || status == 412) {
                 return connection;
             }
-            if (status >= 500) {
-                nextNode();
+            try (InputStream body = HttpConnections.body(connection)) {
+                CommandFailure failure = httpFailure(status, body.readAllBytes());
+                if (status >= 500) {
+                    nextNode();
+                }
+                throw failure;
             }
-            throw httpFailure(status, problem(connection));
         } catch (IOException e) {
-            CommandFailure failure = unreachable(reason(e), e);
-            nextNode();
-            throw failure;
+            throw failOver(e);
         }
     }
 
-    private static JsonNode problem(HttpURLConnection connection) {
-        try (InputStream body = connection.getErrorStream()) {
-            return body == null ? JSON.createObjectNode() : JSON.readTree(body);
-        } catch (IOException invalidBody) {
-            return JSON.createObjectNode();
-        }
+    /** Describes the failure of the current node, and selects the next node. */
+    private CommandFailure failOver(IOException cause) {
+        CommandFailure failure = unreachable(cause);
+        nextNode();
+        return failure;
     }
 
     private void nextNode() {
@@ -308,7 +279,7 @@ public final class ApiClient {
 
     /** Returns up to about 1 MiB of a job's log, starting at a byte offset. */
     byte[] log(String id, long offset) {
-        return send(request(path(id, "/logs?offset=" + offset)).GET()).body();
+        return send("GET", path(id, "/logs?offset=" + offset)).body();
     }
 
     private static String path(String id, String rest) {
@@ -332,87 +303,72 @@ public final class ApiClient {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
-    private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(URI.create(currentNode + path))
-                .header("Authorization", "Bearer " + token.token());
+    private JsonNode post(String path, ObjectNode body) {
+        return json(post(path, body, Map.of()));
     }
 
-    private static HttpRequest.Builder post(HttpRequest.Builder request, ObjectNode body) {
-        return request.header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString(body.toString(), StandardCharsets.UTF_8));
+    private ApiExchange.Response post(String path, ObjectNode body, Map<String, String> headers) {
+        return send("POST", path, body.toString().getBytes(StandardCharsets.UTF_8), headers);
     }
 
-    private HttpResponse<byte[]> send(HttpRequest.Builder request) {
-        boolean isGet = request.build().method().equals("GET");
-        boolean idempotent = isGet
-                || request.build().headers().firstValue(IDEMPOTENCY_HEADER).isPresent();
+    private ApiExchange.Response send(String method, String path) {
+        return send(method, path, new byte[0], Map.of());
+    }
+
+    private ApiExchange.Response send(String method, String path, byte[] json, Map<String, String> headers) {
+        boolean isGet = method.equals("GET");
+        boolean idempotent = isGet || headers.containsKey(IDEMPOTENCY_HEADER);
         // a GET tries each node twice: first with a short timeout, then with a long one, in case all are just busy
         int otherNodes = addresses.size();
-        for (int retriesLeft = isGet && otherNodes > 0 ? 2 * otherNodes + 1 : otherNodes;
-                retriesLeft > 0;
-                retriesLeft--) {
+        for (int retriesLeft = isGet && otherNodes > 0 ? 2 * otherNodes + 1 : otherNodes; ; retriesLeft--) {
             try {
-                return sendToCurrentNode(
-                        request.timeout(retriesLeft > otherNodes ? CONNECT_TIMEOUT : RESPONSE_TIMEOUT), () -> 0);
-            } catch (CommandFailure failure) {
-                Throwable cause = failure.getCause();
-                // a request that never connected had no effect, so it is safe to retry
-                boolean unsent = cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException;
-                boolean unanswered = cause instanceof IOException || cause instanceof TimeoutException;
-                if (!unsent && !(idempotent && unanswered)) {
-                    throw failure;
+                HttpURLConnection connection =
+                        open(method, path, retriesLeft > otherNodes ? CONNECT_TIMEOUT : RESPONSE_TIMEOUT);
+                headers.forEach(connection::setRequestProperty);
+                if (json.length > 0) {
+                    connection.setRequestProperty("Content-Type", "application/json");
                 }
-                String path = request.build()
-                        .uri()
-                        .toString()
-                        .substring(currentNode.toString().length());
+                return exchange(connection, CountingRequestBody.of(json));
+            } catch (IOException e) {
+                if (retriesLeft == 0 || !(idempotent || e instanceof ApiExchange.UnsentException)) {
+                    throw unreachable(e);
+                }
                 nextNode();
-                request.uri(URI.create(currentNode + path));
-            }
-        }
-        return sendToCurrentNode(request.timeout(RESPONSE_TIMEOUT), () -> 0);
-    }
-
-    /** Waits for the response. Times out if {@code progress} does not change for {@link #RESPONSE_TIMEOUT}. */
-    private static <T> T awaitWithProgress(CompletableFuture<T> future, LongSupplier progress)
-            throws ExecutionException, InterruptedException, TimeoutException {
-        long lastProgress = progress.getAsLong();
-        for (long idleSeconds = 1; ; idleSeconds++) {
-            try {
-                return future.get(1, TimeUnit.SECONDS);
-            } catch (TimeoutException e) {
-                long currentProgress = progress.getAsLong();
-                if (currentProgress != lastProgress) {
-                    lastProgress = currentProgress;
-                    idleSeconds = 0;
-                } else if (idleSeconds >= RESPONSE_TIMEOUT.toSeconds()) {
-                    throw e;
-                }
             }
         }
     }
 
-    private HttpResponse<byte[]> sendToCurrentNode(HttpRequest.Builder request, LongSupplier progress) {
-        CompletableFuture<HttpResponse<byte[]>> future = http.sendAsync(request.build(), BodyHandlers.ofByteArray());
+    private HttpURLConnection open(String method, String path, Duration idleTimeout) throws IOException {
+        HttpURLConnection connection = connections.open(URI.create(currentNode + path));
+        connection.setRequestMethod(method);
+        connection.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
+        connection.setReadTimeout((int) idleTimeout.toMillis());
+        connection.setRequestProperty("Authorization", "Bearer " + token.token());
+        return connection;
+    }
+
+    private ApiExchange.Response exchange(HttpURLConnection connection, CountingRequestBody body) throws IOException {
+        ApiExchange.Response response = ApiExchange.run(connection, body);
+        if (response.status() / 100 != 2) {
+            throw httpFailure(response.status(), response.body());
+        }
+        return response;
+    }
+
+    /** The current node's proxy. An invalid proxy variable is a usage error. */
+    private ProxyChoice proxy() {
         try {
-            HttpResponse<byte[]> response = awaitWithProgress(future, progress);
-            if (response.statusCode() / 100 != 2) {
-                throw httpFailure(response);
-            }
-            return response;
-        } catch (ExecutionException e) {
-            throw unreachable(reason(e.getCause()), e.getCause());
-        } catch (TimeoutException e) {
-            future.cancel(true);
-            throw unreachable("no answer within " + RESPONSE_TIMEOUT.toSeconds() + " s", e);
-        } catch (InterruptedException e) {
-            future.cancel(true);
-            Thread.currentThread().interrupt();
-            throw new CommandFailure(CommandFailure.INTERRUPTED, "interrupted while waiting for the cluster", e);
+            return connections.proxy(currentNode);
+        } catch (HubException e) {
+            throw usage(e);
         }
     }
 
-    private static String reason(Throwable cause) {
+    private static CommandFailure usage(HubException cause) {
+        return new CommandFailure(CommandFailure.USAGE, cause.getMessage(), cause);
+    }
+
+    private static String reason(IOException cause) {
         if (cause instanceof ConnectException) {
             return "nothing listens there";
         }
@@ -422,40 +378,45 @@ public final class ApiClient {
                             + " ca.pem from the control node's folder"
                     : "the TLS connection failed: " + cause.getMessage();
         }
-        if (cause instanceof HttpTimeoutException) {
-            return "the request timed out";
-        }
-        return cause.getMessage() == null ? cause.toString() : cause.getMessage();
+        return cause instanceof SocketTimeoutException ? "the request timed out" : HttpConnections.cause(cause);
     }
 
-    private CommandFailure unreachable(String reason, Throwable cause) {
+    private CommandFailure unreachable(IOException failure) {
+        IOException cause = failure instanceof ApiExchange.UnsentException unsent ? unsent.reason : failure;
+        if (HttpConnections.isProxyLoginFailure(cause)) {
+            return usage(proxy().loginFailure());
+        }
+        String throughProxy = proxy().messageSuffix();
         return new CommandFailure(
                 CommandFailure.UNREACHABLE,
-                "no cluster answers at " + currentNode + " (" + reason
-                        + "): start one with steel up, or name another with --cluster URL",
+                "no cluster answers at " + currentNode + throughProxy + " (" + reason(cause) + "): "
+                        + (throughProxy.isEmpty() ? "start one with steel up" : "add its host to no_proxy")
+                        + ", or name another with --cluster URL",
                 cause);
     }
 
-    private CommandFailure httpFailure(HttpResponse<byte[]> response) {
-        int status = response.statusCode();
-        JsonNode problem;
-        try {
-            problem = json(response);
-        } catch (CommandFailure invalidBody) {
-            problem = JSON.createObjectNode();
+    private CommandFailure httpFailure(int status, byte[] body) {
+        if (status == HttpURLConnection.HTTP_PROXY_AUTH) {
+            return usage(proxy().loginFailure());
         }
-        return httpFailure(status, problem);
+        try {
+            return httpFailure(status, JSON.readTree(body));
+        } catch (IOException invalidBody) {
+            return httpFailure(status, JSON.createObjectNode());
+        }
     }
 
     /** Converts an HTTP error status and its problem JSON to a command failure. */
     CommandFailure httpFailure(int status, JsonNode problem) {
-        String detail = problem.path("detail").asText("HTTP status " + status);
+        String detail = problem.path("detail").asText("HTTP status " + status + proxy().messageSuffix());
         String hint = problem.path("hint").asText("");
+        String code = problem.path("code").asText("");
         if (status == 401) {
             detail = "the cluster at " + currentNode + " does not know the token of " + token.origin();
             hint = "Set STEEL_TOKEN, or give --token-file FILE: steel up prints the file's name";
+            // After a streamed request, the JDK discards the body of this status.
+            code = ErrorCode.UNAUTHORISED.number();
         }
-        String code = problem.path("code").asText("");
         return new CommandFailure(
                 exitCode(status, code),
                 detail + (code.isEmpty() ? "" : " [" + code + "]") + (hint.isEmpty() ? "" : ". " + hint));
@@ -474,7 +435,7 @@ public final class ApiClient {
         };
     }
 
-    private JsonNode json(HttpResponse<byte[]> response) {
+    private JsonNode json(ApiExchange.Response response) {
         try {
             JsonNode body = JSON.readTree(response.body());
             if (body != null && body.isObject()) {

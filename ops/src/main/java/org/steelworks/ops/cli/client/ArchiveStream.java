@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.remote.hub.HttpConnections;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /**
@@ -75,7 +76,7 @@ final class ArchiveStream extends InputStream {
         connection = openConnection.apply(query);
         while (connection.getResponseCode() == HttpURLConnection.HTTP_ACCEPTED) {
             outage.onSuccess();
-            String reason = field(connection.getInputStream(), "reason");
+            String reason = field("reason");
             if (!reason.equals(lastWaitReason)) {
                 err.println("Waiting: " + reason + ".");
                 lastWaitReason = reason;
@@ -84,16 +85,16 @@ final class ArchiveStream extends InputStream {
             connection = openConnection.apply(query);
         }
         if (connection.getResponseCode() == HttpURLConnection.HTTP_PRECON_FAILED) {
-            throw new VersionChangedException(field(connection.getErrorStream(), "detail"));
+            throw new VersionChangedException(field("detail"));
         }
         if (version == null) {
             readHeaders();
         }
     }
 
-    private static String field(InputStream body, String name) throws IOException {
-        try (body) {
-            return body == null ? "" : JSON.readTree(body).path(name).asText();
+    private String field(String name) throws IOException {
+        try (InputStream body = HttpConnections.body(connection)) {
+            return JSON.readTree(body).path(name).asText();
         }
     }
 

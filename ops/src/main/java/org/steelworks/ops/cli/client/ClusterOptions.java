@@ -3,14 +3,18 @@ package org.steelworks.ops.cli.client;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSocketFactory;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.remote.hub.TrustedCertificates;
 import picocli.CommandLine.Option;
 
 /** The options that select a cluster and the credentials for it. */
 public final class ClusterOptions {
     private static final String CLUSTER_VARIABLE = "STEEL_CLUSTER";
+    private static final String CA_VARIABLE = "STEEL_CA";
     private static final String DEFAULT_URL = "http://127.0.0.1:7600";
 
     @Option(
@@ -38,7 +42,26 @@ public final class ClusterOptions {
         return new ApiClient(
                 addresses(cluster, System.getenv(CLUSTER_VARIABLE)),
                 UserToken.find(tokenFile),
-                TrustedAuthority.find(caFile));
+                trust(),
+                System.getenv());
+    }
+
+    /** Trusts only the authority of the option or the variable. Returns null if neither is set. */
+    private SSLSocketFactory trust() {
+        String variable = System.getenv().getOrDefault(CA_VARIABLE, "").strip();
+        if (caFile == null && variable.isEmpty()) {
+            return null;
+        }
+        Path file = caFile != null ? caFile : Path.of(variable);
+        try {
+            return TrustedCertificates.socketFactory(file);
+        } catch (IOException | GeneralSecurityException e) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    (caFile != null ? "--ca" : CA_VARIABLE) + " " + file + " cannot be read as a CA certificate ("
+                            + e.getMessage() + "): use the file ca.pem from the control node's folder",
+                    e);
+        }
     }
 
     /** Parses the comma-separated control node addresses. */

@@ -1,10 +1,9 @@
 package org.steelworks.ops.cli.client;
 
+import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.function.LongConsumer;
 
 /** A fixed-length request body that counts the bytes sent, so that a slow transfer can be told from a stalled one. */
@@ -20,10 +19,12 @@ final class CountingRequestBody extends FilterInputStream {
         this.progress = progress;
     }
 
-    HttpRequest.BodyPublisher publisher() {
-        return length == 0
-                ? BodyPublishers.noBody()
-                : BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(() -> this), length);
+    static CountingRequestBody of(byte[] content) {
+        return new CountingRequestBody(new ByteArrayInputStream(content), content.length, sent -> {});
+    }
+
+    long length() {
+        return length;
     }
 
     /** Reports and returns the number of bytes sent so far. */

@@ -1,7 +1,6 @@
 package org.steelworks.ops.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -85,11 +84,11 @@ record Uploader(CommandSpec command, ApiClient client) {
     }
 
     private JsonNode postManifest(Upload upload) throws IOException {
-        byte[] json = upload.manifest().json();
+
         return client.stream(
                 "POST",
                 ApiClient.UPLOADS,
-                new CountingRequestBody(new ByteArrayInputStream(json), json.length, sent -> {}));
+                CountingRequestBody.of(upload.manifest().json()));
     }
 
     private void discard(Upload upload, CommandFailure cause) {

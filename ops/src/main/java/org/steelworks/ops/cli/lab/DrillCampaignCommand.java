@@ -140,8 +140,7 @@ final class DrillCampaignCommand implements Callable<Integer> {
             await("the first machine answers", lab::isServing);
             int port = freePort();
             lab.serve(port);
-            ApiClient client =
-                    new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.tokenFile()), null);
+            ApiClient client = new ApiClient(URI.create("http://127.0.0.1:" + port), UserToken.find(lab.tokenFile()));
             Path recipe = DrillRun.write(lab.folder(1).resolve("drill"));
             String job = submit(client, recipe);
             Path run = lab.stateDir().resolve("jobs").resolve(job);

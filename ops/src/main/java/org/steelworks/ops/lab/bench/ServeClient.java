@@ -1,29 +1,31 @@
 package org.steelworks.ops.lab.bench;
 
-import static org.steelworks.core.json.Mappers.JSON;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
+import org.steelworks.core.io.Daemons;
+import org.steelworks.ops.remote.http.HttpFailure;
+import org.steelworks.ops.remote.http.JsonHttp;
+import org.steelworks.ops.remote.hub.HttpConnections;
 
 /** Sends benchmark requests to a server. Prompts are random, so only those of the same question share a prefix. */
 final class ServeClient {
     private static final int CHOICES = 4;
     private static final int SUPPRESS_BIAS = -100;
 
-    private final HttpClient http = HttpClient.newHttpClient();
+    /** It has no timeout, because the server is silent until a completion ends. */
+    private final JsonHttp http = new JsonHttp(new HttpConnections(Map.of(), Duration.ZERO), Map.of());
+
     private final URI completions;
     private final int vocabSize;
     private final List<Integer> eosTokenIds;
@@ -47,8 +49,10 @@ final class ServeClient {
             payloads.add(payload);
         }
         long startNs = System.nanoTime();
-        List<CompletableFuture<JsonNode>> responses =
-                payloads.stream().map(this::send).toList();
+        List<CompletableFuture<JsonNode>> responses = payloads.stream()
+                .map(payload -> CompletableFuture.supplyAsync(
+                        () -> send(payload), task -> Daemons.start("steel-bench-request", task)))
+                .toList();
         for (CompletableFuture<JsonNode> response : responses) {
             int generated = join(response).at("/usage/completion_tokens").asInt();
             if (generated != newTokens) {
@@ -71,7 +75,7 @@ final class ServeClient {
                     tokens[promptTokens] = choice;
                     ObjectNode payload = payload(tokens, 1).put("echo", true).put("logprobs", 1);
                     long startNs = System.nanoTime();
-                    join(send(payload));
+                    send(payload);
                     return (System.nanoTime() - startNs) / 1e9;
                 })
                 .toList();
@@ -88,22 +92,15 @@ final class ServeClient {
         return payload;
     }
 
-    private CompletableFuture<JsonNode> send(ObjectNode payload) {
-        HttpRequest request = HttpRequest.newBuilder(completions)
-                .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(payload.toString()))
-                .build();
-        return http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).thenApply(ServeClient::body);
-    }
-
-    private static JsonNode body(HttpResponse<String> response) {
-        if (response.statusCode() != 200) {
-            throw new BenchFailure("the server answered " + response.statusCode() + ": " + response.body());
-        }
+    private JsonNode send(ObjectNode payload) {
         try {
-            return JSON.readTree(response.body());
-        } catch (IOException e) {
-            throw new BenchFailure("the server's answer is not valid JSON: " + response.body(), e);
+            return http.send("POST", completions, null, payload);
+        } catch (HttpFailure e) {
+            throw new BenchFailure(
+                    e.status() == 0
+                            ? "the server does not answer: " + e.getMessage()
+                            : "the server answered " + e.status() + ": " + e.body(),
+                    e);
         }
     }
 
@@ -111,9 +108,7 @@ final class ServeClient {
         try {
             return response.join();
         } catch (CompletionException e) {
-            throw e.getCause() instanceof BenchFailure failure
-                    ? failure
-                    : new BenchFailure("the server does not answer: " + e.getCause(), e);
+            throw e.getCause() instanceof BenchFailure failure ? failure : e;
         }
     }
 }

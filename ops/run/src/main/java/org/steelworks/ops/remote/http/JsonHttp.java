@@ -6,14 +6,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
 import org.steelworks.ops.remote.hub.HttpConnections;
-import org.steelworks.ops.remote.hub.HubSettings;
 
 /**
  * Sends a JSON request once, and blocks until the response has arrived. It follows no redirects, so credentials reach
@@ -33,8 +31,12 @@ public final class JsonHttp {
 
     /** @param headers sent with every request */
     public JsonHttp(Map<String, String> environment, Map<String, String> headers) {
+        this(new HttpConnections(environment, IDLE_TIMEOUT), headers);
+    }
+
+    public JsonHttp(HttpConnections connections, Map<String, String> headers) {
+        this.connections = connections;
         this.headers = Map.copyOf(headers);
-        this.connections = new HttpConnections(new HubSettings(environment, Duration.ZERO), IDLE_TIMEOUT);
     }
 
     /**
@@ -59,13 +61,13 @@ public final class JsonHttp {
             }
             int status = connection.getResponseCode();
             if (status / 100 == 2) {
-                return read(connection.getInputStream());
+                return read(connection);
             }
             throw new HttpFailure(
                     host + " answered HTTP " + status,
                     status,
                     Duration.ofSeconds(Math.max(0, connection.getHeaderFieldInt("Retry-After", 0))),
-                    read(connection.getErrorStream()));
+                    read(connection));
         } catch (HttpFailure e) {
             throw e;
         } catch (IOException e) {
@@ -82,19 +84,15 @@ public final class JsonHttp {
 
     private static void write(HttpURLConnection connection, byte[] body) throws IOException {
         connection.setRequestProperty("Content-Type", "application/json");
-        connection.setDoOutput(true);
-        // Without streaming, the JDK silently repeats a POST whose response was lost.
-        connection.setFixedLengthStreamingMode(body.length);
+        HttpConnections.streamBody(connection, body.length);
         try (OutputStream out = connection.getOutputStream()) {
             out.write(body);
         }
     }
 
-    private static JsonNode read(InputStream response) throws IOException {
+    private static JsonNode read(HttpURLConnection connection) throws IOException {
         try {
-            return response == null
-                    ? MissingNode.getInstance()
-                    : JSON.readTree(response.readNBytes(MAX_RESPONSE_BYTES));
+            return JSON.readTree(HttpConnections.body(connection).readNBytes(MAX_RESPONSE_BYTES));
         } catch (JsonProcessingException notJson) {
             return MissingNode.getInstance();
         }

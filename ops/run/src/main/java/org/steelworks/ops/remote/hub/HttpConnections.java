@@ -1,17 +1,26 @@
 package org.steelworks.ops.remote.hub;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Authenticator;
 import java.net.HttpURLConnection;
 import java.net.PasswordAuthentication;
+import java.net.Proxy;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
+import org.steelworks.core.hub.HubException;
 
-/** Creates HTTP connections with the proxy and the certificate authorities that the environment names. Thread-safe. */
+/**
+ * Creates the connections of every HTTP client except the S3 SDK's. It uses {@link HttpURLConnection}, because Java's
+ * newer client has no read timeout within a body and is slow to start. Thread-safe.
+ */
 public final class HttpConnections {
     private static final int CONNECT_MS = 10_000;
 
@@ -20,25 +29,56 @@ public final class HttpConnections {
         System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
     }
 
-    private final HubSettings settings;
+    private final Map<String, String> environment;
     private final int timeoutMs;
+    private final boolean usesBundleVariables;
     private SSLSocketFactory socketFactory;
 
-    public HttpConnections(HubSettings settings, Duration idleTimeout) {
-        this.settings = settings;
+    /**
+     * Uses the proxies and certificate authorities that the environment names.
+     *
+     * @param idleTimeout how long the server may be silent, or zero for no limit
+     */
+    public HttpConnections(Map<String, String> environment, Duration idleTimeout) {
+        this(environment, idleTimeout, null, true);
+    }
+
+    /** @param trust replaces the environment's certificate authorities; null selects Java's default trust store */
+    public HttpConnections(Map<String, String> environment, Duration idleTimeout, SSLSocketFactory trust) {
+        this(environment, idleTimeout, trust, false);
+    }
+
+    private HttpConnections(
+            Map<String, String> environment,
+            Duration idleTimeout,
+            SSLSocketFactory trust,
+            boolean usesBundleVariables) {
+        this.environment = Map.copyOf(environment);
         this.timeoutMs = (int) idleTimeout.toMillis();
+        this.socketFactory = trust;
+        this.usesBundleVariables = usesBundleVariables;
+    }
+
+    public ProxyChoice proxy(URI address) throws HubException {
+        return ProxyChoice.of(environment, address);
     }
 
     /** Returns a connection that is not yet connected and follows no redirects. */
     public synchronized HttpURLConnection open(URI address) throws IOException {
-        ProxyChoice proxy = ProxyChoice.of(settings, address);
-        HttpURLConnection connection = (HttpURLConnection) address.toURL().openConnection(proxy.proxy());
+        ProxyChoice choice = proxy(address);
+        boolean usesJavaProperties = choice.proxy().type() == Proxy.Type.DIRECT && !choice.exempt();
+        HttpURLConnection connection = (HttpURLConnection)
+                (usesJavaProperties
+                        ? address.toURL().openConnection()
+                        : address.toURL().openConnection(choice.proxy()));
         if (connection instanceof HttpsURLConnection secure) {
-            socketFactory = socketFactory == null ? TrustedCertificates.socketFactory(settings) : socketFactory;
+            if (socketFactory == null) {
+                socketFactory = TrustedCertificates.socketFactory(usesBundleVariables ? environment : Map.of());
+            }
             secure.setSSLSocketFactory(socketFactory);
         }
-        if (proxy.login() != null) {
-            connection.setAuthenticator(new ProxyLogin(proxy.login()));
+        if (choice.user() != null && choice.proxy().type() == Proxy.Type.HTTP) {
+            logIn(connection, choice);
         }
         connection.setInstanceFollowRedirects(false);
         connection.setConnectTimeout(Math.min(CONNECT_MS, timeoutMs));
@@ -47,6 +87,36 @@ public final class HttpConnections {
         connection.setRequestProperty("Accept", "*/*");
         connection.setRequestProperty("Accept-Encoding", "identity");
         return connection;
+    }
+
+    private static void logIn(HttpURLConnection connection, ProxyChoice proxy) {
+        if (connection instanceof HttpsURLConnection) {
+            connection.setAuthenticator(new ProxyLogin(
+                    new PasswordAuthentication(proxy.user(), proxy.password().toCharArray())));
+        } else {
+            // A streamed body cannot be sent again after the proxy's challenge.
+            byte[] login = (proxy.user() + ":" + proxy.password()).getBytes(StandardCharsets.ISO_8859_1);
+            connection.setRequestProperty(
+                    "Proxy-Authorization", "Basic " + Base64.getEncoder().encodeToString(login));
+        }
+    }
+
+    /** Whether a proxy refused to open a tunnel without a valid user and password. */
+    public static boolean isProxyLoginFailure(IOException e) {
+        return String.valueOf(e.getMessage()).matches("Unable to tunnel.* 407.*");
+    }
+
+    /** Announces a request body. Without streaming, the JDK silently repeats a request whose response was lost. */
+    public static void streamBody(HttpURLConnection connection, long length) {
+        connection.setDoOutput(true);
+        connection.setFixedLengthStreamingMode(length);
+    }
+
+    /** Waits for the response, and returns its body for any status. */
+    public static InputStream body(HttpURLConnection connection) throws IOException {
+        InputStream body =
+                connection.getResponseCode() < 400 ? connection.getInputStream() : connection.getErrorStream();
+        return body == null ? InputStream.nullInputStream() : body;
     }
 
     /** The host and port of an address, for messages. */

@@ -18,8 +18,7 @@ import org.steelworks.core.hub.HubException.Kind;
 
 /**
  * Sends single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the
- * endpoint's scheme, host and port. It uses {@link HttpURLConnection}, because Java's newer client has no read timeout
- * within a body. Not thread-safe.
+ * endpoint's scheme, host and port. Not thread-safe.
  */
 final class HubHttp {
     private static final int MAX_REDIRECTS = 10;
@@ -54,25 +53,20 @@ final class HubHttp {
         }
     }
 
-    private final HubSettings settings;
     private final URI endpoint;
     private final Origin origin;
     private final HttpConnections connections;
     private boolean hasResponded;
 
     HubHttp(HubSettings settings, Origin origin) {
-        this.settings = settings;
+
         this.endpoint = origin.address();
         this.origin = origin;
-        this.connections = new HttpConnections(settings, settings.readTimeout());
+        this.connections = new HttpConnections(settings.environment(), settings.readTimeout());
     }
 
     static boolean isHttp(URI address) {
         return "http".equalsIgnoreCase(address.getScheme()) || "https".equalsIgnoreCase(address.getScheme());
-    }
-
-    static int port(URI address) {
-        return address.getPort() >= 0 ? address.getPort() : "https".equalsIgnoreCase(address.getScheme()) ? 443 : 80;
     }
 
     /** The hub's host and port, for messages. */
@@ -147,7 +141,7 @@ final class HubHttp {
     }
 
     private Response sendOnce(String method, URI address, ByteRange range) throws HubException, RetryableException {
-        ProxyChoice proxy = ProxyChoice.of(settings, address);
+        ProxyChoice proxy = connections.proxy(address);
         boolean connected = false;
         try {
             HttpURLConnection connection = open(address);
@@ -160,7 +154,7 @@ final class HubHttp {
             Response response = new Response(connection, connection.getResponseCode());
             if (response.status() == HttpURLConnection.HTTP_PROXY_AUTH) {
                 response.close();
-                throw proxyLogin(proxy);
+                throw proxy.loginFailure();
             }
             hasResponded = true;
             return response;
@@ -174,8 +168,8 @@ final class HubHttp {
                         "the certificate of " + target + " is not trusted",
                         "name the PEM file of its authority in REQUESTS_CA_BUNDLE");
             }
-            if (String.valueOf(e.getMessage()).matches("Unable to tunnel.* 407.*")) {
-                throw proxyLogin(proxy);
+            if (HttpConnections.isProxyLoginFailure(e)) {
+                throw proxy.loginFailure();
             }
             HubException failure = new HubException(
                     hasResponded ? Kind.FAILED : Kind.NOT_FOUND,
@@ -189,18 +183,11 @@ final class HubHttp {
         }
     }
 
-    private static HubException proxyLogin(ProxyChoice proxy) {
-        return new HubException(
-                Kind.FAILED,
-                "the connection" + proxy.messageSuffix() + " needs a valid user and password (HTTP 407)",
-                "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
-    }
-
     private HttpURLConnection open(URI address) throws IOException {
         HttpURLConnection connection = connections.open(address);
         boolean sameOrigin = address.getScheme().equalsIgnoreCase(endpoint.getScheme())
                 && address.getHost().equalsIgnoreCase(endpoint.getHost())
-                && port(address) == port(endpoint);
+                && ProxyChoice.port(address) == ProxyChoice.port(endpoint);
         if (sameOrigin && hasToken()) {
             connection.setRequestProperty(
                     "Authorization", origin.authorization().orElseThrow());

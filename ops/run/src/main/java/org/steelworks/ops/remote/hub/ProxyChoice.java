@@ -1,37 +1,41 @@
 package org.steelworks.ops.remote.hub;
 
 import java.net.InetSocketAddress;
-import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubException;
 
 /**
  * The proxy for one address, from {@code http_proxy}, {@code https_proxy}, {@code all_proxy} and {@code no_proxy}.
  *
- * @param login null if the variable has no credentials
+ * @param user null, like the password, if the variable has no credentials
+ * @param exempt whether the address is loopback or in {@code no_proxy}. Then Java's proxy properties do not apply either
  */
-record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
+public record ProxyChoice(Proxy proxy, String user, String password, boolean exempt) {
     private static final Pattern ADDRESS = Pattern.compile(
             "(?:(http|socks5h?)://)?(?:([^:]*)(?::(.*))?@)?([\\w.-]+|\\[[0-9a-f:]+])(?::([1-5]?[0-9]{1,4}|6[0-5][0-9]{3}))?/?",
             Pattern.CASE_INSENSITIVE);
     private static final String IPV4 = "[0-9]{1,3}(\\.[0-9]{1,3}){3}";
 
-    static ProxyChoice of(HubSettings settings, URI target) throws HubException {
+    public static ProxyChoice of(Map<String, String> environment, URI target) throws HubException {
+        HubCache variables = new HubCache(environment);
         String variable = target.getScheme().toLowerCase(Locale.ROOT) + "_proxy";
         Optional<String> configured =
-                settings.firstNonBlank(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
-        String noProxyEntries = settings.firstNonBlank("no_proxy", "NO_PROXY").orElse("");
-        if (configured.isEmpty()
-                || Stream.of(noProxyEntries.split("[,\\s]+")).anyMatch(entry -> matchesNoProxy(entry, target))) {
-            return new ProxyChoice(Proxy.NO_PROXY, null);
+                variables.firstEnvValue(variable, variable.toUpperCase(Locale.ROOT), "all_proxy", "ALL_PROXY");
+        String noProxyEntries = variables.firstEnvValue("no_proxy", "NO_PROXY").orElse("");
+        boolean exempt = target.getHost().matches("(?i)localhost|127[0-9.]+|\\[::1]")
+                || Stream.of(noProxyEntries.split("[,\\s]+")).anyMatch(entry -> matchesNoProxy(entry, target));
+        if (exempt || configured.isEmpty()) {
+            return new ProxyChoice(Proxy.NO_PROXY, null, null, exempt);
         }
         Matcher address = ADDRESS.matcher(configured.get());
         try {
@@ -44,11 +48,9 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
                     new Proxy(
                             socks ? Proxy.Type.SOCKS : Proxy.Type.HTTP,
                             InetSocketAddress.createUnresolved(address.group(4), port)),
-                    address.group(2) == null
-                            ? null
-                            : new PasswordAuthentication(
-                                    decoded(address.group(2)),
-                                    decoded(address.group(3)).toCharArray()));
+                    address.group(2) == null ? null : decoded(address.group(2)),
+                    address.group(2) == null ? null : decoded(address.group(3)),
+                    false);
         } catch (IllegalArgumentException e) {
             // the value is not shown, because it may hold a password
             throw new HubException(
@@ -71,9 +73,12 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
             return ipv4ToLong(entry.substring(0, slash)) >> hostBits == ipv4ToLong(host) >> hostBits;
         }
         String domain = "." + entry.toLowerCase(Locale.ROOT).replaceFirst("^\\*?\\.", "");
-        return entry.equals("*")
-                || ("." + host).endsWith(domain)
-                || ("." + host + ":" + HubHttp.port(target)).endsWith(domain);
+        return entry.equals("*") || ("." + host).endsWith(domain) || ("." + host + ":" + port(target)).endsWith(domain);
+    }
+
+    /** The port of an address, or the default of its scheme. */
+    public static int port(URI address) {
+        return address.getPort() >= 0 ? address.getPort() : "https".equalsIgnoreCase(address.getScheme()) ? 443 : 80;
     }
 
     private static long ipv4ToLong(String address) {
@@ -81,9 +86,23 @@ record ProxyChoice(Proxy proxy, PasswordAuthentication login) {
     }
 
     /** Returns a message suffix that names the proxy without credentials, or an empty string if there is no proxy. */
-    String messageSuffix() {
+    public String messageSuffix() {
         return proxy.address() instanceof InetSocketAddress address
                 ? " through the proxy " + address.getHostString() + ":" + address.getPort()
                 : "";
+    }
+
+    /** The error for a proxy's status 407. */
+    public HubException loginFailure() {
+        return new HubException(
+                HubException.Kind.FAILED,
+                "the connection" + messageSuffix() + " needs a valid user and password (HTTP 407)",
+                "write them into the proxy variable, as in https_proxy=http://user:password@host:port");
+    }
+
+    /** Omits the password. */
+    @Override
+    public String toString() {
+        return proxy.toString();
     }
 }

@@ -10,6 +10,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
@@ -17,35 +18,41 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import org.steelworks.core.hub.HubCache;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Disk;
 
 /**
- * Provides the trusted certificate authorities for downloads. Uses the PEM bundle named by an environment variable, or
- * else Java's default trust store.
+ * Provides the trusted certificate authorities for all HTTP clients.
  */
 public final class TrustedCertificates {
     private TrustedCertificates() {}
 
-    static SSLSocketFactory socketFactory(HubSettings settings) throws HubException {
+    /** Trusts the bundle that a variable of Python, curl or OpenSSL names, or else Java's default trust store. */
+    static SSLSocketFactory socketFactory(Map<String, String> environment) throws HubException {
+        HubCache variables = new HubCache(environment);
         Optional<String> variable = Stream.of("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "SSL_CERT_FILE")
-                .filter(name -> settings.firstNonBlank(name).isPresent())
+                .filter(name -> variables.firstEnvValue(name).isPresent())
                 .findFirst();
         if (variable.isEmpty()) {
             return HttpsURLConnection.getDefaultSSLSocketFactory();
         }
-        Path bundle = Path.of(settings.firstNonBlank(variable.get()).orElseThrow());
+        Path bundle = Path.of(variables.firstEnvValue(variable.get()).orElseThrow());
         try {
-
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, fromBundle(bundle), null);
-            return context.getSocketFactory();
+            return socketFactory(bundle);
         } catch (IOException | GeneralSecurityException e) {
             throw new HubException(
                     HubException.Kind.FAILED,
                     variable.get() + " names " + bundle + ", which is not a readable file of PEM certificates",
                     "correct the variable or unset it");
         }
+    }
+
+    /** Creates sockets that trust only the authorities of a bundle. */
+    public static SSLSocketFactory socketFactory(Path bundle) throws IOException, GeneralSecurityException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, fromBundle(bundle), null);
+        return context.getSocketFactory();
     }
 
     /** Trusts only the authorities of a bundle. */
@@ -74,7 +81,7 @@ public final class TrustedCertificates {
             }
         }
         if (store.size() == 0) {
-            throw new CertificateException("no certificate");
+            throw new CertificateException("the file contains no certificate");
         }
         return store;
     }
