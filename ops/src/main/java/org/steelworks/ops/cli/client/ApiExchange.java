@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import org.steelworks.core.io.Daemons;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.remote.hub.HttpConnections;
+import org.steelworks.ops.remote.http.HttpConnections;
 
 /**
  * Sends one request and receives its whole response. The socket is used on another thread, because it ignores

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.remote.hub.HttpConnections;
+import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.transfer.download.DownloadProtocol;
 
 /**

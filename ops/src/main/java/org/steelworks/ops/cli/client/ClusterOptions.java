@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocketFactory;
 import org.steelworks.ops.cli.console.CommandFailure;
-import org.steelworks.ops.remote.hub.TrustedCertificates;
+import org.steelworks.ops.remote.http.TrustedCertificates;
 import picocli.CommandLine.Option;
 
 /** The options that select a cluster and the credentials for it. */

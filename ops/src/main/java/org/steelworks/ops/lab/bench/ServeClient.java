@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.steelworks.core.io.Daemons;
+import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.HttpFailure;
 import org.steelworks.ops.remote.http.JsonHttp;
-import org.steelworks.ops.remote.hub.HttpConnections;
 
 /** Sends benchmark requests to a server. Prompts are random, so only those of the same question share a prefix. */
 final class ServeClient {

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.remote.http.HttpConnections;
 import org.steelworks.ops.remote.http.TunnelProxy;
-import org.steelworks.ops.remote.hub.HttpConnections;
 
 /** Tests the client's connections against a server on loopback, which also plays the proxy of an HTTP cluster. */
 @Timeout(60)

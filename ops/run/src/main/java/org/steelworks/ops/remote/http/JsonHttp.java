@@ -11,7 +11,6 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
-import org.steelworks.ops.remote.hub.HttpConnections;
 
 /**
  * Sends a JSON request once, and blocks until the response has arrived. It follows no redirects, so credentials reach

@@ -1,2 +1,2 @@
-/** JSON requests to a team's own services, such as trackers and webhooks, and the delays between attempts. */
+/** HTTP connections with their proxies and trust stores, JSON requests, and the delays between attempts. */
 package org.steelworks.ops.remote.http;

@@ -1,7 +1,7 @@
 package org.steelworks.ops.remote.hub;
 
-import static org.steelworks.ops.remote.hub.HttpConnections.cause;
-import static org.steelworks.ops.remote.hub.HttpConnections.host;
+import static org.steelworks.ops.remote.http.HttpConnections.cause;
+import static org.steelworks.ops.remote.http.HttpConnections.host;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.Optional;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubException.Kind;
+import org.steelworks.ops.remote.http.HttpConnections;
+import org.steelworks.ops.remote.http.ProxyChoice;
 
 /**
  * Sends single requests to a hub or a package index. It follows redirects itself, so that the token goes only to the

@@ -7,7 +7,7 @@ import java.net.URI;
 import java.util.HashMap;
 import java.util.Map;
 import org.steelworks.core.hub.HubException;
-import org.steelworks.ops.remote.hub.ProxyChoice;
+import org.steelworks.ops.remote.http.ProxyChoice;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
 import software.amazon.awssdk.http.SdkHttpClient;

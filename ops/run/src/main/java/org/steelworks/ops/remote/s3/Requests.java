@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.io.Futures;
 import org.steelworks.core.s3.S3Url;
-import org.steelworks.ops.remote.hub.TrustedCertificates;
+import org.steelworks.ops.remote.http.TrustedCertificates;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;

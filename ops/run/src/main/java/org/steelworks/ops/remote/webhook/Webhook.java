@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;
 import org.steelworks.core.spec.Keyed;
-import org.steelworks.ops.remote.hub.HttpConnections;
+import org.steelworks.ops.remote.http.HttpConnections;
 
 /** A webhook's URL and message format. The URL is a secret, so errors and {@link #toString} omit it. */
 public final class Webhook {

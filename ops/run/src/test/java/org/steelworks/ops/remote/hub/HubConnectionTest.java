@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.hub.HubException;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.hub.HubPart;
+import org.steelworks.ops.remote.http.ProxyChoice;
 import org.steelworks.ops.remote.http.TunnelProxy;
 
 /** Tests Hugging Face Hub downloads through an authenticating proxy and with a custom CA certificate. */

@@ -1,4 +1,4 @@
-package org.steelworks.ops.remote.hub;
+package org.steelworks.ops.remote.http;
 
 import java.io.IOException;
 import java.io.InputStream;
