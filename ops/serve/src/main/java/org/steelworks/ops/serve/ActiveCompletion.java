@@ -1,6 +1,5 @@
 package org.steelworks.ops.serve;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -130,14 +129,11 @@ final class ActiveCompletion {
         return choices.stream().mapToInt(Choice::tokens).sum();
     }
 
-    /** Adds the {@code usage} field to a response. */
-    void addUsage(ObjectNode into) {
-        int promptTokens = params.promptTokens();
-        int completionTokens = tokens();
-        into.putObject("usage")
-                .put("prompt_tokens", promptTokens)
-                .put("completion_tokens", completionTokens)
-                .put("total_tokens", promptTokens + completionTokens);
+    AnswerFormat.Usage usage() {
+        return new AnswerFormat.Usage(
+                params.promptTokens(),
+                tokens(),
+                choices.stream().mapToInt(Choice::reasoningTokens).sum());
     }
 
     /** Emits the prompt and its logprobs before the generated tokens. */

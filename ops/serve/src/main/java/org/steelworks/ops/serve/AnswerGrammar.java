@@ -63,7 +63,8 @@ final class AnswerGrammar {
         if (callFormats.isEmpty()) {
             throw ApiError.unsupported(
                     "tool_choice",
-                    "tool_choice, strict tools and tools with response_format are not supported for this model:"
+                    "tool_choice, strict tools and tools with " + fields.path(FORMAT)
+                            + " are not supported for this model:"
                             + " its chat template writes calls in a format that the server cannot parse; omit them");
         }
         tools.callable().forEach((name, function) -> argumentsByName.put(name, arguments(function)));

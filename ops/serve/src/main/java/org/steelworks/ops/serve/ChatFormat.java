@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.steelworks.gpu.generate.TopLogProbs;
+import org.steelworks.text.chat.ToolCall;
 
 /**
  * The response format of {@code /v1/chat/completions}.
@@ -16,45 +17,49 @@ record ChatFormat(
         implements AnswerFormat {
 
     @Override
-    public ObjectNode emptyEvent() {
+    public List<ObjectNode> usage(Usage usage) {
+        return List.of(usage.addTo(emptyEvent()));
+    }
+
+    private ObjectNode emptyEvent() {
         return AnswerFormat.envelope(id, "chat.completion.chunk", created, model);
     }
 
     @Override
-    public ObjectNode startEvent(int choice) {
+    public List<ObjectNode> start(int choice) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("role", "assistant").put("content", "");
         choiceNode.putNull("logprobs").putNull("finish_reason");
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
+    public List<ObjectNode> delta(int choice, String text, List<OutputToken> tokens) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("content", text);
         addLogprobs(choiceNode, tokens);
         choiceNode.putNull("finish_reason");
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode reasoning(int choice, String text) {
+    public List<ObjectNode> reasoning(int choice, String text) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta").put("reasoning_content", text);
         choiceNode.putNull("logprobs").putNull("finish_reason");
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode call(int choice, ToolCall call) {
+    public List<ObjectNode> call(int choice, ToolCall call) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         addToolCall(call, choiceNode.putObject("delta"), true);
         choiceNode.putNull("logprobs").putNull("finish_reason");
-        return body;
+        return List.of(body);
     }
 
     private void addToolCall(ToolCall call, ObjectNode message, boolean indexed) {
@@ -71,16 +76,16 @@ record ChatFormat(
     }
 
     @Override
-    public ObjectNode finishEvent(int choice, String reason) {
+    public List<ObjectNode> finish(int choice, String reason) {
         ObjectNode body = emptyEvent();
         ObjectNode choiceNode = body.withArray("choices").addObject().put("index", choice);
         choiceNode.putObject("delta");
         choiceNode.putNull("logprobs").put("finish_reason", reason);
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode response(List<FinishedChoice> choices) {
+    public ObjectNode response(List<FinishedChoice> choices, Usage usage) {
         ObjectNode body = AnswerFormat.envelope(id, "chat.completion", created, model);
         for (int i = 0; i < choices.size(); i++) {
             FinishedChoice choice = choices.get(i);
@@ -97,7 +102,7 @@ record ChatFormat(
             addLogprobs(choiceNode, choice.tokens());
             choiceNode.put("finish_reason", choice.finishReason());
         }
-        return body;
+        return usage.addTo(body);
     }
 
     private void addLogprobs(ObjectNode choice, List<OutputToken> tokens) {

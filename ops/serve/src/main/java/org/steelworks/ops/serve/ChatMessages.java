@@ -34,7 +34,7 @@ final class ChatMessages {
         return messages;
     }
 
-    private static ChatMessage message(RequestFields fields) {
+    static ChatMessage message(RequestFields fields) {
         String rawRole = fields.text("role").orElse("");
         String role = ALIASES.getOrDefault(rawRole, rawRole);
         if (!ROLES.contains(role)) {
@@ -53,7 +53,7 @@ final class ChatMessages {
         }
         return new ChatMessage(
                 role,
-                content(fields, role),
+                content(fields, "content", role),
                 calls,
                 role.equals("assistant") ? reasoning(fields) : "",
                 textOrEmpty(fields, "tool_call_id"),
@@ -71,13 +71,13 @@ final class ChatMessages {
      * Returns an ID or name field as text, or an empty string if it is absent. Numbers are accepted, because some
      * clients send numeric call IDs.
      */
-    private static String textOrEmpty(RequestFields parent, String name) {
+    static String textOrEmpty(RequestFields parent, String name) {
         return parent.node(name).map(JsonNode::asText).orElse("");
     }
 
-    private static String content(RequestFields fields, String role) {
-        String path = fields.path("content");
-        JsonNode content = fields.node("content").orElse(null);
+    static String content(RequestFields fields, String name, String role) {
+        String path = fields.path(name);
+        JsonNode content = fields.node(name).orElse(null);
         if (content == null) {
             if (role.equals("assistant") || role.equals("tool")) {
                 return "";
@@ -126,7 +126,7 @@ final class ChatMessages {
     }
 
     /** Arguments that are not JSON stay a string, as in fine-tuning. */
-    private static ToolCall call(RequestFields function, String id) {
+    static ToolCall call(RequestFields function, String id) {
         JsonNode arguments = function.node("arguments")
                 .filter(value -> !value.isTextual() || !value.textValue().isBlank())
                 .map(value -> value.isTextual()

@@ -66,6 +66,7 @@ final class Choice implements GenerationListener {
 
     private int emittedLength;
     private int tokens;
+    private int reasoningTokens;
     /** Characters of inline reasoning that have not been passed on yet. */
     private int pendingReasoningChars;
 
@@ -146,6 +147,9 @@ final class Choice implements GenerationListener {
     }
 
     private void route(ReasoningScanner.Parts parts) {
+        if (!parts.block().isEmpty()) {
+            reasoningTokens = tokens;
+        }
         if (separateReasoning) {
             skip(codePoints(parts.block() + parts.gap()));
             if (!parts.reasoning().isEmpty()) {
@@ -230,5 +234,10 @@ final class Choice implements GenerationListener {
     /** Returns the number of generated tokens, including a final stop token. */
     int tokens() {
         return tokens;
+    }
+
+    /** Returns the number of generated tokens up to the end of the reasoning, including its tags. */
+    int reasoningTokens() {
+        return reasoningTokens;
     }
 }

@@ -17,37 +17,41 @@ record CompletionFormat(String id, long created, String model, TokenLabels label
     static final double MIN_LOGPROB = -9999;
 
     @Override
-    public ObjectNode startEvent(int choice) {
-        return null;
+    public List<ObjectNode> start(int choice) {
+        return List.of();
     }
 
     @Override
-    public ObjectNode delta(int choice, String text, List<OutputToken> tokens) {
+    public List<ObjectNode> delta(int choice, String text, List<OutputToken> tokens) {
         ObjectNode body = emptyEvent();
         choice(body, choice, text, tokens, null);
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode finishEvent(int choice, String finishReason) {
+    public List<ObjectNode> finish(int choice, String finishReason) {
         ObjectNode body = emptyEvent();
         choice(body, choice, "", List.of(), finishReason);
-        return body;
+        return List.of(body);
     }
 
     @Override
-    public ObjectNode emptyEvent() {
+    public List<ObjectNode> usage(Usage usage) {
+        return List.of(usage.addTo(emptyEvent()));
+    }
+
+    private ObjectNode emptyEvent() {
         return AnswerFormat.envelope(id, "text_completion", created, model);
     }
 
     @Override
-    public ObjectNode response(List<FinishedChoice> choices) {
+    public ObjectNode response(List<FinishedChoice> choices, Usage usage) {
         ObjectNode body = emptyEvent();
         for (int i = 0; i < choices.size(); i++) {
             FinishedChoice finishedChoice = choices.get(i);
             choice(body, i, finishedChoice.text(), finishedChoice.tokens(), finishedChoice.finishReason());
         }
-        return body;
+        return usage.addTo(body);
     }
 
     private void choice(ObjectNode body, int index, String text, List<OutputToken> tokens, String finishReason) {

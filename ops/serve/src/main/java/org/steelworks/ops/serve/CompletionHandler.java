@@ -1,6 +1,5 @@
 package org.steelworks.ops.serve;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -80,16 +79,12 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                     timing.recordMetrics(metrics, job.request.promptTokens(), completion.tokens());
                     release.run();
                 })
-                .thenApply(choices -> {
-                    ObjectNode body = job.format.response(choices);
-                    completion.addUsage(body);
-                    return Responses.json(200, body);
-                });
+                .thenApply(choices -> Responses.json(200, job.format.response(choices, completion.usage())));
     }
 
     private CompletionStage<HttpResponse> respondStreaming(
             Job job, ActiveCompletion completion, ClientConnection client, Runnable release) {
-        // A token that completes a tool call can produce three events: preceding text, the call and following text.
+        // A token that completes a tool call can fill three entries: preceding text, the call and following text.
         int eventsPerToken = job.request.tools().callable().isEmpty() ? 1 : 3;
         long maxEvents = job.request.maxTokens().stream()
                         .mapToLong(maxTokens -> (long) eventsPerToken * maxTokens + EXTRA_EVENTS)
@@ -101,7 +96,7 @@ record CompletionHandler(Materializer materializer, ServeMetrics metrics, InFlig
                 job.request.choiceCount(),
                 job.format,
                 queue.first(),
-                job.request.samplingParams().streamUsage() ? completion::addUsage : null,
+                job.request.samplingParams().streamUsage() ? completion::usage : null,
                 () -> {
                     // If the client disconnects before the first event, the termination callback below never runs.
                     if (client.disconnected()) {

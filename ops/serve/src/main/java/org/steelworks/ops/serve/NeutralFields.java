@@ -16,6 +16,7 @@ final class NeutralFields {
         "safety_identifier",
         "metadata",
         "prompt_cache_key",
+        "prompt_cache_options",
         "prompt_cache_retention",
         "prediction",
         "cache_prompt",

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -33,9 +34,11 @@ final class RequestFields {
 
     private final JsonNode object;
     private final String pathPrefix;
+    private final Map<String, String> callerPaths;
     private final Set<String> knownFields = new HashSet<>();
 
-    private RequestFields(JsonNode object, String pathPrefix) {
+    private RequestFields(JsonNode object, String pathPrefix, Map<String, String> callerPaths) {
+        this.callerPaths = callerPaths;
         this.object = object;
         this.pathPrefix = pathPrefix;
     }
@@ -44,12 +47,21 @@ final class RequestFields {
         try {
             JsonNode root = JSON.readTree(body);
             if (root != null && root.isObject()) {
-                return new RequestFields(root, "");
+                return new RequestFields(root, "", Map.of());
             }
         } catch (IOException e) {
             throw ApiError.invalid(null, "the body is not valid JSON: " + firstLine(e.getMessage()));
         }
         throw ApiError.invalid(null, "the body is not a JSON object: send {\"model\": …}");
+    }
+
+    /**
+     * Wraps a request that was translated from another API.
+     *
+     * @param callerPaths for each field that moved, the path that errors name instead
+     */
+    static RequestFields translated(JsonNode request, Map<String, String> callerPaths) {
+        return new RequestFields(request, "", callerPaths);
     }
 
     private static String firstLine(String message) {
@@ -64,10 +76,14 @@ final class RequestFields {
      * @param name its path in the request, such as {@code messages[2]}
      */
     static RequestFields nested(JsonNode node, String name) {
+        return nested(node, name, Map.of());
+    }
+
+    private static RequestFields nested(JsonNode node, String name, Map<String, String> callerPaths) {
         if (!node.isObject()) {
             throw ApiError.invalid(name, name + " must be an object, not " + describe(node));
         }
-        return new RequestFields(node, name + ".");
+        return new RequestFields(node, name + ".", callerPaths);
     }
 
     /** Parses a string as JSON. Returns empty if it is invalid. */
@@ -82,7 +98,9 @@ final class RequestFields {
     /** The fields of an object that must be present. */
     RequestFields object(String name) {
         return nested(
-                node(name).orElseThrow(() -> ApiError.invalid(path(name), path(name) + " is missing")), path(name));
+                node(name).orElseThrow(() -> ApiError.invalid(path(name), path(name) + " is missing")),
+                path(name),
+                callerPaths);
     }
 
     /**
@@ -97,7 +115,7 @@ final class RequestFields {
             throw ApiError.invalid(path(name), path(name) + " must be a list, not " + describe(list));
         }
         return IntStream.range(0, list.size())
-                .mapToObj(i -> nested(list.get(i), path(name) + "[" + i + "]"))
+                .mapToObj(i -> nested(list.get(i), path(name) + "[" + i + "]", callerPaths))
                 .toList();
     }
 
@@ -116,7 +134,7 @@ final class RequestFields {
 
     /** Returns a field's full path in the request. */
     String path(String name) {
-        return pathPrefix + name;
+        return callerPaths.getOrDefault(pathPrefix + name, pathPrefix + name);
     }
 
     /** Returns a field's raw value, or empty if it is absent or null. */

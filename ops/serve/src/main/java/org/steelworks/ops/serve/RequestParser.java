@@ -57,8 +57,9 @@ final class RequestParser {
         return new HashSet<>(List.of("1", Integer.toString(sampling.choices())));
     }
 
-    /** Parses the body of {@code /v1/chat/completions}. */
-    static GenerationRequest chat(RequestFields fields, ServedModel model, ReasoningOutput output) {
+    /** Parses the body of {@code /v1/chat/completions}, whose messages have been read. */
+    static GenerationRequest chat(
+            RequestFields fields, List<ChatMessage> messages, ServedModel model, ReasoningOutput output) {
         if (!model.chatUnsupportedReason().isEmpty()) {
             throw ApiError.invalid(
                     "model",
@@ -72,7 +73,6 @@ final class RequestParser {
         if (!logprobs && topLogprobs > 0) {
             throw ApiError.invalid("top_logprobs", "top_logprobs needs \"logprobs\": true");
         }
-        List<ChatMessage> messages = ChatMessages.of(fields);
         ToolOptions tools = ToolOptions.of(fields);
         Map<String, JsonNode> options =
                 TemplateOptions.of(fields, model::templateUsesVariable, model::supportsReasoning);
@@ -82,11 +82,12 @@ final class RequestParser {
                 .rejectUnlessNeutral("modalities", "answers are text", Set.of("[\"text\"]"))
                 .rejectUnknown();
         ChatRequest conversation = new ChatRequest(messages, tools.definitions(), options);
-        int[] prompt = model.encodePrompt(conversation);
-        int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.maxTokens(), "messages");
-        Optional<ClassTrie> classes = model.classesAfter(conversation);
+        String promptField = fields.path("messages");
+        int[] prompt = model.encodePrompt(conversation, promptField);
+        int maxTokens = MaxTokensRule.of(prompt.length, model.contextLength(), sampling.maxTokens(), promptField);
+        Optional<ClassTrie> classes = model.classesAfter(conversation, promptField);
         if (classes.isPresent() && (!grammar.allowsText() || !tools.callable().isEmpty())) {
-            String field = tools.callable().isEmpty() ? "response_format" : "tools";
+            String field = tools.callable().isEmpty() ? fields.path("response_format") : "tools";
             throw ApiError.unsupported(
                     field,
                     "this server answers only with the model's classes: omit " + field

@@ -74,12 +74,20 @@ final class ServeRoutes {
 
     private Map<String, Route> fixedRoutes() {
         return Map.of(
-                "/v1/models", new Route("GET", (body, client) -> respond(models())),
-                "/v1/completions", new Route("POST", this::complete),
-                "/v1/chat/completions", new Route("POST", this::chat),
-                "/tokenizer_info", new Route("GET", (body, client) -> tokenizerInfo()),
-                "/tokenize", new Route("POST", (body, client) -> tokenize(RequestFields.of(body))),
-                "/detokenize", new Route("POST", (body, client) -> detokenize(RequestFields.of(body))));
+                "/v1/models",
+                new Route("GET", (body, client) -> respond(models())),
+                "/v1/completions",
+                new Route("POST", this::complete),
+                "/v1/chat/completions",
+                new Route("POST", this::chat),
+                "/v1/responses",
+                new Route("POST", this::responses),
+                "/tokenizer_info",
+                new Route("GET", (body, client) -> tokenizerInfo()),
+                "/tokenize",
+                new Route("POST", (body, client) -> tokenize(RequestFields.of(body))),
+                "/detokenize",
+                new Route("POST", (body, client) -> detokenize(RequestFields.of(body))));
     }
 
     private static CompletionStage<HttpResponse> respond(JsonNode body) {
@@ -107,7 +115,7 @@ final class ServeRoutes {
         RequestFields fields = RequestFields.of(body);
         return registry.lease(fields.text("model").orElse(null))
                 .thenCompose(lease -> completions.handle(lease, client, model -> {
-                    GenerationRequest request = RequestParser.chat(fields, model, reasoning);
+                    GenerationRequest request = RequestParser.chat(fields, ChatMessages.of(fields), model, reasoning);
                     return new CompletionHandler.Job(
                             request,
                             model.chatStopTokenIds(),
@@ -118,6 +126,24 @@ final class ServeRoutes {
                                     model.labels(),
                                     request.topLogprobs() >= 0,
                                     request.tools().legacy()));
+                }));
+    }
+
+    private CompletionStage<HttpResponse> responses(byte[] body, ClientConnection client) {
+        RequestFields fields = RequestFields.of(body);
+        RequestFields chat = ResponsesRequest.toChat(fields);
+        return registry.lease(chat.text("model").orElse(null))
+                .thenCompose(lease -> completions.handle(lease, client, model -> {
+                    GenerationRequest request =
+                            RequestParser.chat(chat, ResponsesInput.of(fields), model, ReasoningOutput.SEPARATE);
+                    return new CompletionHandler.Job(
+                            request,
+                            model.chatStopTokenIds(),
+                            new ResponsesFormat(
+                                    clock.instant().getEpochSecond(),
+                                    lease.name(),
+                                    fields.json(),
+                                    request.tools().parallel()));
                 }));
     }
 

@@ -169,6 +169,9 @@ final class ServeServer implements AutoCloseable {
         if (isGetOrHead && path.equals("/metrics")) {
             return Responses.text(200, metrics.text());
         }
+        if (path.startsWith("/v1/responses/") || path.startsWith("/v1/conversations")) {
+            throw ApiError.noSuchRoute(404, path + " is not supported: " + ResponsesRequest.STATELESS);
+        }
         return (isGetOrHead ? PageFiles.at(path) : Optional.<HttpResponse>empty())
                 .orElseThrow(() -> ApiError.noSuchRoute(
                         404, "there is no endpoint at " + path + ": /openapi.json lists the endpoints"));

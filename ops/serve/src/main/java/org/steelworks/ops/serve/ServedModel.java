@@ -149,22 +149,22 @@ final class ServedModel implements AutoCloseable {
     }
 
     /** Applies the chat template to a conversation and returns the prompt tokens. */
-    int[] encodePrompt(ChatRequest conversation) {
+    int[] encodePrompt(ChatRequest conversation, String param) {
         try {
             return chat.ids(conversation);
         } catch (RefusedConversation e) {
-            throw ApiError.invalid("messages", "the model's chat template refuses these messages: " + e.getMessage());
+            throw ApiError.invalid(param, "the model's chat template refuses these messages: " + e.getMessage());
         } catch (IllegalArgumentException e) {
-            throw ApiError.invalid("messages", "these messages cannot be read: " + e.getMessage());
+            throw ApiError.invalid(param, "these messages cannot be read: " + e.getMessage());
         }
     }
 
     /** Returns the answers that may follow a conversation, or empty if the server does not constrain them to classes. */
-    Optional<ClassTrie> classesAfter(ChatRequest conversation) {
+    Optional<ClassTrie> classesAfter(ChatRequest conversation, String param) {
         try {
             return classes.map(constraint -> constraint.after(conversation));
         } catch (RefusedConversation e) {
-            throw ApiError.invalid("messages", "no class can follow these messages: " + e.getMessage());
+            throw ApiError.invalid(param, "no class can follow these messages: " + e.getMessage());
         }
     }
 

@@ -3,7 +3,7 @@ package org.steelworks.ops.serve;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.stream.BoundedSourceQueue;
 import org.apache.pekko.util.ByteString;
 import org.slf4j.Logger;
@@ -16,39 +16,50 @@ final class SseResponseWriter implements Choice.Listener {
 
     private final AnswerFormat format;
     private final BoundedSourceQueue<ByteString> events;
-    private final Consumer<ObjectNode> usageWriter;
+    private final Supplier<AnswerFormat.Usage> usage;
     private final Runnable onFinished;
     private int unfinishedChoices;
     private boolean failed;
 
     /**
-     * Sends each choice's opening event.
+     * Sends each choice's opening events.
      *
-     * @param usageWriter adds token counts to a final event, or null if usage was not requested
+     * @param usage the token counts for a final event, or null if usage was not requested
      * @param onFinished called when generation has finished or failed
      */
     SseResponseWriter(
             int choices,
             AnswerFormat format,
             BoundedSourceQueue<ByteString> events,
-            Consumer<ObjectNode> usageWriter,
+            Supplier<AnswerFormat.Usage> usage,
             Runnable onFinished) {
         this.format = format;
         this.events = events;
-        this.usageWriter = usageWriter;
+        this.usage = usage;
         this.onFinished = onFinished;
         this.unfinishedChoices = choices;
         for (int choice = 0; choice < choices; choice++) {
-            ObjectNode opening = format.startEvent(choice);
-            if (opening != null) {
-                send(opening.toString());
-            }
+            send(format.start(choice));
         }
     }
 
-    private void send(String data) {
+    /** Sends events as one entry of the queue, so that its capacity does not depend on the format. */
+    private void send(List<ObjectNode> batch) {
+        StringBuilder text = new StringBuilder();
+        for (ObjectNode event : batch) {
+            if (format.namesEvents()) {
+                text.append("event: ").append(event.path("type").asText()).append('\n');
+            }
+            text.append("data: ").append(event).append("\n\n");
+        }
+        if (!batch.isEmpty()) {
+            send(text.toString());
+        }
+    }
+
+    private void send(String text) {
         // The result is ignored: a closed queue means that the client has disconnected.
-        events.offer(ByteString.fromArray(("data: " + data + "\n\n").getBytes(StandardCharsets.UTF_8)));
+        events.offer(ByteString.fromArray(text.getBytes(StandardCharsets.UTF_8)));
     }
 
     private void close() {
@@ -62,21 +73,21 @@ final class SseResponseWriter implements Choice.Listener {
     @Override
     public synchronized void onText(int choice, String text, List<OutputToken> tokens) {
         if (!failed) {
-            send(format.delta(choice, text, tokens).toString());
+            send(format.delta(choice, text, tokens));
         }
     }
 
     @Override
     public synchronized void reasoning(int choice, String text) {
         if (!failed) {
-            send(format.reasoning(choice, text).toString());
+            send(format.reasoning(choice, text));
         }
     }
 
     @Override
     public synchronized void call(int choice, AnswerFormat.ToolCall call) {
         if (!failed) {
-            send(format.call(choice, call).toString());
+            send(format.call(choice, call));
         }
     }
 
@@ -85,15 +96,15 @@ final class SseResponseWriter implements Choice.Listener {
         if (failed) {
             return;
         }
-        send(format.finishEvent(choice, finishReason).toString());
+        send(format.finish(choice, finishReason));
         unfinishedChoices--;
         if (unfinishedChoices == 0) {
-            if (usageWriter != null) {
-                ObjectNode last = format.emptyEvent();
-                usageWriter.accept(last);
-                send(last.toString());
+            if (usage != null) {
+                send(format.usage(usage.get()));
             }
-            send("[DONE]");
+            if (!format.namesEvents()) {
+                send("data: [DONE]\n\n");
+            }
             close();
             onFinished.run();
         }
@@ -108,9 +119,7 @@ final class SseResponseWriter implements Choice.Listener {
             } else {
                 LOG.warn("an answer was interrupted: {}", cause.toString());
             }
-            send(ApiError.failed("the answer was interrupted: " + cause.getMessage())
-                    .json()
-                    .toString());
+            send(format.failure(ApiError.failed("the answer was interrupted: " + cause.getMessage())));
             close();
             onFinished.run();
         }

@@ -26,7 +26,7 @@ final class TemplateOptions {
             "{\"enabled\":false,\"exclude\":true}");
 
     private static final Set<String> ON = Set.of("true", "{\"type\":\"enabled\"}", "{\"enabled\":true}");
-    private static final Set<String> EFFORTS = Set.of("minimal", "low", "medium", "high", "xhigh");
+    private static final Set<String> EFFORTS = Set.of("minimal", "low", "medium", "high", "xhigh", "max");
 
     private TemplateOptions() {}
 
@@ -49,7 +49,7 @@ final class TemplateOptions {
                         && (templateUses.test(THINKING) || supportsReasoning.getAsBoolean())) {
                     options.putIfAbsent(THINKING, BooleanNode.TRUE);
                 } else {
-                    options.put(name, checked(name, name, value, templateUses));
+                    options.put(name, checked(fields.path(name), name, value, templateUses));
                 }
             });
         }

@@ -140,6 +140,7 @@ class ClientRequestsTest {
 
         assertThat(choice("'messages':[{'role':'developer','content':'','id':3},{'role':'user','images':[],'content':"
                         + "[{'type':'text','text':'hi','cache_control':{}}]}],'max_tokens':8,'min_p':0,'typical_p':1.0,"
+                        + "'prompt_cache_options':{'ttl':'30m'},"
                         + "'repeat_penalty':1,'repeat_last_n':64,'reasoning_effort':'none','tools':[],'stop':'',"
                         + "'tool_choice':'auto','parallel_tool_calls':false,'response_format':{'type':'text'},"
                         + "'chat_template_kwargs':{'enable_thinking':false},'stream_options':{'include_usage':true}"))
