@@ -223,6 +223,10 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         ensure_venv
         "$home/.ci/mlflow-server" || fail "MLflow could not be installed"
     fi
+    if [ "$mode" = long ] && long_rows | rows_use "$home" openai-clients; then
+        ensure_venv
+        "$home/.ci/openai-clients" || fail "OpenAI's clients could not be installed"
+    fi
     # Without Error Prone, Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
     [ "$mode" = all ] || export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
     mkdir -p "$state"
