@@ -125,10 +125,13 @@ async def check_agents(client: Any, model: str, with_tools: bool) -> None:
     async def run(**options: Any) -> Any:
         agent = agents.Agent(name="pilot", instructions="Be brief.", model=model, **options)
         result = await agents.Runner.run(agent, QUESTION, run_config=config)
+        calls = len(ports)
+        ports.clear()
         streamed = agents.Runner.run_streamed(agent, QUESTION, run_config=config)
         async for _ in streamed.stream_events():
             pass
         require(type(streamed.final_output) is type(result.final_output), streamed.final_output)
+        require(bool(calls) == bool(ports) == ("tools" in options), ports)
         return result.final_output
 
     print(f"agents: {await run()!r}")
@@ -136,8 +139,9 @@ async def check_agents(client: Any, model: str, with_tools: bool) -> None:
     require(isinstance(parsed, Tide), parsed)
     if with_tools:
         settings = agents.ModelSettings(temperature=0, tool_choice="required")
-        reply = await run(tools=[agents.function_tool(tide)], model_settings=settings)
-        require(len(ports) >= 2, ports)
+        # A small model repeats its call for as long as it has the tool.
+        tool = agents.function_tool(tide, is_enabled=lambda *_: not ports)
+        reply = await run(tools=[tool], model_settings=settings)
         print(f"agents: tide({ports[0]!r}), then {reply!r}")
 
 
