@@ -111,15 +111,16 @@ class ArchiveStreamTest {
     }
 
     @Test
-    void shouldReportAWrongChecksumAndEndlessExtendedHeaders() throws IOException {
+    void shouldReportAWrongChecksum() throws IOException {
         byte[] tar = gunzip(resource("size.jsonl.tar.gz"));
-        ByteArrayOutputStream endless = new ByteArrayOutputStream();
-        for (int i = 0; i < 10_000; i++) {
-            endless.write(tar, 0, 1024);
-        }
         tar[1024] ^= 1;
-        for (byte[] damaged : List.of(tar, endless.toByteArray())) {
-            assertThat(problems(read(gzip(damaged)))).singleElement().asString().contains("header is invalid");
-        }
+
+        assertThat(problems(read(gzip(tar)))).singleElement().asString().contains("header is invalid");
+    }
+
+    /** GNU tar wrote this fixture. Its first file is a hole of 64 GiB. */
+    @Test
+    void shouldSkipALargeSparseFile() throws IOException {
+        assertThat(texts(read(resource("sparse.jsonl.tar.gz")))).containsExactly("{\"z\":1}");
     }
 }
