@@ -119,6 +119,39 @@ class BucketReducerTest {
         }
     }
 
+    @Test
+    void shouldSumAMachinesRootsInTreeOrder() {
+        LeafTree tree = new LeafTree(8);
+        RootMemory roots = new RootMemory(buckets, DType.F32, new FakeSharedMemory());
+        int length = buckets.bucket(0).length();
+        float[][] values = new float[4][length];
+        List<ExchangePlan.Root> parts = new ArrayList<>();
+        SplittableRandom random = new SplittableRandom(5);
+        for (int member = 0; member < values.length; member++) {
+            LeafTree.Node leaf = new LeafTree.Node(0, member);
+            parts.add(new ExchangePlan.Root(leaf, member));
+            ByteBuffer inbox = roots.inbox(0, leaf);
+            for (int i = 0; i < length; i++) {
+                values[member][i] = (float) random.nextDouble(-1, 1);
+                inbox.putFloat(Float.BYTES * i, values[member][i]);
+            }
+        }
+        float[] expected = new float[length];
+        for (int i = 0; i < length; i++) {
+            expected[i] = (values[0][i] + values[1][i]) + (values[2][i] + values[3][i]);
+        }
+        LeafTree.Node node = new LeafTree.Node(2, 0);
+
+        try (BucketReducer reducer =
+                new BucketReducer(tree, roots, new ReducedMemory(buckets, roots, BufferSource.PRIVATE), 2)) {
+            assertThat(reducer.sum(0, new ExchangePlan.Sum(node, parts), 4)).isTrue();
+        }
+
+        float[] actual = new float[length];
+        roots.sumBuffer(0, node).asFloatBuffer().get(actual);
+        assertThat(actual).isEqualTo(expected);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 8})
     void resultsAreBitIdenticalForAnyThreadCount(int threads) {
