@@ -106,11 +106,11 @@ components:
     source: https://github.com/Cyan4973/xxHash
     texts: [xxhash]
   - name: zstd-jni (BSD-2-Clause)
-    jars: [zstd-jni-1.5.7-3.jar]
+    jars: [zstd-jni-1.6.0-1.jar]
     source: https://github.com/luben/zstd-jni
     texts: [zstd-jni]
   - name: Zstandard (BSD-3-Clause)
-    jars: [zstd-jni-1.5.7-3.jar]
+    jars: [zstd-jni-1.6.0-1.jar]
     source: https://github.com/facebook/zstd
     texts: [zstd]
   - name: Snappy (BSD-3-Clause)
