@@ -86,7 +86,7 @@ components:
     source: https://github.com/huggingface/tokenizers
     texts: [Apache-2.0, MPL-2.0, rust-crates]
   - name: libgcc and libstdc++ (GPL 3 with the GCC Runtime Library Exception)
-    jars: [tokenizers-0.35.1.jar, snappy-java-1.1.10.8.jar]
+    jars: [tokenizers-0.35.1.jar, snappy-java-1.1.10.12.jar]
     source: https://gcc.gnu.org/releases.html
     texts: [GPL-3.0, GCC-exception-3.1]
   - name: libwinpthread, for Windows (MIT and BSD-3-Clause)
@@ -114,11 +114,11 @@ components:
     source: https://github.com/facebook/zstd
     texts: [zstd]
   - name: Snappy (BSD-3-Clause)
-    jars: [snappy-java-1.1.10.8.jar]
+    jars: [snappy-java-1.1.10.12.jar]
     source: https://github.com/google/snappy
     texts: [snappy]
   - name: Bitshuffle (MIT)
-    jars: [snappy-java-1.1.10.8.jar]
+    jars: [snappy-java-1.1.10.12.jar]
     source: https://github.com/kiyo-masui/bitshuffle
     texts: [bitshuffle]
   - name: LMDB (OpenLDAP Public License)
