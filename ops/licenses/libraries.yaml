@@ -130,7 +130,7 @@ components:
     source: https://github.com/libffi/libffi
     texts: [libffi]
   - name: JLine, with its JNI library (BSD-3-Clause)
-    jars: [jline-3.30.6.jar]
+    jars: [jline-4.6.0.jar]
     source: https://github.com/jline/jline3
     texts: [jline]
   - name: ASM (BSD-3-Clause)
