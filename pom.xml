@@ -138,7 +138,7 @@
       <!-- Lucene 10 needs Java 21. -->
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-core</artifactId><version>9.12.3</version></dependency>
       <dependency><groupId>de.bwaldvogel</groupId><artifactId>liblinear</artifactId><version>2.44</version></dependency>
-      <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>1.19.1</version></dependency>
+      <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>1.24.1</version></dependency>
       <dependency><groupId>org.netpreserve</groupId><artifactId>jwarc</artifactId><version>0.37.0</version></dependency>
       <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId><version>76.1</version></dependency>
       <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>0.20.0</version></dependency>

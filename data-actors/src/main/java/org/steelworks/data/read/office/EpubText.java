@@ -32,6 +32,10 @@ final class EpubText {
      */
     private static final Pattern EMPTY_ELEMENT = Pattern.compile("<(title|script|style|textarea|iframe)(\\s[^<>]*)?/>");
 
+    /** Matches a CDATA section, whose text is group 2, or a comment, script or style, which may contain its markers. */
+    private static final Pattern CDATA =
+            Pattern.compile("(?s)<!--.*?(?:-->|\\z)|<(script|style)\\b.*?(?:</\\1|\\z)|<!\\[CDATA\\[(.*?)(?:]]>|\\z)");
+
     private EpubText() {}
 
     static String extract(ZipParts parts, List<String> warnings) throws IOException {
@@ -88,10 +92,19 @@ final class EpubText {
         Encoding encoding = PageEncoding.detectOrUtf8(bytes, "");
         String html = expandDeclaredEntities(PageEncoding.decode(bytes, encoding));
         try {
-            return PageText.ofChapter(EMPTY_ELEMENT.matcher(html).replaceAll(""), encoding);
+            return PageText.ofChapter(escapeCdata(EMPTY_ELEMENT.matcher(html).replaceAll("")), encoding);
         } catch (DamagedInput e) {
             throw new ZipParts.DamagedPart(name, "is not " + encoding.key() + " text");
         }
+    }
+
+    /** Replaces CDATA sections with their escaped text, because an HTML parser reads them as comments. */
+    private static String escapeCdata(String html) {
+        return CDATA.matcher(html)
+                .replaceAll(match -> match.group(2) == null
+                        ? "$0"
+                        : Matcher.quoteReplacement(
+                                match.group(2).replace("&", "&amp;").replace("<", "&lt;")));
     }
 
     /** Replaces the entities that the chapter declares itself. */

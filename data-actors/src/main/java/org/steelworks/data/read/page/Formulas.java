@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jsoup.Jsoup;
 import org.jsoup.nodes.Element;
 
 /**
@@ -63,7 +62,7 @@ public final class Formulas {
             String source = element.data();
             return Optional.of(
                     element.attr("type").startsWith("math/mml")
-                            ? fromMathMl(Jsoup.parseBodyFragment(source).body(), false)
+                            ? fromMathMl(PageParser.parse("<body>" + source).body(), false)
                             : tex(source, element.attr("type").contains("display")));
         }
         if (name(element).equals("math")) {

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jsoup.Jsoup;
 import org.jsoup.nodes.Element;
 import org.steelworks.text.encoding.Encoding;
 import org.steelworks.text.encoding.EncodingRule;
@@ -120,7 +119,7 @@ public final class PageEncoding {
     private static List<String> labels(String head, String contentType) {
         List<String> labels = new ArrayList<>();
         addCharset(contentType, labels);
-        for (Element meta : Jsoup.parse(head).getElementsByTag("meta")) {
+        for (Element meta : PageParser.parse(head).getElementsByTag("meta")) {
             if (meta.hasAttr("charset")) {
                 addCharset("charset=" + meta.attr("charset"), labels);
             } else if (meta.attr("http-equiv").strip().equalsIgnoreCase("content-type")) {

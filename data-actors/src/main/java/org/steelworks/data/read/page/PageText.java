@@ -2,7 +2,6 @@ package org.steelworks.data.read.page;
 
 import java.util.List;
 import java.util.function.Predicate;
-import org.jsoup.Jsoup;
 import org.jsoup.nodes.Document;
 import org.jsoup.nodes.Element;
 import org.steelworks.data.read.record.DamagedInput;
@@ -36,7 +35,7 @@ public final class PageText {
 
     /** The title and the main content of a page. */
     public static String of(String html) {
-        Document page = Jsoup.parse(html);
+        Document page = PageParser.parse(html);
         Predicate<Element> hidden = HiddenElements.of(page);
         PageStats measures = PageStats.of(page.body(), hidden);
         if (measures.of(page.body()).text() == 0) {
@@ -81,7 +80,7 @@ public final class PageText {
      * @throws DamagedInput if the chapter is in another encoding
      */
     public static String ofChapter(String html, Encoding encoding) throws DamagedInput {
-        Document page = Jsoup.parse(html);
+        Document page = PageParser.parse(html);
         return checkEncoding(
                 PageWriter.write(List.of(page.body()), HiddenElements.of(page).or(BoilerplateRule::isNavigation)),
                 encoding);

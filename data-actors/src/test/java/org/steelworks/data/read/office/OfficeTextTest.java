@@ -65,6 +65,15 @@ class OfficeTextTest {
     }
 
     @Test
+    void shouldReadCdataInAChapterAsText() throws IOException {
+        String chapter =
+                "<style>/*<![CDATA[*/ p {top: 0}</style><!-- <![CDATA[ --><p>If <![CDATA[a<b> &lt; $1]]>, stop.";
+
+        assertThat(OfficeText.extract(writeEpub("t/a a.xhtml", chapter)).text())
+                .endsWith("A tip\n\nIf a<b> &lt; $1, stop.");
+    }
+
+    @Test
     void shouldReportAMissingChapterAndRefuseEncryptedOnes() throws IOException {
         assertThat(OfficeText.extract(writeEpub("other", "")).warnings())
                 .containsExactly("its part t/a a.xhtml is missing; download or export the file again");

@@ -19,6 +19,17 @@ class PageTextTest {
     private static final String BODY = "<p>" + TEXT + "</p>";
 
     @ParameterizedTest
+    @ValueSource(strings = {"<title/>", "<script src='a.js'/>", "<style/>", "<iframe/>", "<div hidden/>", "<nav/>"})
+    void shouldKeepTheTextAfterASelfClosingElement(String element) {
+        assertThat(PageText.of(BODY + element + "<p>He cools it.")).isEqualTo(TEXT + "\n\nHe cools it.");
+    }
+
+    @Test
+    void shouldKeepTheTextOfAnXmpElement() {
+        assertThat(PageText.of(BODY + "<xmp><b>&amp;</b></xmp>")).isEqualTo(TEXT + "\n\n<b>&amp;</b>");
+    }
+
+    @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             textBlock =
