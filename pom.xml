@@ -48,6 +48,7 @@
     <pytorch.version>2.7.1</pytorch.version>
     <pytorch.classifier>linux-x86_64</pytorch.classifier>
     <jackson.version>2.18.12</jackson.version>
+    <!-- Tika 4 changes the text of documents with embedded files: it names them embedded-0.docx instead of file_0.docx. -->
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
     <parquet.version>1.15.2</parquet.version>
@@ -59,6 +60,7 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.4.1</archunit.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <!-- Newer versions of Error Prone do not run on Java 17. -->
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
 
@@ -140,6 +142,7 @@
       <dependency><groupId>de.bwaldvogel</groupId><artifactId>liblinear</artifactId><version>2.44</version></dependency>
       <dependency><groupId>org.jsoup</groupId><artifactId>jsoup</artifactId><version>1.24.1</version></dependency>
       <dependency><groupId>org.netpreserve</groupId><artifactId>jwarc</artifactId><version>0.37.0</version></dependency>
+      <!-- ICU 79 folds 117 more characters and has more letters, which would change decontamination and added tokens. -->
       <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId><version>76.1</version></dependency>
       <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>0.20.0</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.6.0-1</version></dependency>
@@ -161,6 +164,7 @@
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-column</artifactId><version>${parquet.version}</version></dependency>
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-format-structures</artifactId><version>${parquet.version}</version></dependency>
       <dependency><groupId>org.apache.arrow</groupId><artifactId>arrow-format</artifactId><version>18.3.0</version></dependency>
+      <!-- Tika brings the other POI modules in this version. It needs poi-ooxml-full for Office files embedded in RTF. -->
       <dependency><groupId>org.apache.poi</groupId><artifactId>poi</artifactId><version>5.5.1</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.12</version></dependency>
 
@@ -178,6 +182,7 @@
         </exclusions>
       </dependency>
 
+      <!-- Only tests use the libraries below. They are not shipped, and need not be the newest. -->
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>

@@ -5,13 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.apache.poi.xwpf.usermodel.XWPFDocument;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -164,6 +167,26 @@ class OfficeTextTest {
 
         assertThat(OfficeText.extract(odtFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
         assertThat(OfficeText.extract(rtfFile).text()).isEqualTo("Bronze is hard.\n\nAn alloy.");
+    }
+
+    /** Tika reads the embedded document with the schemas in poi-ooxml-full. */
+    @Test
+    void shouldReadADocxThatIsEmbeddedInRtf() throws IOException {
+        ByteArrayOutputStream docx = new ByteArrayOutputStream();
+        try (XWPFDocument document = new XWPFDocument()) {
+            document.createParagraph().createRun().setText("Tin is soft.");
+            document.write(docx);
+        }
+        // An OLE 1 object: its version, format, class name, two empty names, size and content.
+        ByteBuffer object = ByteBuffer.allocate(29 + docx.size()).order(ByteOrder.LITTLE_ENDIAN);
+        object.putInt(0x501).putInt(2).putInt(5).put("Word\0".getBytes(UTF_8)).putLong(0);
+        object.putInt(docx.size()).put(docx.toByteArray());
+        Path rtf = Files.writeString(
+                folder.resolve("a.rtf"),
+                "{\\rtf1\\ansi\\pard Bronze is hard.\\par{\\object\\objemb{\\*\\objdata "
+                        + HexFormat.of().formatHex(object.array()) + "}}}");
+
+        assertThat(OfficeText.extract(rtf).text()).contains("Bronze is hard.", "Tin is soft.");
     }
 
     @Test
