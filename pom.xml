@@ -36,8 +36,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <pekko.version>1.2.1</pekko.version>
-    <pekko-http.version>1.3.0</pekko-http.version>
+    <pekko.version>1.7.0</pekko.version>
+    <pekko-http.version>1.4.2</pekko-http.version>
     <pekko-jdbc.version>1.1.1</pekko-jdbc.version>
     <aeron.version>1.51.0</aeron.version>
     <agrona.version>2.4.0</agrona.version>
@@ -109,7 +109,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-http-core_2.13</artifactId><version>${pekko-http.version}</version></dependency>
 
       <!-- Pekko's modules ask for different versions. -->
-      <dependency><groupId>org.scala-lang</groupId><artifactId>scala-library</artifactId><version>2.13.17</version></dependency>
+      <dependency><groupId>org.scala-lang</groupId><artifactId>scala-library</artifactId><version>2.13.18</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.14.1</version></dependency>
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <dependency><groupId>io.aeron</groupId><artifactId>aeron-client</artifactId><version>${aeron.version}</version></dependency>
