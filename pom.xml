@@ -47,7 +47,7 @@
     <djl.version>0.35.1</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
     <pytorch.classifier>linux-x86_64</pytorch.classifier>
-    <jackson.version>2.18.12</jackson.version>
+    <jackson.version>2.23.0</jackson.version>
     <!-- Tika 4 changes the text of documents with embedded files: it names them embedded-0.docx instead of file_0.docx. -->
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
