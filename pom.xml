@@ -40,8 +40,8 @@
     <pekko-http.version>1.4.2</pekko-http.version>
     <pekko-jdbc.version>1.1.1</pekko-jdbc.version>
     <aeron.version>1.51.0</aeron.version>
-    <agrona.version>2.4.0</agrona.version>
-    <sbe.version>1.36.0</sbe.version>
+    <agrona.version>2.6.0</agrona.version>
+    <sbe.version>1.38.1</sbe.version>
     <kryo.version>5.6.2</kryo.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <djl.version>0.35.1</djl.version>
