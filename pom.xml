@@ -42,7 +42,7 @@
     <aeron.version>1.51.0</aeron.version>
     <agrona.version>2.6.0</agrona.version>
     <sbe.version>1.38.1</sbe.version>
-    <kryo.version>5.6.2</kryo.version>
+    <kryo.version>5.7.1</kryo.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <djl.version>0.35.1</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
