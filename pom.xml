@@ -44,7 +44,7 @@
     <sbe.version>1.38.1</sbe.version>
     <kryo.version>5.7.1</kryo.version>
     <conscrypt.version>2.9.0</conscrypt.version>
-    <djl.version>0.35.1</djl.version>
+    <djl.version>0.36.0</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
     <pytorch.classifier>linux-x86_64</pytorch.classifier>
     <jackson.version>2.23.0</jackson.version>
@@ -121,8 +121,7 @@
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-engine</artifactId><version>${djl.version}</version></dependency>
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-jni</artifactId><version>${pytorch.version}-${djl.version}</version></dependency>
       <dependency><groupId>ai.djl.pytorch</groupId><artifactId>pytorch-native-cpu</artifactId><version>${pytorch.version}</version><classifier>${pytorch.classifier}</classifier></dependency>
-      <!-- as DJL has it -->
-      <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId><version>5.17.0</version></dependency>
+      <dependency><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId><version>5.19.1</version></dependency>
       <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><version>${djl.version}</version></dependency>
 
       <!-- as Micrometer has it -->

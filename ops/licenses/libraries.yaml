@@ -78,19 +78,19 @@ components:
     source: https://github.com/ARM-software/kleidiai
     texts: [Apache-2.0]
   - name: DJL's JNI libraries (Apache-2.0)
-    jars: [pytorch-jni-2.7.1-0.35.1.jar, tokenizers-0.35.1.jar]
+    jars: [pytorch-jni-2.7.1-0.36.0.jar, tokenizers-0.36.0.jar]
     source: https://github.com/deepjavalibrary/djl
     texts: [Apache-2.0]
   - name: Hugging Face tokenizers, with Oniguruma and Rust crates (Apache-2.0 and others)
-    jars: [tokenizers-0.35.1.jar]
+    jars: [tokenizers-0.36.0.jar]
     source: https://github.com/huggingface/tokenizers
     texts: [Apache-2.0, MPL-2.0, rust-crates]
   - name: libgcc and libstdc++ (GPL 3 with the GCC Runtime Library Exception)
-    jars: [tokenizers-0.35.1.jar, snappy-java-1.1.10.12.jar]
+    jars: [tokenizers-0.36.0.jar, snappy-java-1.1.10.12.jar]
     source: https://gcc.gnu.org/releases.html
     texts: [GPL-3.0, GCC-exception-3.1]
   - name: libwinpthread, for Windows (MIT and BSD-3-Clause)
-    jars: [tokenizers-0.35.1.jar]
+    jars: [tokenizers-0.36.0.jar]
     source: https://www.mingw-w64.org
     texts: [mingw-w64]
   - name: BoringSSL (Apache-2.0)
@@ -126,7 +126,7 @@ components:
     source: https://github.com/LMDB/lmdb
     texts: [lmdb]
   - name: libffi (MIT)
-    jars: [jffi-1.3.13-native.jar, jna-5.17.0.jar]
+    jars: [jffi-1.3.13-native.jar, jna-5.19.1.jar]
     source: https://github.com/libffi/libffi
     texts: [libffi]
   - name: JLine, with its JNI library (BSD-3-Clause)
