@@ -51,7 +51,7 @@
     <!-- Tika 4 changes the text of documents with embedded files: it names them embedded-0.docx instead of file_0.docx. -->
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.86</bouncycastle.version>
-    <parquet.version>1.15.2</parquet.version>
+    <parquet.version>1.18.2</parquet.version>
     <aws.version>2.55.10</aws.version>
     <micrometer.version>1.16.9</micrometer.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -162,7 +162,7 @@
       <dependency><groupId>org.tukaani</groupId><artifactId>xz</artifactId><version>1.10</version></dependency>
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-column</artifactId><version>${parquet.version}</version></dependency>
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-format-structures</artifactId><version>${parquet.version}</version></dependency>
-      <dependency><groupId>org.apache.arrow</groupId><artifactId>arrow-format</artifactId><version>18.3.0</version></dependency>
+      <dependency><groupId>org.apache.arrow</groupId><artifactId>arrow-format</artifactId><version>20.0.0</version></dependency>
       <!-- Tika brings the other POI modules in this version. It needs poi-ooxml-full for Office files embedded in RTF. -->
       <dependency><groupId>org.apache.poi</groupId><artifactId>poi</artifactId><version>5.5.1</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>1.1.10.12</version></dependency>

@@ -14,7 +14,7 @@ standard:
     - The Apache Software License, version 2.0
   CC0-1.0: ["Public Domain, per Creative Commons CC0"]
   EPL-1.0: [EPL 1.0]
-  EPL-2.0: [EPL-2.0]
+  EPL-2.0: [EPL-2.0, "Eclipse Public License, Version 2.0"]
   # The LGPL 3 is a supplement to the GPL 3, so it needs both texts.
   GPL-3.0: ["GENERAL PUBLIC LICENSE, version 3 (GPL-3.0)", GNU Lesser General Public License version 3]
   LGPL-2.1: [LGPL-2.1-only, LGPL-2.1-or-later]
@@ -153,6 +153,10 @@ components:
     jars: [jnr-x86asm-*.jar]
     source: https://github.com/jnr/jnr-x86asm
     texts: [jnr-x86asm]
+  - name: JTS Topology Suite (used under the EPL 2.0, one of its two licences)
+    jars: [jts-core-*.jar]
+    source: https://github.com/locationtech/jts
+    texts: [EPL-2.0]
   - name: Kryo (BSD-3-Clause)
     jars: [kryo-*.jar]
     source: https://github.com/EsotericSoftware/kryo

@@ -6,6 +6,7 @@ import org.apache.parquet.format.InterningProtocol;
 import shaded.parquet.org.apache.thrift.TBase;
 import shaded.parquet.org.apache.thrift.TException;
 import shaded.parquet.org.apache.thrift.protocol.TCompactProtocol;
+import shaded.parquet.org.apache.thrift.protocol.TProtocolException;
 import shaded.parquet.org.apache.thrift.transport.TIOStreamTransport;
 
 /**
@@ -22,10 +23,9 @@ final class TableMetadata {
                     new TCompactProtocol(new TIOStreamTransport(in), in.available(), in.available())));
             return structure;
         } catch (TException e) {
-            throw new IOException("it has an invalid field or length", e);
-        } catch (StackOverflowError e) {
-            // Thrift skips unknown fields recursively, and has only a process-wide limit for that.
-            throw new IOException("it is nested too deeply", e);
+            boolean tooDeep =
+                    e instanceof TProtocolException refusal && refusal.getType() == TProtocolException.DEPTH_LIMIT;
+            throw new IOException(tooDeep ? "it is nested too deeply" : "it has an invalid field or length", e);
         }
     }
 }
