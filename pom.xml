@@ -50,7 +50,7 @@
     <jackson.version>2.23.0</jackson.version>
     <!-- Tika 4 changes the text of documents with embedded files: it names them embedded-0.docx instead of file_0.docx. -->
     <tika.version>3.3.3</tika.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <parquet.version>1.18.2</parquet.version>
     <aws.version>2.55.10</aws.version>
     <micrometer.version>1.16.9</micrometer.version>
@@ -88,6 +88,9 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
 
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
+      <!-- Tika brings these two, and all Bouncy Castle jars must have one version. -->
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcjmail-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>model</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.steelworks</groupId><artifactId>cluster-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
