@@ -52,7 +52,7 @@
     <tika.version>3.3.3</tika.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <parquet.version>1.18.2</parquet.version>
-    <aws.version>2.55.10</aws.version>
+    <aws.version>2.59.7</aws.version>
     <micrometer.version>1.16.9</micrometer.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
