@@ -53,7 +53,7 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <parquet.version>1.18.2</parquet.version>
     <aws.version>2.59.7</aws.version>
-    <micrometer.version>1.16.9</micrometer.version>
+    <micrometer.version>1.18.0</micrometer.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <junit.version>5.12.2</junit.version>
