@@ -1,5 +1,9 @@
 package org.steelworks.data.clean.dedup;
 
+import java.nio.ByteBuffer;
+import java.security.DigestException;
+import java.security.MessageDigest;
+import org.apache.commons.codec.digest.DigestUtils;
 import org.steelworks.data.clean.Deduplicator;
 import org.steelworks.data.clean.MatchCriterion;
 
@@ -58,7 +62,8 @@ public record SimHashDeduplicator(
 
     /** Counts how often each hash bit is set. */
     private static final class Counter implements Shingles.Sink {
-        private final Md5 md5 = new Md5();
+        private final MessageDigest md5 = DigestUtils.getMd5Digest();
+        private final ByteBuffer digest = ByteBuffer.allocate(md5.getDigestLength());
         /** Bit-sliced counters: element k holds binary digit k of all 64 counts. */
         private final long[] digits = new long[Integer.SIZE];
 
@@ -66,7 +71,13 @@ public record SimHashDeduplicator(
 
         @Override
         public void accept(byte[] utf8, int from, int to) {
-            long carry = md5.firstLong(utf8, from, to);
+            md5.update(utf8, from, to - from);
+            try {
+                md5.digest(digest.array(), 0, digest.capacity());
+            } catch (DigestException e) {
+                throw new IllegalStateException(e);
+            }
+            long carry = digest.getLong(0);
             for (int k = 0; carry != 0; k++) {
                 long sum = digits[k] ^ carry;
                 carry &= digits[k];
