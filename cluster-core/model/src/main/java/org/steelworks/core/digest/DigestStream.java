@@ -8,7 +8,7 @@ import org.agrona.UnsafeApi;
 
 /**
  * An incremental 128-bit XXH3 hash. The result does not depend on how the input is split. {@link Xxh3Lanes} hashes long
- * inputs in place, whereas a library would first copy them to the heap. Not thread-safe.
+ * inputs in place, faster than hash4j does. Not thread-safe.
  */
 public final class DigestStream {
     /** XXH3 uses different algorithms for inputs up to this many bytes. */
