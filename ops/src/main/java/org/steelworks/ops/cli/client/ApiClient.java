@@ -107,17 +107,20 @@ public final class ApiClient {
 
     /** @param key the idempotency key, or null; submitting again with the same key returns the first job */
     public JsonNode submit(ObjectNode body, String key) {
-        if (key == null) {
-            return post("/api/v1/jobs", body);
-        }
+        return json(postJob(body, key));
+    }
+
+    private ApiExchange.Response postJob(ObjectNode body, String key) {
         // header values must be printable ASCII
-        return json(
-                post("/api/v1/jobs", body, Map.of(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key))));
+        return post(
+                "/api/v1/jobs",
+                body,
+                key == null ? Map.of() : Map.of(IDEMPOTENCY_HEADER, key.matches("[ -~]*") ? key : urlEncode(key)));
     }
 
     /** Asks whether this many jobs like the given one would be accepted, and fails if not. Creates no job. */
     void trySubmit(ObjectNode body, String key, int jobs) {
-        submit(body.deepCopy().put("trial", jobs), key);
+        postJob(body.deepCopy().put("trial", jobs), key);
     }
 
     /** Returns the jobs of a group, and fails if it has none. */

@@ -98,6 +98,7 @@ class RoleTableTest {
 
     /** Free-text keys that hold neither a path nor a command. */
     private static final Set<String> PLAIN_TEXT_KEYS = Set.of(
+            "cluster.device_model",
             "track.experiment",
             "data.system",
             "train.optimizer.groups",
