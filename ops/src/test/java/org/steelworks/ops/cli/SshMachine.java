@@ -8,7 +8,8 @@ import java.util.function.BiFunction;
 import org.apache.sshd.server.SshServer;
 import org.apache.sshd.server.config.keys.AuthorizedKeysAuthenticator;
 import org.apache.sshd.server.keyprovider.SimpleGeneratorHostKeyProvider;
-import org.apache.sshd.server.shell.ProcessShellFactory;
+import org.apache.sshd.server.shell.InvertedShellWrapper;
+import org.apache.sshd.server.shell.ProcessShell;
 
 /** An SSH server on loopback that accepts one key and runs commands as the current user. */
 public final class SshMachine implements AutoCloseable {
@@ -30,7 +31,7 @@ public final class SshMachine implements AutoCloseable {
         server.setCommandFactory((channel, command) -> {
             ProcessBuilder shell =
                     commandWrapper.apply(channel.getSession().getUsername(), new ProcessBuilder("sh", "-c", command));
-            return new ProcessShellFactory(command, shell.command()).createShell(channel);
+            return new InvertedShellWrapper(new ProcessShell(shell.command()));
         });
         server.start();
     }
