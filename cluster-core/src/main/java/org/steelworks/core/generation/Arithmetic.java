@@ -5,6 +5,7 @@ import java.util.Map;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.ObjectiveSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.TrainSpec;
 
 /**
  * The numerics version, which fixes the order of a run's floating-point operations. All versions are mathematically
@@ -27,10 +28,15 @@ public enum Arithmetic {
     /** The update is exactly specified. A GPU run does not depend on its hosts, and may use the fused kernels. */
     V5;
 
-    /** The version used for inference. New runs start with its {@link #forRun} equivalent. */
+    /** The version used for inference, and by default for new runs. */
     public static final Arithmetic NEWEST = V5;
 
     static final String FINGERPRINT_KEY = "arithmetic";
+
+    /** Returns the version with which a new run starts. */
+    public static Arithmetic ofNewRun(TrainSpec train) {
+        return train.kernels() == TrainSpec.Kernels.LIBTORCH ? V4 : NEWEST;
+    }
 
     /**
      * Returns the version recorded in a fingerprint. An unknown version from a later release maps to the newest, so the

@@ -7,9 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.core.recipe.Recipe;
-import org.steelworks.core.spec.TrainSpec;
 
 /** The choices of a job that an earlier release accepted. {@code UpgradeSystemTest} runs such a job. */
 class EarlierJobTest {
@@ -29,8 +29,8 @@ class EarlierJobTest {
     }
 
     private static void assertEarlierChoices(Recipe recipe) {
-        assertThat(recipe.resolvedYaml()).contains("validation_rule: first", "kernels: stock");
-        assertThat(recipe.training().train().kernels()).isEqualTo(TrainSpec.Kernels.STOCK);
+        assertThat(recipe.resolvedYaml()).contains("validation_rule: first", "kernels: libtorch");
+        assertThat(Arithmetic.ofNewRun(recipe.training().train())).isEqualTo(Arithmetic.V4);
     }
 
     @Test

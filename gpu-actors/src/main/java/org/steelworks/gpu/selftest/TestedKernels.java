@@ -39,7 +39,7 @@ public record TestedKernels(KernelLibrary library, Digest128 digest, Reason fall
             SelfTestCase small,
             RealMicroBatch real,
             Supplier<KernelLibrary> fused) {
-        if (requested == TrainSpec.Kernels.STOCK) {
+        if (requested == TrainSpec.Kernels.STOCK || requested == TrainSpec.Kernels.LIBTORCH) {
             return test(cpu, KernelLibrary.open(Placement.CUDA), small, real, Reason.NONE);
         }
         String failure;

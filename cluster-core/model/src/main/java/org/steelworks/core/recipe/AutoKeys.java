@@ -109,21 +109,24 @@ public final class AutoKeys {
     public static Recipe ofEarlierJob(Recipe recipe, Path dir) throws IOException {
         // A run that the earlier release started has its choices already, and so has a fork's parent.
         boolean decided = recipe.spec().kind().trains()
-                && (recipe.training().fork() != null || (RunInputCopies.hasStarted(dir) && !recordsStockKernels(dir)));
+                && (recipe.training().fork() != null
+                        || (RunInputCopies.hasStarted(dir) && !recordsEarlierKernels(dir)));
         return decided ? recipe : withEarlierChoices(recipe);
     }
 
-    private static boolean recordsStockKernels(Path run) throws IOException {
+    private static boolean recordsEarlierKernels(Path run) throws IOException {
         return Files.exists(run.resolve(RunInputCopies.RECIPE))
-                && Kernels.STOCK.key().equals(RunInputCopies.recordedValues(run).text(KERNELS));
+                && Kernels.LIBTORCH
+                        .key()
+                        .equals(RunInputCopies.recordedValues(run).text(KERNELS));
     }
 
     private static Recipe withEarlierChoices(Recipe recipe) {
         Origin origin = new Origin(Origin.Kind.DERIVED, "for a job of an earlier release");
         Recipe decided = decide(
                 withRule(recipe, ValidationRule.FIRST, origin),
-                new Setting(KERNELS, Kernels.STOCK.key(), origin),
-                train -> train.withKernels(Kernels.STOCK));
+                new Setting(KERNELS, Kernels.LIBTORCH.key(), origin),
+                train -> train.withKernels(Kernels.LIBTORCH));
         return new Recipe(
                 decided.spec(),
                 decided.settings(),

@@ -179,14 +179,16 @@ public record TrainSpec(
         CUDA
     }
 
-    /** The kernels of a GPU. A CPU has only the stock kernels. */
+    /** The kernels of a run. A CPU has no fused kernels. */
     public enum Kernels implements Keyed {
         /** The fused kernels if they compile and pass the self-test, and otherwise the stock kernels. */
         AUTO,
         /** Kernels of our own for everything besides matrix products and attention. */
         FUSED,
         /** Only libtorch's operators. */
-        STOCK
+        STOCK,
+        /** The stock kernels, and libtorch for the update too. A new run then has the bits of release 0.2.0. */
+        LIBTORCH
     }
 
     /** The policy for a non-finite loss or gradient that another worker reproduces. */

@@ -24,7 +24,7 @@ public final class FirstArithmetic {
         if (spec.fork() != null || RunInputCopies.hasStarted(dir)) {
             return;
         }
-        write(Arithmetic.NEWEST, dir);
+        write(Arithmetic.ofNewRun(spec.train()), dir);
     }
 
     public static void write(Arithmetic version, Path dir) throws IOException {

@@ -238,7 +238,12 @@ public final class TuningRun {
                 : CompletionScorer.listedEnds(prompt, initialWeights);
         write(
                 dir,
-                new Preparation(initialWeights.toString(), tokenizer.toString(), rows, Arithmetic.NEWEST, extraEosIds));
+                new Preparation(
+                        initialWeights.toString(),
+                        tokenizer.toString(),
+                        rows,
+                        Arithmetic.ofNewRun(spec.train()),
+                        extraEosIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
     }
