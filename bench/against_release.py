@@ -4,6 +4,7 @@
     python3 bench/against_release.py --work FOLDER --other OTHER/steel [--pairs 3] [hashes] [start] [idle]
 
 hashes  compares every kind of run, in both precisions, with both optimizers and one to three threads.
+        The runs use libtorch's update, as stored runs do.
 start   measures the CPU time of `steel train` for three tiny steps with two workers.
 idle    measures the time per step in which a GPU has no work, on the counting stand-in. Needs what .ci/cuda needs.
 
@@ -83,13 +84,16 @@ def metrics(folder: Path) -> list[dict[str, float]]:
 
 def all_hashes(steel: str, recipes: list[Path], work: Path) -> dict[str, str]:
     found = {}
+    # Since 0.3.0, a new run has the update of stored runs only on request.
+    is_early = json.loads(run(steel, "version", "--json"))["steel"].startswith(("0.1.", "0.2."))
+    stored_update = [] if is_early else ["--set=train.kernels=libtorch"]
     for threads in (1, 2, 3):
         with node(steel, recipes[0].parent, work / f"cluster-{threads}", 1, threads):
             for recipe, precision, optimizer in itertools.product(recipes, ("fp32", "bf16-mixed"), ("adamw", "muon")):
                 folder = work / f"{recipe.stem}-{precision}-{optimizer}-{threads}"
                 keys = {"precision": precision, "optimizer.name": optimizer, "optimizer.grad_clip": CLIP}
                 overrides = [f"--set=train.{key}={value}" for key, value in keys.items()]
-                run(steel, "submit", recipe, "--dir", folder, "--follow", "-q", *overrides)
+                run(steel, "submit", recipe, "--dir", folder, "--follow", "-q", *overrides, *stored_update)
                 if not all(step["grad_norm"] > CLIP for step in metrics(folder)):
                     sys.exit(f"{folder} has a step without clipping")
                 if any(step.get("reward_std") == 0 for step in metrics(folder)):

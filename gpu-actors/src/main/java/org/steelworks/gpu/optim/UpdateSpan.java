@@ -37,7 +37,7 @@ record UpdateSpan(
         return BufferUtil.address(buffer) + buffer.position();
     }
 
-    /** Returns the bits of an fp32 number's nearest bf16 number. Ties go to the even one. */
+    /** Rounds to the nearest bf16, with ties to even. Unlike {@link Bfloat16#of}, it has no case for NaN, like the vector form. */
     static short toBf16(float value) {
         int bits = Float.floatToRawIntBits(value);
         return (short) ((bits + 0x7fff + ((bits >>> 16) & 1)) >>> 16);

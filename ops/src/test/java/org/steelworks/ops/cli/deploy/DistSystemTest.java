@@ -25,7 +25,7 @@ class DistSystemTest {
         // A build in the real checkout would replace the classes that this test runs on.
         shell(
                 "mkdir checkout; tar -C \"$CHECKOUT\" --exclude=target -cf - steel pom.xml .mvn .ci README.md README.zh.md"
-                        + " LICENSE NOTICE docs cluster-core data-actors gpu-actors checkpoint eval ops | tar -C checkout -xf -");
+                        + " SECURITY.md LICENSE NOTICE docs cluster-core data-actors gpu-actors checkpoint eval ops | tar -C checkout -xf -");
         shell("checkout/steel dist; mv checkout/target/steelworks-* .; rm -r checkout");
         shell("sha256sum -c steelworks-*.sha256; tar xzf steelworks-*.tar.gz; mv steelworks-*/ installed");
         TinyRun.write(dir, 3);
