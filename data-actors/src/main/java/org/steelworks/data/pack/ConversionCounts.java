@@ -54,8 +54,8 @@ record ConversionCounts(
                         note(
                                 ends + endsAdded == 0 ? tokens : 0,
                                 "warning: " + end + " is not among the %,d ids, so the model will not learn to stop;"
-                                        + " check that --tokenizer made the ids, and that its eos_token ends their"
-                                        + " documents"))
+                                        + " check that --tokenizer made the ids, and name the token that ends their"
+                                        + " documents with --end-token"))
                 .flatMap(Optional::stream)
                 .toList();
     }

@@ -31,7 +31,8 @@ record DiskSpaceCheck(PackSpec spec, InputFiles inputs, RowEncoder encoder, Toke
         if (shardBytes((double) inputs.bytes() * MAX_TOKENS_PER_BYTE) - writtenBytes <= freeBytes) {
             return Optional.empty();
         }
-        double estimatedBytes = shardBytes(inputs.bytes() * tokensPerByte());
+        double estimatedBytes =
+                shardBytes(inputs.bytes() * tokensPerByte() * spec.part().share());
         if (estimatedBytes - writtenBytes <= freeBytes) {
             return Optional.empty();
         }

@@ -19,7 +19,14 @@ import org.steelworks.data.shard.format.RemainderRule;
 final class PackProcess {
 
     /** State shared by all processes of a packing job. */
-    record Shared(PackPlan plan, RejectLog quarantine, PackProgressTracker tally, PackJournal journal, int groupRows) {}
+    record Shared(
+            PackPlan plan,
+            RejectLog quarantine,
+            PackProgressTracker tally,
+            PackJournal journal,
+            int groupRows,
+            DocumentPart part,
+            EndTokenWatch endTokens) {}
 
     private final Shared shared;
     private final int processIndex;
@@ -93,6 +100,9 @@ final class PackProcess {
         if (row instanceof PackBatch.Refused refused) {
             throw new InvalidTokens(DisplayName.of(file.path()) + ", row " + line + ": " + refused.reason());
         }
+        if (!(row instanceof PackBatch.Rejected) && !shared.part().contains(file, line)) {
+            return;
+        }
         if (row instanceof PackBatch.Omitted omitted) {
             shared.tally().addConversion(omitted.conversion());
             return;
@@ -104,7 +114,9 @@ final class PackProcess {
             }
             return;
         }
-        group.add(((PackBatch.Document) row).withLineNumber(line));
+        PackBatch.Document document = ((PackBatch.Document) row).withLineNumber(line);
+        shared.endTokens().see(file, document);
+        group.add(document);
         if (group.size() == shared.groupRows()) {
             writeGroup(file, line);
         }

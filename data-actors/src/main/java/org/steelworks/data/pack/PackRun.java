@@ -2,6 +2,8 @@ package org.steelworks.data.pack;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +15,7 @@ import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.data.shard.ShardFolder;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.ShardWriter;
+import org.steelworks.data.shard.TokenizerCopy;
 import org.steelworks.data.shard.foreign.IndexPairing;
 import org.steelworks.data.shard.foreign.InvalidTokens;
 import org.steelworks.data.shard.format.Packer;
@@ -71,8 +74,27 @@ public final class PackRun {
     public static PackReport run(PackSpec spec, Consumer<PackProgress> listener, Consumer<String> notices)
             throws IOException {
         InputFiles inputs = InputFiles.of(spec);
-        try (Tokenizer tokenizer = Tokenizer.open(spec.tokenizer())) {
-            return new PackRun(spec, tokenizer, inputs, notices).pack(listener);
+        if (spec.endToken().isEmpty()) {
+            return run(spec, spec.tokenizer(), inputs, listener, notices);
+        }
+        Path changed = Files.createTempDirectory("steel-tokenizer-");
+        try {
+            TokenizerCopy.writeWithEnd(spec.tokenizer(), spec.endToken().get(), changed);
+            return run(spec, changed, inputs, listener, notices);
+        } finally {
+            Disk.delete(changed);
+        }
+    }
+
+    private static PackReport run(
+            PackSpec spec,
+            Path tokenizerFolder,
+            InputFiles inputs,
+            Consumer<PackProgress> listener,
+            Consumer<String> notices)
+            throws IOException {
+        try (Tokenizer tokenizer = Tokenizer.open(tokenizerFolder)) {
+            return new PackRun(spec, tokenizer, inputs, notices).pack(tokenizerFolder, listener);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -84,7 +106,7 @@ public final class PackRun {
         return new InputDigests(PackPlan.of(inputs.files(), spec.rules())).all();
     }
 
-    private PackReport pack(Consumer<PackProgress> listener) throws IOException {
+    private PackReport pack(Path tokenizerFolder, Consumer<PackProgress> listener) throws IOException {
         String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
                 + String.join(" ", spec.inputArguments()));
         for (InputFiles.Input file : inputs.files()) {
@@ -93,7 +115,7 @@ public final class PackRun {
             }
         }
         InputDigests stamps = new InputDigests(plan);
-        ShardFolder folder = ShardFolder.open(spec.out(), spec.tokenizer());
+        ShardFolder folder = ShardFolder.open(spec.out(), tokenizerFolder);
         try (PackJournal journal = new PackJournal(folder, optionsDigest, stamps)) {
             try {
                 recover(folder, journal);
@@ -159,7 +181,14 @@ public final class PackRun {
                 inputs.bytes(), listener, resumePoint.counts(), journal.shards().size());
         int groupRows = spec.rules() instanceof PackRules.Original original ? original.groupRows() : 1;
         try (RejectLog quarantine = new RejectLog(folder.staging(), resumePoint)) {
-            PackProcess.Shared shared = new PackProcess.Shared(plan, quarantine, tally, journal, groupRows);
+            PackProcess.Shared shared = new PackProcess.Shared(
+                    plan,
+                    quarantine,
+                    tally,
+                    journal,
+                    groupRows,
+                    spec.part(),
+                    new EndTokenWatch(tokenizer.specialTokens(), notices));
             for (int process = journal.remainderNotes().size();
                     process < plan.partitions().size();
                     process++) {
@@ -168,6 +197,11 @@ public final class PackRun {
             journal.flush();
             if (journal.shards().isEmpty()) {
                 journal.clear();
+                if (spec.part().argument().isPresent() && quarantine.count() == 0) {
+                    throw new IOException(
+                            spec.part().argument().get()
+                                    + " has no document of these inputs: give a wider range. A text file is one document, and so is a file of ids without end tokens");
+                }
                 throw new IOException("the " + inputs.files().size() + " input files hold no document, "
                         + quarantine.count() + " rows were rejected"
                         + (quarantine.count() == 0
@@ -204,7 +238,7 @@ public final class PackRun {
 
     private InvalidTokenizer missingSpecialToken(String key, String purpose) {
         return new InvalidTokenizer(tokenizer + ": names no " + key + ", which " + purpose + "; set \"" + key
-                + "\" in tokenizer_config.json to a token of its vocabulary");
+                + "\" in tokenizer_config.json to a token of its vocabulary, or give --end-token");
     }
 
     private PackReport report(PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
@@ -224,7 +258,10 @@ public final class PackRun {
             notes.addAll(inputs.partialSkips());
         }
         notes.addAll(counts.conversion().notes(eosTokenId()));
+        spec.part().argument().ifPresent(part -> notes.add("left out the documents outside " + part));
         notes.addAll(journal.remainderNotes());
+        boolean onlyIds = counts.tokens()
+                == counts.conversion().tokens() + counts.conversion().endsAdded();
         return new PackReport(
                 index,
                 counts.documents(),
@@ -232,7 +269,7 @@ public final class PackRun {
                 counts.blankLines(),
                 quarantine.count(),
                 quarantine.firstRejects(),
-                tokenizer.engine(),
+                onlyIds ? "no text was tokenized" : tokenizer.engine(),
                 notes);
     }
 }

@@ -23,6 +23,8 @@ import org.steelworks.data.shard.foreign.IdType;
  * @param padId the padding token, or empty for the tokenizer's own
  * @param options how text files are read
  * @param tokenType the type of the ids in token files without a header
+ * @param endToken the text or id of the special token that replaces the tokenizer's end token
+ * @param part the documents to pack
  */
 public record PackSpec(
         List<Path> inputs,
@@ -34,7 +36,9 @@ public record PackSpec(
         int parallelism,
         OptionalInt padId,
         CorpusOptions options,
-        Optional<IdType> tokenType) {
+        Optional<IdType> tokenType,
+        Optional<String> endToken,
+        DocumentPart part) {
     /** Chooses the shard size automatically. */
     public static final int AUTO_SIZE = 0;
 
@@ -91,12 +95,20 @@ public record PackSpec(
                 parallelism,
                 padId,
                 CorpusOptions.DEFAULT,
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                DocumentPart.ALL);
     }
 
     /** The command-line options for reading the inputs that differ from their defaults. */
     public List<String> inputArguments() {
-        return Stream.concat(options.arguments().stream(), tokenType.map(type -> "--token-type " + type.key()).stream())
+        return Stream.concat(
+                        options.arguments().stream(),
+                        Stream.of(
+                                        tokenType.map(type -> "--token-type " + type.key()),
+                                        endToken.map(token -> "--end-token " + token),
+                                        part.argument())
+                                .flatMap(Optional::stream))
                 .toList();
     }
 

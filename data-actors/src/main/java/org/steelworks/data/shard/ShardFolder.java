@@ -22,15 +22,6 @@ public final class ShardFolder {
     static final String TOKENIZER = "tokenizer";
     private static final String STAGING = ".packing";
     private static final String JOURNAL = "journal";
-    private static final List<String> TOKENIZER_FILES = List.of(
-            "tokenizer.json",
-            "tokenizer_config.json",
-            "special_tokens_map.json",
-            "added_tokens.json",
-            "vocab.json",
-            "merges.txt",
-            "chat_template.jinja",
-            "LICENSE");
 
     private final Path out;
     private final Path staging;
@@ -112,7 +103,7 @@ public final class ShardFolder {
     /** Publishes the staged files, with the tokenizer's files and the index. */
     public void publish(ShardIndex index) throws IOException {
         if (!isTokenizerInPlace()) {
-            copyTokenizer();
+            TokenizerCopy.write(tokenizer, Files.createDirectories(staging.resolve(TOKENIZER)));
         }
         Path stagedIndex = staging.resolve(ShardIndex.FILE);
         Files.write(stagedIndex, index.toJson().getBytes(StandardCharsets.UTF_8));
@@ -165,16 +156,5 @@ public final class ShardFolder {
     private boolean isTokenizerInPlace() throws IOException {
         Path destination = out.resolve(TOKENIZER);
         return Files.isDirectory(destination) && Files.isSameFile(destination, tokenizer);
-    }
-
-    private void copyTokenizer() throws IOException {
-        Path stagedTokenizer = Files.createDirectories(staging.resolve(TOKENIZER));
-        for (String name : TOKENIZER_FILES) {
-            if (Files.isRegularFile(tokenizer.resolve(name))) {
-                Files.copy(tokenizer.resolve(name), stagedTokenizer.resolve(name));
-                Disk.sync(stagedTokenizer.resolve(name));
-            }
-        }
-        Disk.sync(stagedTokenizer);
     }
 }

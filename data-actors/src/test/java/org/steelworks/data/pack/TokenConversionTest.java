@@ -19,6 +19,7 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +39,7 @@ import org.steelworks.data.shard.foreign.IdType;
 import org.steelworks.data.shard.foreign.InvalidTokens;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.tokens.TinyTokenizer;
+import org.steelworks.text.tokens.Tokenizer;
 
 /** The files in {@code tokens} come from their formats' own writers, through {@code tools/make_token_cases.py}. */
 class TokenConversionTest {
@@ -55,6 +57,8 @@ class TokenConversionTest {
     private int block = 4;
     private int blocksPerShard = 1;
     private Optional<IdType> type = Optional.empty();
+    private Optional<String> endToken = Optional.empty();
+    private DocumentPart part = DocumentPart.ALL;
     private CorpusOptions options = CorpusOptions.DEFAULT;
     private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
 
@@ -205,6 +209,112 @@ class TokenConversionTest {
         pack(write("rows.csv", "text,pieces\nab,\"[1, 2]\"\ncd,\"[3, 4, 5]\"\n"));
 
         assertThat(ids()).containsExactly(1, 2, END, 3, 4, 5, END);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"259", "<|endoftext|>"})
+    void shouldWarnOfASecondEndTokenUntilTheFirstIsNamed(String token) throws IOException {
+        Path file = writeIds("a.bin", new int[] {1, PAD, 2, 3, PAD, 4, PAD});
+        writeIndex(List.of(new int[2], new int[3], new int[2]));
+        Files.writeString(tokenizer.resolve("special_tokens_map.json"), "{\"eos_token\": \"<|im_end|>\"}");
+        List<String> notices = new ArrayList<>();
+        PackRun.run(spec(file), progress -> {}, notices::add);
+        assertThat(notices)
+                .singleElement()
+                .asString()
+                .contains("already end with <|endoftext|> (id 259)", "<|im_end|> (id 261)", "--end-token 259");
+
+        out = folder.resolve("named");
+        endToken = Optional.of(token);
+        PackReport report = PackRun.run(spec(file), progress -> {}, notices::add);
+
+        assertThat(notices).hasSize(1);
+        assertThat(ids()).containsExactly(1, PAD, 2, 3, PAD, 4, PAD);
+        assertThat(report.index().eosId()).isEqualTo(PAD);
+        assertThat(report.engine()).isEqualTo("no text was tokenized");
+        assertThat(out.resolve("tokenizer/special_tokens_map.json")).content().doesNotContain("im_end");
+        try (Tokenizer copy = Tokenizer.open(out.resolve("tokenizer"));
+                Tokenizer original = Tokenizer.open(tokenizer)) {
+            assertThat(copy.endOfText()).hasValue(PAD);
+            assertThat(copy.digest()).isEqualTo(report.index().tokenizerDigest());
+            assertThat(original.endOfText()).hasValue(END);
+        }
+    }
+
+    @Test
+    void shouldRefuseAnOrdinaryEndTokenAndAWrongPart() throws IOException {
+        Path file = copy("megatron-int32.bin", "a.bin");
+        endToken = Optional.of("97");
+        assertThatThrownBy(() -> pack(file)).hasMessageStartingWith("--end-token 97 is no special token");
+
+        endToken = Optional.empty();
+        part = DocumentPart.parse("0-0.0001");
+        assertThatThrownBy(() -> pack(file)).hasMessageStartingWith("--part 0-0.0001 has no document");
+        for (String range : List.of("99", "5-5", "7-3", "99-101", "-1-5", "969,30,1")) {
+            assertThatThrownBy(() -> DocumentPart.parse(range)).hasMessageContaining("99-100 for validation");
+        }
+    }
+
+    /** Each document begins with its number. Some are longer than a batch, so they are read in pieces. */
+    @ParameterizedTest
+    @ValueSource(strings = {"indexed", "stream", "rows"})
+    void shouldPutEachDocumentIntoOnePartWhole(String layout) throws IOException {
+        List<int[]> documents = IntStream.range(0, 2000)
+                .mapToObj(number -> {
+                    int[] document = new int[number % 400 == 7 ? 70_000 : 3 + number % 5];
+                    document[0] = number / 100;
+                    document[1] = number % 100;
+                    document[document.length - 1] = END;
+                    return document;
+                })
+                .toList();
+        Path file;
+        if (layout.equals("rows")) {
+            file = write(
+                    "a.jsonl",
+                    documents.stream()
+                            .map(ids -> "{\"input_ids\": " + Arrays.toString(ids) + "}\n")
+                            .collect(Collectors.joining()));
+        } else {
+            file = writeIds(
+                    "a.bin", documents.stream().flatMapToInt(IntStream::of).toArray());
+            type = Optional.of(IdType.UINT16);
+        }
+        if (layout.equals("indexed")) {
+            writeIndex(documents);
+        }
+        block = 500;
+        blocksPerShard = 60;
+
+        List<Integer> training = documentsOfPart("0-90", file, documents);
+        List<Integer> validation = documentsOfPart("90%-100%", in, documents);
+
+        assertThat(Stream.concat(training.stream(), validation.stream()).sorted())
+                .isEqualTo(IntStream.range(0, 2000).boxed().toList());
+        // A fair draw gives 200 documents with a standard deviation of 13.4, and this range is four of those.
+        assertThat(validation).hasSizeBetween(146, 254).anyMatch(number -> number < 200);
+    }
+
+    private List<Integer> documentsOfPart(String range, Path input, List<int[]> documents) throws IOException {
+        out = folder.resolve(range);
+        part = DocumentPart.parse(range);
+        PackReport report = pack(input);
+        int[] ids = ids();
+        List<Integer> numbers = new ArrayList<>();
+        for (int at = 0; at < ids.length; ) {
+            int number = 100 * ids[at] + ids[at + 1];
+            int[] expected = documents.get(number);
+            assertThat(Arrays.copyOfRange(ids, at, at + expected.length)).isEqualTo(expected);
+            numbers.add(number);
+            at += expected.length;
+        }
+        assertThat(report.documents()).isEqualTo(numbers.size());
+        assertThat(report.notes()).anyMatch(note -> note.startsWith("left out the documents outside --part"));
+        try (ShardFile shard =
+                ShardFile.open(out.resolve(report.index().shards().get(0).file()), block)) {
+            assertThat(ProvenanceFile.sources(shard, 0).get(1).record()).isEqualTo(numbers.get(1) + 1L);
+        }
+        return numbers;
     }
 
     @Test
@@ -379,7 +489,18 @@ class TokenConversionTest {
 
     private PackSpec spec(Path... inputs) {
         return new PackSpec(
-                List.of(inputs), tokenizer, out, block, blocksPerShard, rules, 2, OptionalInt.empty(), options, type);
+                List.of(inputs),
+                tokenizer,
+                out,
+                block,
+                blocksPerShard,
+                rules,
+                2,
+                OptionalInt.empty(),
+                options,
+                type,
+                endToken,
+                part);
     }
 
     private PackReport pack(Path... inputs) throws IOException {

@@ -35,7 +35,13 @@ public enum RemainderRule {
         boolean aboveThreshold = !stopped && (double) usedTokens / tokensPerShard > ORIGINAL_THRESHOLD;
         return switch (this) {
             case KEEP_ONCE ->
-                new Decision(usedTokens > 0, false, usedTokens > 0 ? fill + ", and is padded" : "all shards are full");
+                new Decision(
+                        usedTokens > 0,
+                        false,
+                        usedTokens > 0
+                                ? "the last shard has " + usedTokens
+                                        + " tokens, and is padded; blocks of only padding are not samples"
+                                : "all shards are full");
             case ORIGINAL_SINGLE ->
                 new Decision(
                         true,

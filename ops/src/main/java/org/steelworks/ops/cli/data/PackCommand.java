@@ -19,6 +19,7 @@ import java.util.concurrent.Callable;
 import org.steelworks.core.hub.DataPart;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.s3.S3Url;
+import org.steelworks.data.pack.DocumentPart;
 import org.steelworks.data.pack.PackReport;
 import org.steelworks.data.pack.PackRules;
 import org.steelworks.data.pack.PackRun;
@@ -105,6 +106,20 @@ public final class PackCommand implements Callable<Integer> {
             paramLabel = "uint16|uint32",
             description = "Type of the ids in token files without a header, such as nanoGPT's and OLMo's.")
     private String tokenType;
+
+    @Option(
+            names = "--end-token",
+            paramLabel = "TOKEN",
+            description =
+                    "Text or id of the special token that ends each document (default: the tokenizer's eos_token).")
+    private String endToken;
+
+    @Option(
+            names = "--part",
+            paramLabel = "FROM-TO",
+            description = "Pack only a fixed random part of the documents, in percent: for example, 0-99 for training"
+                    + " and 99-100 for validation (default: all).")
+    private String part;
 
     @Option(names = "--compat", description = "Reproduce Steel-LLM's packing: its order, remainder handling and bugs.")
     private boolean compat;
@@ -202,7 +217,9 @@ public final class PackCommand implements Callable<Integer> {
                 threads,
                 OptionalInt.empty(),
                 inputOptions.read(),
-                Optional.ofNullable(tokenType).map(IdType::ofOption));
+                Optional.ofNullable(tokenType).map(IdType::ofOption),
+                Optional.ofNullable(endToken),
+                part == null ? DocumentPart.ALL : DocumentPart.parse(part));
     }
 
     private PackReport pack(PackSpec packSpec) throws IOException {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -190,6 +191,41 @@ class PretrainingTokensTest {
         Files.writeString(
                 Files.createDirectory(corpus.path("lit")).resolve("index.json"), "{\"chunks\": [], \"config\": {}}");
         assertThat(refusal("data.train=[{path: lit}]")).contains("steel pack").doesNotContain("delete");
+    }
+
+    @Test
+    void oneFileOfIdsWithAnotherEndTokenGivesBothSets() throws IOException {
+        int end = id(tokenizer, PADDING);
+        ByteBuffer ids = ByteBuffer.allocate(4000).order(ByteOrder.LITTLE_ENDIAN);
+        IntStream.rangeClosed(1, 2000).forEach(i -> ids.putShort((short) (i % 10 == 0 ? end : 50 + i % 7)));
+        Path file = Files.write(corpus.path("corpus.bin"), ids.array());
+        int documents = 0;
+        for (String part : List.of("0-80", "80-100")) {
+            documents += Steel.json(
+                            "pack",
+                            "--in",
+                            file,
+                            "--token-type=uint16",
+                            "--tokenizer",
+                            tokenizer,
+                            "--block",
+                            OwnCorpus.BLOCK,
+                            "--end-token",
+                            PADDING,
+                            "--part",
+                            part,
+                            "--out",
+                            corpus.path(part),
+                            "--json")
+                    .path("documents")
+                    .asInt();
+        }
+
+        assertThat(documents).isEqualTo(200);
+        CliRun plan =
+                CliRun.of("plan", recipe, "--set=data.train=[{path: 0-80}]", "--set=data.validation=[{path: 80-100}]");
+        assertThat(plan.out()).containsPattern("end token +" + end + " ");
+        assertThat(plan.err()).doesNotContain("warning");
     }
 
     @Test

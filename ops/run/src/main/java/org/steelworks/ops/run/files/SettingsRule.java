@@ -139,7 +139,7 @@ public final class SettingsRule {
                 .map(held -> new Warning(
                         "data.validation",
                         held + " is also in data.train, so the validation loss cannot show overfitting",
-                        "Pack other documents for validation"));
+                        "Pack other documents for validation, or split one corpus with steel pack --part"));
     }
 
     /** Warns if weights are trained with settings that they were not made for, although their shapes fit. */
