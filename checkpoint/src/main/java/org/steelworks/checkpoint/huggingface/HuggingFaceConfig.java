@@ -33,7 +33,9 @@ final class HuggingFaceConfig {
         if (spec.eosId() >= 0) {
             ArrayNode eosIds = generationConfig.putArray("eos_token_id");
             spec.endIds().forEach(eosIds::add);
-            if (qwen2 && spec.bosId() >= 0 && !spec.endIds().contains(spec.bosId())) {
+            // With another tokenizer than Qwen's, the begin token ends no text.
+            boolean bosEndsText = qwen2 && (!spec.hasRecordedIds() || spec.bosId() == spec.padId());
+            if (bosEndsText && spec.bosId() >= 0 && !spec.endIds().contains(spec.bosId())) {
                 eosIds.add(spec.bosId());
             }
         }

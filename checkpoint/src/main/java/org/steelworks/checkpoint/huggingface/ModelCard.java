@@ -84,8 +84,10 @@ public record ModelCard(String title, List<String> provenance, List<Score> score
         appendRow(
                 text,
                 "feed-forward",
-                spec.feedForward().kind().key() + " with "
-                        + spec.feedForward().mlp().key() + " experts");
+                spec.feedForward().isSwiGlu()
+                        ? "dense SwiGLU"
+                        : spec.feedForward().kind().key() + " with "
+                                + spec.feedForward().mlp().key() + " experts");
         appendRow(text, "vocabulary", spec.vocabSize());
         appendRow(text, "context length", spec.maxPositionEmbeddings());
         appendRow(text, "weights", HuggingFaceConfig.torchDtypeName(dtype));

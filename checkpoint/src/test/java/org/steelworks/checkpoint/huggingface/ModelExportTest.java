@@ -174,10 +174,23 @@ class ModelExportTest {
             }
         }
         assertThat(Files.readString(folder.resolve("out/README.md")))
-                .contains("| parameters | 488 |")
+                .contains("| parameters | 488 |", "| feed-forward | dense SwiGLU |")
                 .contains("| cmmlu | acc | 0.2500 |")
                 .contains("step 20 of recipe-a");
         assertThat(Files.readString(folder.resolve("out/LICENSE"))).contains("Apache License");
+    }
+
+    @Test
+    void shouldStopAtTheBeginTokenOfAQwen2ModelOnlyIfItAlsoPads() {
+        ModelSpec likeQwen =
+                SampleState.TINY.toBuilder().recordedIds(1, List.of()).build();
+        ModelSpec ownTokenizer =
+                SampleState.TINY.toBuilder().recordedIds(0, List.of()).build();
+
+        assertThat(HuggingFaceConfig.generationConfig(likeQwen, true).path("eos_token_id"))
+                .hasToString("[2,1]");
+        assertThat(HuggingFaceConfig.generationConfig(ownTokenizer, true).path("eos_token_id"))
+                .hasToString("[2]");
     }
 
     @Test
