@@ -78,7 +78,7 @@ public enum ReasonCode {
     NO_STATE("no member has state of the run"),
     BUCKET_LOST("bucket {0} has no holder at step {1} any more"),
     LAST_DECIDED("step {0} is the last decided"),
-    LEAF_RANGES("the largest range has {0} of {1} leaves, and there are {2:subtree root}"),
+    LEAF_RANGES("the largest range has {0} of {1} leaves, with {2:subtree root} in all"),
     MACHINE_ROOTS("{0} machines exchange {1:subtree root}"),
     RANGES_ROTATED("the ranges are rotated by {0}"),
     BLAMED_BY_ALL("no other member received the frames of member {0}"),
@@ -182,7 +182,7 @@ public enum ReasonCode {
     FOUND_FAULTY("{0} computed wrong results earlier in this run. After a repair, run steel drain {0} --undo"),
     DEVICE_EXCLUDED("its device is excluded: {0}"),
     TRUST_AUDITED("clean audits cover every step"),
-    TRUST_UNCHECKED("no clean audit covers the steps after {0}"),
+    TRUST_UNCHECKED("nothing speaks against the steps after {0}, but no clean audit covers them"),
     TRUST_START_UNCHECKED("the run starts from step {0} of {1}, which no clean audit covers"),
     TRUST_DEVICE_WRONG(
             "the steps after {0} may be wrong, because {1} took part in them, and job {2} has found it faulty"),

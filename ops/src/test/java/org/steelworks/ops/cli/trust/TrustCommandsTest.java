@@ -161,6 +161,18 @@ class TrustCommandsTest {
     }
 
     @Test
+    void shouldSayInTheCardThatAChapterReplacedTheEarlierSteps() throws IOException {
+        Files.delete(run.resolve(AuditFile.FILE));
+        Files.writeString(
+                run.resolve("ledger.jsonl"),
+                "{\"chapter\":2,\"after_step\":0,\"supersedes\":{\"from\":1,\"to\":20},\"fingerprint\":null}\n");
+
+        steel("export", run, "--out", folder.resolve("o"));
+
+        assertThat(folder.resolve("o/README.md")).content().contains("after step 0, and replaced any earlier results");
+    }
+
+    @Test
     void shouldDoubtACheckpointThatARepairHasSetAside() throws IOException {
         Files.delete(run.resolve(AuditFile.FILE));
         Path aside = Files.move(checkpoint("step-00000020"), checkpoint("step-00000020.doubtful"));

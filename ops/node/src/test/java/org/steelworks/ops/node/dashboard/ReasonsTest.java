@@ -38,7 +38,7 @@ class ReasonsTest {
         assertThat(new Words(Language.EN).reason(WORKER_LOST_REASON))
                 .isEqualTo(
                         "node-1/w1 was lost: no heartbeat for 4 s<details class=\"internals\"><summary>Details</summary>"
-                                + "<ul><li>The largest range has 4 of 8 leaves, and there are 2 subtree roots</li></ul></details>");
+                                + "<ul><li>The largest range has 4 of 8 leaves, with 2 subtree roots in all</li></ul></details>");
         assertThat(new Words(Language.ZH).reason(WORKER_LOST_REASON))
                 .startsWith("node-1/w1 已丢失：4 秒没有心跳<details")
                 .contains("<summary>详情</summary>", "共 2 个子树根");
@@ -61,7 +61,7 @@ class ReasonsTest {
                         new ObjectMapper()
                                 .readTree(
                                         """
-        {"reason": "node-1/w1 was lost: no heartbeat for 4 s; the largest range has 4 of 8 leaves, and there are 2 subtree roots",
+        {"reason": "node-1/w1 was lost: no heartbeat for 4 s; the largest range has 4 of 8 leaves, with 2 subtree roots in all",
          "reason_code": "worker_lost",
          "reason_arguments": ["node-1/w1", {"code": "no_heartbeat", "arguments": ["4"]}],
          "reason_details": [{"code": "leaf_ranges", "arguments": ["4", "8", "2"]}]}

@@ -106,7 +106,8 @@ public final class ExportDetails {
                 ledger.replayChapters().stream()
                         .skip(1)
                         .map(chapter -> "chapter " + chapter.number() + " of its run began after step " + chapter.step()
-                                + ": " + chapter.differs())
+                                + ", and replaced any earlier results of later steps. The reason was: "
+                                + chapter.differs())
                         .forEach(provenance::add);
             }
         }
