@@ -375,7 +375,7 @@ public final class NodeCommand implements Callable<Integer> {
 
     private int awaitShutdown(CompletableFuture<Integer> shutdown) throws InterruptedException, ExecutionException {
         int exitCode = shutdown.get();
-        console.note("Leaving the cluster; other nodes take over unfinished work.");
+        console.note("Leaving the cluster. Unfinished work continues on other nodes, or when this one starts again.");
         return exitCode;
     }
 }
