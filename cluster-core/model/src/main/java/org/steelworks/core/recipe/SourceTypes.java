@@ -35,6 +35,11 @@ final class SourceTypes {
 
         @Override
         public Object read(YamlValue value, Path folder) throws InvalidValueException {
+            if (value instanceof YamlValue.Mapping map && map.fields().containsKey("share")) {
+                throw new InvalidValueException(
+                        value.location(),
+                        "is a share, which only fine-tuning takes; steel pack --part splits a corpus for pretraining");
+            }
             List<ShardSource> sources = new ArrayList<>();
             Set<Path> seenPaths = new HashSet<>();
             for (YamlValue element : items(value)) {

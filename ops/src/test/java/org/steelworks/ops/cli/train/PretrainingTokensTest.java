@@ -229,6 +229,11 @@ class PretrainingTokensTest {
     }
 
     @Test
+    void aValidationShareIsRefusedWithTheCommandThatSplits() {
+        assertThat(refusal("data.validation={share: 0.02}")).contains("data.validation", "steel pack --part");
+    }
+
+    @Test
     void validationOnTheTrainingSetGetsAWarning() {
         assertThat(warnings("data.validation=[{path: shards}]")).contains("data.validation", "also in data.train");
     }
