@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
@@ -89,7 +90,7 @@ final class Allocator {
         if (!kindChange.isEmpty()) {
             return kindChange;
         }
-        announceGrants(table, running);
+        announceGrants(table, running, demand -> true);
         Grants grants = settings.policy().decide(jobs, capacity);
         boolean settling = !isSettled() && DeviceRule.hasLostWorkers(running, capacity);
         if (settling) {
@@ -106,16 +107,27 @@ final class Allocator {
         return events;
     }
 
+    /**
+     * Tells the runs of slots that came or went while the journal takes no write. A run that needs another kind of device
+     * waits, because that change must be journalled first.
+     */
+    void announceWithoutJournal(JobTable table) {
+        List<Demand> running =
+                table.active().stream().map(job -> demand(table, job)).toList();
+        announceGrants(
+                table, running, demand -> nextKind(table, demand, running).equals(demand.kind()));
+    }
+
     private boolean isSettled() {
         return Math.abs(clock.millis() - countedMs) >= SETTLING_MS;
     }
 
-    private void announceGrants(JobTable table, List<Demand> running) {
+    private void announceGrants(JobTable table, List<Demand> running, Predicate<Demand> mayAnnounce) {
         Map<JobId, Map<DeviceKind, Integer>> limits = DeviceRule.limits(running, capacity, this::membersIn);
         for (Demand demand : running) {
             Job job = table.find(demand.job());
             RunSlot slot = runs.find(job.id());
-            if (slot == null || slot.hasReleasedWorkers() || !job.needsDevices()) {
+            if (slot == null || slot.hasReleasedWorkers() || !job.needsDevices() || !mayAnnounce.test(demand)) {
                 continue;
             }
             if (job.workers() > 0 || (demand.kind().hasGpu() && settings.policy() == Policy.SHARE)) {

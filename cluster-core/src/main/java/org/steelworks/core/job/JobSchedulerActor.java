@@ -252,6 +252,9 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
                 && !runs.jobs().isEmpty()) {
             write(List.of(new JobEvent.Alive(table.fence(), clock.millis())), () -> {});
         }
+        if (table != null && journal.isStalled() && !suspending) {
+            allocator.announceWithoutJournal(table);
+        }
         boolean devicesDue = devices.onTick();
         return reviews.onTick() || devicesDue || queueChanged ? reconcile() : this;
     }

@@ -164,6 +164,11 @@ final class JournalLink {
         return state == State.READY;
     }
 
+    /** Whether the journal is closed, or has not answered a write for a whole tick. */
+    boolean isStalled() {
+        return state == State.WRITING ? writeTicks > 1 : !ready();
+    }
+
     /** Whether changes are accepted. A change that arrives in the first moments of an outage waits for recovery. */
     boolean accepting() {
         return !inOutage || outageTicks < GRACE_TICKS;

@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,8 +13,10 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -23,6 +26,12 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.persistence.testkit.JournalOperation;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
+import org.apache.pekko.persistence.testkit.ProcessingSuccess;
+import org.apache.pekko.persistence.testkit.StorageFailure;
+import org.apache.pekko.persistence.testkit.WriteEvents;
+import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +88,10 @@ class KindsActorTest {
     private final Map<JobId, Launch> launches = new ConcurrentHashMap<>();
     private final AtomicLong skippedMs = new AtomicLong();
     private boolean joinable = true;
+
+    /** Decides which operations of an in-memory journal fail. Null for the real database. */
+    private volatile Predicate<JournalOperation> journalFails;
+
     private int slotCount;
     private ActorTestKit kit;
     private ActorRef<JobScheduler.Command> scheduler;
@@ -92,7 +105,16 @@ class KindsActorTest {
         Files.writeString(folder.resolve("tiny.json"), "{}");
         JobSettings settings = JobSettings.from(ConfigFactory.load(), folder);
         JournalSchema.ensure(settings.database());
-        kit = ActorKits.create("jobs", settings.pekkoConfig().withFallback(ConfigFactory.load()));
+        Config journal = journalFails == null
+                ? settings.pekkoConfig()
+                : PersistenceTestKitPlugin.getInstance().config();
+        kit = ActorKits.create("jobs", journal.withFallback(ConfigFactory.load()));
+        if (journalFails != null) {
+            PersistenceTestKit.create(kit.system())
+                    .withPolicy((String id, JournalOperation operation) -> journalFails.test(operation)
+                            ? StorageFailure.create(new IOException("Connection refused"))
+                            : ProcessingSuccess.getInstance());
+        }
         Stream.of(slots).forEach(this::addSlot);
         RunLauncher launcher = new RunLauncher() {
             @Override
@@ -214,6 +236,37 @@ class KindsActorTest {
         await(job, JobState.QUEUED, "waits for 1 worker with NVIDIA A100");
         addSlot(A100);
         awaitSlots(job, A100, 1);
+    }
+
+    /** A returning slot may hold the only copy of a run's newest steps, and the run waits only seconds for it. */
+    @Test
+    void shouldPassOnSlotsDuringAJournalOutageButNoUnrecordedMove() throws IOException {
+        journalFails = operation -> false;
+        start(H100, T4);
+        JobId steady = submit(", device_model: t4");
+        awaitSlots(steady, T4, 1).trainsOn(T4);
+        await(steady, JobState.RUNNING, "");
+        Launch misplaced = awaitSlots(submit(""), H100, 1);
+        AtomicBoolean down = new AtomicBoolean();
+        journalFails = operation -> {
+            if (operation instanceof WriteEvents write
+                    && write.getBatch().stream().anyMatch(JobEvent.KindChosen.class::isInstance)) {
+                down.set(true);
+            }
+            return down.get();
+        };
+
+        misplaced.report(new RunUpdate.KindFound(A100));
+        eventually(() -> assertThat(down).isTrue());
+        for (int slots = 2; slots <= 3; slots++) {
+            addSlot(T4);
+            int expected = slots;
+            eventually(
+                    () -> assertThat(launches.get(steady).slots.pools().get(0).slots())
+                            .hasSize(expected));
+        }
+
+        assertThat(misplaced.slots.moves()).isFalse();
     }
 
     @Test
