@@ -210,12 +210,13 @@ final class SimJobChecks {
                 job.id + " returns to a checkpoint although its workers hold step " + newest);
     }
 
-    /** Checks that the run does not release the last copy of an unsaved step. */
+    /** Checks that the run does not release the last copy of an unsaved step, unless a faulty device has it. */
     void onReleased(SimWorker released, String reason) {
         long newest = newestRecoverableStep(RESPONSIVE_NS);
         if (stateGivenUp
                 || isExcused()
                 || job.corrupted
+                || job.devices.isFaulty(released.id.slot())
                 || released.machine().decided() != newest
                 || Math.min(newest, job.ledger.size()) <= job.newestCheckpoint()) {
             return;

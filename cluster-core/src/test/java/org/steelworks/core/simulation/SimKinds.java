@@ -105,6 +105,10 @@ final class SimKinds {
         return wishes.getOrDefault(job, USUAL);
     }
 
+    boolean mayMove(SimJob job) {
+        return wish(job).moves();
+    }
+
     String trainKeys(SimJob job) {
         return wish(job).keys().equals(CPU) ? "" : ", device: cuda";
     }

@@ -26,6 +26,9 @@ final class SimUser {
     private static final long POLL_NS = 500 * MS;
     private static final long REPAIR_NS = 20_000 * MS;
 
+    /** After this time, every kind of device that was away has returned. */
+    private static final long PATIENCE_NS = 900_000 * MS;
+
     /** What the scheduler has acknowledged about a job. */
     private static final class Acknowledged {
         private final Deque<Runnable> requests = new ArrayDeque<>();
@@ -252,6 +255,13 @@ final class SimUser {
         world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
         world.sharedDevice.check(job, view);
         world.kinds.onView(view);
+        if (view.state() == JobState.QUEUED
+                && world.now() > PATIENCE_NS
+                && world.kinds.mayMove(job)
+                && view.reason().contains("--new-chapter` moves it")) {
+            // A running job can move to a kind with fewer workers than it needs to start again.
+            ask(job, "new chapter", replyTo -> new JobScheduler.Resume(job.id, true, null, replyTo), answer -> {});
+        }
         if (view.state().ended() && !known.finished) {
             onEnded(job, known, view);
         }
