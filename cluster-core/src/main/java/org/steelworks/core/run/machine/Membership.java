@@ -351,8 +351,9 @@ final class Membership {
         awaitsHolders = await;
     }
 
+    /** A checkpoint that was being published when the wait began can end it. */
     boolean awaitsHolders() {
-        return awaitsHolders && !missing.isEmpty();
+        return awaitsHolders && !missing.isEmpty() && history.lastAcceptedStep() > history.lastCheckpointStep();
     }
 
     void elapsed(long ns) {

@@ -756,6 +756,16 @@ class CoordinatorMachineTest {
     }
 
     @Test
+    void shouldStopWaitingForAStateHolderOnceItsStepIsPublished() {
+        disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
+
+        machine.onPublished(9, nowNs);
+
+        assertThat(advanceTime(120, this::idle)).isLessThan(1);
+        assertThat(machine.blockedReason()).isEqualTo(Reason.NONE);
+    }
+
+    @Test
     void shouldNotWaitForAStateHolderThatRestarted() {
         disconnectOnlyStateHolder(memberOn("a", 1), memberOn("b", 1));
 
