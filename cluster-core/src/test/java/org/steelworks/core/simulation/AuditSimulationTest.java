@@ -86,7 +86,9 @@ class AuditSimulationTest {
                     () -> world.schedule(world.random.nextInt(400_000_000), world.control::kill));
             world.when(() -> world.job().devices.blamedAtStep > 0, world.control::kill);
             world.run();
-            assertThat(world.job().devices.blamedAtStep).isPositive();
+            // The verdict may reach the scheduler, but not the run's own record, before the coordinator dies.
+            assertThat(world.job().devices.blamedAtStep > 0 || world.times(Situation.EXCLUSION) > 0)
+                    .isTrue();
             assertThat(world.job().devices.admitsDoubt()).isFalse();
         });
     }
