@@ -113,6 +113,18 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
         return with(next.stream());
     }
 
+    /**
+     * Dates the work that this history has in addition to an earlier one from the earlier one's latest time. Use it if
+     * the work began at an unknown time, so that a finding that was lifted meanwhile still concerns it.
+     */
+    public DeviceHistory backdatedTo(DeviceHistory earlier) {
+        long sinceMs = earlier.work.stream().mapToLong(Work::sinceMs).max().orElse(0);
+        return with(work.stream()
+                .map(each -> each.sinceMs() > sinceMs
+                        ? each.covering(each.from(), each.to(), sinceMs, each.untilMs())
+                        : each));
+    }
+
     /** Notes that a replay has confirmed the ledger through {@code step}. */
     public DeviceHistory onConfirmed(long step) {
         return with(work.stream().map(each -> each.recordedTo() <= step ? each.withRecordedTo(0) : each));

@@ -86,7 +86,8 @@ final class RunDevices {
                 && plan.generation().number() > stored.supersededGeneration()
                 && history.lacks(plan.generation().number())) {
             // The coordinator may have died after it journalled the plan, and before it stored the record.
-            onGeneration(plan);
+            // The members may have trained since then.
+            update(historyWith(plan).backdatedTo(history));
         }
         ownFindings.forEach(this::report);
     }
@@ -143,20 +144,7 @@ final class RunDevices {
 
     void onGeneration(GenerationPlan plan) {
         submittedStep = Math.min(submittedStep, plan.base().step());
-        Map<String, String> members = new HashMap<>();
-        plan.generation()
-                .members()
-                .forEach(member -> members.put(member.worker().toString(), deviceOf(member.worker())));
-        long decidedIn = plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0;
-        DeviceHistory next = record.devices()
-                .onGeneration(
-                        plan.generation().number(),
-                        members,
-                        plan.base().step(),
-                        decidedIn,
-                        ledgerStep,
-                        environment.nowMs())
-                .withFindings(cluster.findings());
+        DeviceHistory next = historyWith(plan).withFindings(cluster.findings());
         // State that has returned may come from a device that was found faulty meanwhile. A tolerated one only marks
         // its steps.
         reviewDue |= next.ownDoubt()
@@ -164,6 +152,22 @@ final class RunDevices {
                         .noneMatch(finding -> doubt.devices().contains(finding.device()) && cluster.tolerates(finding)))
                 .isPresent();
         update(next);
+    }
+
+    private DeviceHistory historyWith(GenerationPlan plan) {
+        Map<String, String> members = new HashMap<>();
+        plan.generation()
+                .members()
+                .forEach(member -> members.put(member.worker().toString(), deviceOf(member.worker())));
+        long decidedIn = plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0;
+        return record.devices()
+                .onGeneration(
+                        plan.generation().number(),
+                        members,
+                        plan.base().step(),
+                        decidedIn,
+                        ledgerStep,
+                        environment.nowMs());
     }
 
     void onCleanAudit(List<Member> members, long step) {

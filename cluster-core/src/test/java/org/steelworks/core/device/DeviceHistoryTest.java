@@ -50,6 +50,17 @@ class DeviceHistoryTest {
     }
 
     @Test
+    void shouldDoubtWorkOfAnUnknownStartIfItsDeviceWasReadmittedMeanwhile() {
+        DeviceHistory stored = DeviceHistory.EMPTY.onGeneration(1, workers("a"), 0, 0, 0, 100);
+        DeviceHistory recovered =
+                stored.onGeneration(2, workers("a", "b"), 5, 1, 5, 2000).backdatedTo(stored);
+
+        assertThat(recovered.withFindings(found("b", 0, 1500)).trustAt(NEWEST).lastGoodStep())
+                .isEqualTo(5);
+        assertThat(recovered.withFindings(found("b", 0, 50))).isEqualTo(recovered);
+    }
+
+    @Test
     void shouldLiftTheMarkWithTheSupersededSteps() {
         DeviceHistory repaired = run().withFindings(found("c", 0, 0))
                 .onChapter(12, 500)
