@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -28,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.io.Disk;
 import org.steelworks.data.document.Reject;
 import org.steelworks.data.read.format.FieldRule;
+import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.shard.FileDigest;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.TokenType;
@@ -49,6 +52,8 @@ class PackResumeTest {
     private Path staging;
     private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
     private int blocksPerShard = 1000;
+    private Optional<String> endToken = Optional.empty();
+    private DocumentPart part = DocumentPart.ALL;
     private final List<String> notices = new ArrayList<>();
 
     @BeforeEach
@@ -86,6 +91,37 @@ class PackResumeTest {
         }
 
         assertResumes("after " + shards + " finished shards");
+    }
+
+    /** Of each JSON file's rows, 15 have no text. */
+    @ParameterizedTest
+    @CsvSource({"jsonl, 2970", "jsonl.gz, 2970", "json, 2970", "csv, 3000"})
+    void shouldResumeAPartWithItsOwnEndToken(String format, long documents) throws IOException {
+        write("a", format);
+        write("b", format);
+        endToken = Optional.of("<|endoftext|>");
+        part = DocumentPart.parse("70-100");
+        long heldOut = PackRun.run(spec("validation"), p -> {}).documents();
+        part = DocumentPart.parse("0-70");
+
+        long shards = interruptAfter(interruptAfter(1));
+        PackReport report = assertResumes("after " + shards + " finished shards");
+
+        assertThat(report.documents() + heldOut).isEqualTo(documents);
+        assertThat(report.index().eosId()).isEqualTo(TinyTokenizer.PAD);
+        try (Tokenizer copy = Tokenizer.open(folder.resolve("out/tokenizer"))) {
+            assertThat(copy.endOfText()).hasValue(TinyTokenizer.PAD);
+        }
+    }
+
+    @Test
+    void shouldRestartWhenThePartChanges() throws IOException {
+        write("a", "jsonl");
+        part = DocumentPart.parse("0-70");
+        interruptAfter(1);
+        part = DocumentPart.parse("70-100");
+
+        assertResumes("starts again, because the options, the tokenizer or the release have changed");
     }
 
     @Test
@@ -238,15 +274,29 @@ class PackResumeTest {
         return shardCounts.get(0);
     }
 
-    private void assertResumes(String notice) throws IOException {
+    private PackReport assertResumes(String notice) throws IOException {
         notices.clear();
-        assertThat(PackRun.run(spec("out"), p -> {}, notices::add)).isEqualTo(PackRun.run(spec("whole"), p -> {}));
+        PackReport resumed = PackRun.run(spec("out"), p -> {}, notices::add);
+        assertThat(resumed).isEqualTo(PackRun.run(spec("whole"), p -> {}));
         assertThat(notices).singleElement().asString().endsWith(notice);
         assertThat(fileDigests("out")).isEqualTo(fileDigests("whole"));
+        return resumed;
     }
 
     private PackSpec spec(String out) {
-        return new PackSpec(List.of(inputDir), tokenizer, folder.resolve(out), 65, blocksPerShard, rules, 2);
+        return new PackSpec(
+                List.of(inputDir),
+                tokenizer,
+                folder.resolve(out),
+                65,
+                blocksPerShard,
+                rules,
+                2,
+                OptionalInt.empty(),
+                CorpusOptions.DEFAULT,
+                Optional.empty(),
+                endToken,
+                part);
     }
 
     /**
