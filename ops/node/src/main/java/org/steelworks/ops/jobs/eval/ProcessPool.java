@@ -16,6 +16,7 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Order;
 import org.steelworks.ops.jobs.eval.EvalProtocol.Report;
+import org.steelworks.ops.run.files.RunObservation;
 
 /**
  * Tracks one job's processes and the nodes that can host them. Each node starts one process at a time, so that
@@ -60,7 +61,9 @@ final class ProcessPool {
         /** The address of its node, for display. */
         String node() {
             Address address = host.path().address();
-            return address.hasGlobalScope() ? address.hostPort().replaceFirst("^.*@", "") : "this node";
+            return address.hasGlobalScope()
+                    ? address.hostPort().replaceFirst("^.*@", "")
+                    : RunObservation.JobNotice.LOCAL_NODE;
         }
     }
 

@@ -98,7 +98,8 @@ public final class RunLog implements Consumer<RunObservation> {
     private static String jobEvent(RunObservation.JobNotice jobEvent) {
         StringBuilder text = linePrefix(jobEvent.time(), jobEvent.type());
         if (!jobEvent.node().isEmpty()) {
-            text.append("  node ").append(jobEvent.node());
+            text.append(jobEvent.node().equals(RunObservation.JobNotice.LOCAL_NODE) ? "  " : "  node ")
+                    .append(jobEvent.node());
         }
         return text.append("  ").append(oneLine(jobEvent.cause().english())).toString();
     }

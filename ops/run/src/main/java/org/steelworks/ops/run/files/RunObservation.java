@@ -28,6 +28,9 @@ public sealed interface RunObservation {
     record JobNotice(RunId run, Instant time, String type, String node, Reason cause) implements RunObservation {
         /** The type of progress reports, which are logged but not stored as events. */
         public static final String PROGRESS = "progress";
+
+        /** Names the node that coordinates the job, whose actors have no network address there. */
+        public static final String LOCAL_NODE = "this node";
     }
 
     record WorkersTimed(RunId run, List<WorkerTime> times) implements RunObservation {}

@@ -45,6 +45,18 @@ class RunLogTest {
     }
 
     @Test
+    void shouldNameTheNodeOfAJobsEventOnce() throws Exception {
+        RunLog log = new RunLog(dir, clock);
+        log.accept(new RunObservation.JobNotice(RUN, NOW, "verified", "this node", Reason.plain("step 1")));
+        log.accept(new RunObservation.JobNotice(RUN, NOW, "verified", "gpu-2:7355", Reason.plain("step 2")));
+
+        assertThat(text().lines())
+                .containsExactly(
+                        "2026-03-01T10:00:00Z  verified           this node  step 1",
+                        "2026-03-01T10:00:00Z  verified           node gpu-2:7355  step 2");
+    }
+
+    @Test
     void shouldFlushARateLimitedStepBeforeTheNextEvent() throws Exception {
         RunLog log = new RunLog(dir, clock);
         log.accept(stepRecorded(3));
