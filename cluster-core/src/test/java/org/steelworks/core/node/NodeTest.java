@@ -28,6 +28,7 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Down;
 import org.h2.tools.Server;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.testkit.Faults;
@@ -227,8 +228,10 @@ class NodeTest {
         }
     }
 
+    /** The short form is {@code ClusterBootstrapRuleTest}. */
     @Test
     @Faults(38)
+    @Tag("long")
     void shouldLeaveAClusterThatLostItsQuorum() throws Exception {
         Server database =
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -150,9 +151,13 @@ class SharingSimulationTest {
 
     private record Month(double idle, double stalled, long shortMedian, long shortLongest, long longest, int pauses) {}
 
-    /** Prints the figures of the benchmarks page. They are simulated seconds, so they are the same on every machine. */
+    /**
+     * Prints the figures of the benchmarks page. They are simulated seconds, so they are the same on every machine. The
+     * short form is {@code PolicyTest}.
+     */
     @ParameterizedTest
     @ValueSource(doubles = {0.70, 0.95})
+    @Tag("long")
     void shouldShortenTheWaitOfShortJobsOverAMonth(double load) {
         List<MonthWorkload.Arrival> arrivals = MonthWorkload.generate(1, load);
         Month queue = month(Policy.QUEUE, arrivals);

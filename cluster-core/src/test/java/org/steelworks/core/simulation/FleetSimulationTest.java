@@ -6,6 +6,7 @@ import static org.steelworks.core.simulation.SimCoverage.seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,7 +19,9 @@ class FleetSimulationTest {
     private static final SimFleet.Size THREE_MACHINES = new SimFleet.Size(3, 8, 48);
     private static final String JOINING_HOST = "host-2";
 
+    /** The short form is {@code StepProtocolSimulationTest}. */
     @Test
+    @Tag("long")
     void shouldMatchAnUninterruptedRunOn128MachinesAndExpelNoHealthyWorker() {
         for (long seed : seeds(SCHEDULES)) {
             SimFleet fleet = new SimFleet(seed, new SimFleet.Size(128, WORKERS_PER_MACHINE, 16));

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,8 +26,11 @@ import org.steelworks.ops.testkit.TinyModel;
 /**
  * Tests that a multi-stage job survives a cluster kill and is bit-identical to {@code steel train} with a different
  * worker count.
+ *
+ * <p>The short forms are {@code StageRuleTest} and {@code QuickstartSystemTest}.
  */
 @Timeout(900)
+@Tag("long")
 class PipelineSystemTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STEPS = 30;

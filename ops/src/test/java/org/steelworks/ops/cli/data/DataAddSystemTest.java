@@ -21,7 +21,7 @@ import org.steelworks.ops.cli.TrainedRun;
 @Timeout(900)
 class DataAddSystemTest extends ChangingDataScenario {
 
-    /** In the default suite, {@link DataMixSystemTest} and {@link FeedNodesSystemTest} add data to a running job. */
+    /** In the default suite, {@link DataMixSystemTest} adds data to a running job. */
     @Test
     @Tag("long")
     void shouldAddDataToARunningJobAndSurviveANodeKill() throws Exception {

@@ -29,9 +29,12 @@ import org.steelworks.ops.examples.QuickstartCorpus;
  * Runs {@code prepare} jobs on multi-process clusters. The output must match a single-process {@code steel prepare} for
  * any number of data nodes, whichever process is killed or paused. Use {@code -Dsteel.nodes.faults=20} for a longer
  * test.
+ *
+ * <p>The short forms are {@code DataNodesActorTest} and {@code PrepareRunActorTest}.
  */
 @Timeout(1200)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class DataNodesSystemTest {
     private static final int KILL_COUNT = Integer.getInteger("steel.nodes.faults", 3);
     private static final long SEED = Long.getLong("steel.seed", 23);
@@ -126,9 +129,7 @@ class DataNodesSystemTest {
         assertThat(job.path("steps").asLong()).isEqualTo(units);
     }
 
-    /** The default suite covers three nodes in the test that kills processes. */
     @Test
-    @Tag("long")
     void shouldMatchSingleProcessOutputOnThreeNodes() throws Exception {
         String out = "on-3";
         try (NodeProcesses cluster = startCluster(out, List.of("data-0", "data-1", "data-2"))) {
@@ -183,9 +184,7 @@ class DataNodesSystemTest {
         }
     }
 
-    /** {@code DataNodesActorTest} has a faster version of this test. */
     @Test
-    @Tag("long")
     void shouldTolerateAPausedNodeThatResumes() throws Exception {
         String out = "paused";
         try (NodeProcesses cluster = startCluster(out, List.of("data-0", "data-1"))) {
@@ -229,9 +228,7 @@ class DataNodesSystemTest {
                         folder(out).unitsDone() >= units || state(cluster, id).matches("succeeded|failed"));
     }
 
-    /** {@code DataNodesActorTest} and {@code PrepareRunActorTest} have faster versions of this test. */
     @Test
-    @Tag("long")
     void shouldStopResumeAndWaitForItsOnlyNode() throws Exception {
         String out = "stopped";
         try (NodeProcesses cluster = startCluster(out, List.of())) {

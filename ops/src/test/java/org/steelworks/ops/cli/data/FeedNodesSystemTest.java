@@ -27,8 +27,11 @@ import org.steelworks.ops.cli.TrainedRun;
 /**
  * Tests failover between data nodes. The training node has no shards and streams its data from one of three data nodes,
  * two of which are killed. The run must be bit-identical to a local run that reads the shards directly.
+ *
+ * <p>The short forms are {@code FeedFailoverTest} and {@code RunFeederActorTest}.
  */
 @Timeout(600)
+@Tag("long")
 class FeedNodesSystemTest {
     private static final int STEPS = 400;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -95,7 +98,6 @@ class FeedNodesSystemTest {
     }
 
     @Test
-    @Tag("long")
     void shouldFailOverTrainingAndValidationDataInSteelLlmOrder() throws Exception {
         Path work = Files.createDirectories(dir.resolve("work"));
         Path recipe = TinyRun.writeMixture(work, STEPS);

@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,8 +22,11 @@ import org.steelworks.ops.examples.QuickstartCorpus;
 /**
  * Kills preprocessing with SIGKILL at random times and restarts it. The output must match an uninterrupted run, for any
  * thread count. Use {@code -Dsteel.prepare.kills=20} for a longer test.
+ *
+ * <p>The short form is {@code PrepareRunActorTest}.
  */
 @Timeout(600)
+@Tag("long")
 class PrepareKillSystemTest {
     private static final int KILLS = Integer.getInteger("steel.prepare.kills", 2);
     private static final long SEED = Long.getLong("steel.seed", 11);

@@ -31,10 +31,13 @@ import org.steelworks.ops.lab.drill.StepClock;
  * <p>Long mode, {@code -Dsteel.campaign.faults=N}, continues until N faults of all kinds have been injected. It uses
  * three machines that can host the scheduler and two worker machines. It adds bursts of machine failures and database
  * outages.
+ *
+ * <p>The short forms are {@code ClusterSimulationTest} and {@code TrainSystemTest}.
  */
 @Timeout(7200)
 @Faults({15, 68})
 @Tag("needs-root")
+@Tag("long")
 class CampaignSystemTest {
     private static final int FAULT_COUNT = Integer.getInteger("steel.campaign.faults", 0);
     private static final boolean LONG_MODE = FAULT_COUNT > 0;

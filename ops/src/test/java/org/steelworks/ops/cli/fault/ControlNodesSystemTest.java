@@ -31,9 +31,12 @@ import org.steelworks.ops.cli.TrainedRun;
 /**
  * Tests failover among three control nodes that share one database. A run must survive the loss of its coordinating
  * node.
+ *
+ * <p>The short forms are {@code ClusterSimulationTest}, {@code PostgresSystemTest} and {@code FolderCopyTest}.
  */
 @Faults(25)
 @Tag("needs-postgresql")
+@Tag("long")
 class ControlNodesSystemTest {
     private static final Duration DEADLINE = Duration.ofMinutes(5);
     private static final String WORKER = "worker";
@@ -236,9 +239,8 @@ class ControlNodesSystemTest {
         return recipe;
     }
 
-    /** All nodes share one jobs folder. The default suite covers the harder case of separate disks. */
+    /** All nodes share one jobs folder. */
     @Test
-    @Tag("long")
     void shouldContinueARunWhoseControlNodeIsKilled() throws Exception {
         Path recipe = start(dir.resolve("shared/jobs"));
         TrainedRun run = new TrainedRun(dir.resolve("shared/jobs").resolve(submit(recipe)));

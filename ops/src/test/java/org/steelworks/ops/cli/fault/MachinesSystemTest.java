@@ -26,7 +26,7 @@ import org.steelworks.ops.lab.LabControl;
 /**
  * Tests training on machines that share only a network, with machine failures injected during the run.
  *
- * <p>The faster tests are {@link CampaignSystemTest} and {@code DrillCommandSystemTest}.
+ * <p>The faster tests are {@code ClusterSimulationTest} and {@code DrillCommandSystemTest}.
  */
 @Tag("long")
 @Faults({14, 35})

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +33,9 @@ class NodeShutdownSystemTest {
     @TempDir
     Path dir;
 
+    /** The short form is {@code ShutdownSignalsTest}. */
     @Test
+    @Tag("long")
     void shouldDrainDespiteRepeatedSigtermAndAfterLosingSharedMemory() throws Exception {
         Path recipe = TinyRun.write(Files.createDirectories(dir.resolve("work")), TinyRun.ENDLESS);
         Path run = dir.resolve("run");

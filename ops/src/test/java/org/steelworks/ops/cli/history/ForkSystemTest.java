@@ -42,8 +42,11 @@ import org.steelworks.ops.testkit.TinyModel;
 /**
  * Tests {@code steel fork}. A fork without changes must reproduce its parent for every kind of training and worker
  * count, even if processes are killed.
+ *
+ * <p>The short form is {@code ForkChangesSystemTest}.
  */
 @Timeout(900)
+@Tag("long")
 class ForkSystemTest {
 
     private static final int FORK_STEP = 6;
@@ -204,7 +207,6 @@ class ForkSystemTest {
     }
 
     /** Step 7 skips one sample and a whole micro-batch. Step 8 skips all of its samples. */
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({"sft, true", "dpo, false", "grpo, true"})
     void shouldExcludeSkippedSamplesFromTheLossForAnyWorkerCount(String kind, boolean lora) throws Exception {
@@ -245,7 +247,6 @@ class ForkSystemTest {
     }
 
     /** The parent has one worker. The fork starts with two, loses one, is killed, and ends with three. */
-    @Tag("long")
     @ParameterizedTest
     @CsvSource({"pretrain, false, 400", "pretrain, true, 400", "sft, true, 300", "dpo, true, 200", "grpo, true, 80"})
     void killsDoNotChangeAFork(String kind, boolean lora, int steps) throws Exception {

@@ -44,7 +44,7 @@ class SelfContainedRunSystemTest {
                         .formatted(init));
     }
 
-    /** {@link ForkChangesSystemTest} and {@link ForkSystemTest} have the short forms. */
+    /** {@link ForkChangesSystemTest} has the short form. */
     @Test
     @Tag("long")
     void everyChapterOfAMovedForkVerifiesAfterItsAncestorsAreDeleted() throws IOException {

@@ -13,6 +13,7 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.steelworks.checkpoint.ledger.StepLedgerReader;
@@ -43,7 +44,9 @@ class ReleasedFoldersSystemTest {
         folders.close();
     }
 
+    /** The short form is {@code ReleasedClusterSystemTest}. */
     @Test
+    @Tag("long")
     void shouldResumeTheJobsOfACluster() throws Exception {
         Path dir = ReleasedFolders.ROOT.resolve("cluster/node");
         try (LocalNode node = LocalNode.start(new LocalNode.Options(dir, 2, 1, 0, Map.of()))) {

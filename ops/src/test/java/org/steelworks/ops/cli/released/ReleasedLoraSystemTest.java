@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,7 +76,9 @@ class ReleasedLoraSystemTest {
         resume("fork", "fork", ROOT.resolve("parent"), "--at", 2, "--set", "train.optimizer.lr=1e-3");
     }
 
+    /** The short form is {@code ReleasedClusterSystemTest}. */
     @Test
+    @Tag("long")
     void shouldKeepTheUploadsTheInvitationAndTheJobOfACluster() throws Exception {
         String port = Integer.toString(FreePort.find());
         for (Path file : List.of(JOIN_BUNDLE, INVITATION)) {

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class MirrorResumeSystemTest {
     }
 
     @Test
+    @Tag("long")
     void aNewChapterBeginsAtTheMirrorsCheckpointIfTheDiskIsLost() throws Exception {
         Path run = dir.resolve("run");
         steel().runExpectingSuccess(
@@ -89,6 +91,7 @@ class MirrorResumeSystemTest {
     }
 
     @Test
+    @Tag("long")
     void jobsRestoreFromAMirrorButOnlyItsOwnerWritesToIt() throws Exception {
         Path recipe = recipe(TinyRun.ENDLESS, TinyRun.ENDLESS);
         port = FreePort.find();

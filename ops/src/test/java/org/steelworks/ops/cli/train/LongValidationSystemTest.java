@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,8 +27,12 @@ import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.SteelProcess;
 import org.steelworks.ops.cli.TrainedRun;
 
-/** Tests a validation pass that takes far longer than a step or any liveness timeout, with real processes. */
+/**
+ * Tests a validation pass that takes far longer than a step or any liveness timeout, with real processes. The short
+ * forms are {@code ValidationSystemTest} and {@code StepProtocolSimulationTest}.
+ */
 @Timeout(1800)
+@Tag("long")
 class LongValidationSystemTest {
     /** The number of blocks in the validation set. The default takes more than ten seconds on one core. */
     private static final int VALIDATION_BLOCKS = Integer.getInteger("steel.validation.blocks", 200);

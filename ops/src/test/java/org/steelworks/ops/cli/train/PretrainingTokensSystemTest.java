@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -43,7 +44,9 @@ class PretrainingTokensSystemTest {
     @TempDir
     private Path folder;
 
+    /** The short form is {@code PretrainingTokensTest}. */
     @Test
+    @Tag("long")
     void everyDrawIsRefusedOrGivesAnExportThatAgreesWithItsShards(Random random) throws IOException {
         int exported = 0;
         for (int draw = 0; exported < DRAWS; draw++) {

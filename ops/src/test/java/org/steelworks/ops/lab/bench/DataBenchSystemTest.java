@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.examples.QuickstartCorpus;
@@ -34,7 +35,9 @@ class DataBenchSystemTest {
         return copy;
     }
 
+    /** The short form is {@code BenchCommandTest}. */
     @Test
+    @Tag("long")
     void shouldProcessTheWholeCorpusInEveryBenchmark() throws Exception {
         BenchCorpus corpus = BenchCorpus.generate(folder, 1);
         assertThat(corpus.bytes()).isBetween(1_000_000L, 1_010_000L);

@@ -9,13 +9,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Runs the evaluation and serving benchmarks on a tiny model. */
+/** Runs the evaluation and serving benchmarks on a tiny model. The short form is {@code BenchCommandTest}. */
+@Tag("long")
 class ModelBenchSystemTest {
     private static final ModelSpec TINY =
             new BenchModel(16, 1, 2, 16, 1, 1, FeedForwardKind.RAW, MlpKind.RAW, 4096, 1024, 1, 1).spec();

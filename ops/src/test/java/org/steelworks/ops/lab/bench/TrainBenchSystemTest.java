@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.FeedForwardKind;
@@ -18,7 +19,9 @@ class TrainBenchSystemTest {
     @TempDir
     private Path dir;
 
+    /** The short form is {@code BenchCommandTest}. */
     @Test
+    @Tag("long")
     void shouldMeasureThroughputAndMemoryWithTwoWorkers() throws IOException {
         TrainBench bench = new TrainBench(TestLauncher.write(dir, 0), TINY, "fp32", "cpu", 2, 1, 3);
         bench.prepare(dir);

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.spec.RunSpec;
@@ -53,7 +54,9 @@ class ClusterPlanTest {
         assertRequiresDiskSpaceForABf16Export(run);
     }
 
+    /** The short form is the test above. */
     @Test
+    @Tag("long")
     void shouldAdaptMicroBatchAndRecomputationToFreeGpuMemory() throws Exception {
         node("free", 80, 80, 0);
         TrainSpec highMemory = plan(2000, FinetuneRule.Method.AUTO).train();

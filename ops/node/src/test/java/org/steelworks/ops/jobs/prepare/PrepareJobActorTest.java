@@ -20,6 +20,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -158,7 +159,9 @@ class PrepareJobActorTest {
         assertThat(eventTypes()).containsOnlyOnce("text_dropped");
     }
 
+    /** The short form is {@code ChildTasksTest}. */
     @Test
+    @Tag("long")
     void shouldFailOnlyTheJobWhoseChildProcessRunsOutOfMemory() throws IOException {
         // This 30 MB line is within the line length limit, but its JSON tree takes more than 700 MB.
         Path large = Files.writeString(

@@ -30,10 +30,14 @@ import org.steelworks.ops.browser.TestBrowser;
 import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.StatusBoard;
 
-/** Tests the dashboard's size and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs. */
+/**
+ * Tests the dashboard's size and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs. The short
+ * form is {@code DashboardBrowserTest}.
+ */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("needs-chromium")
+@Tag("long")
 class LargeClusterTest {
     private static final Path SCREENSHOTS = Path.of("target", "pictures");
     /** The time to paint grows with the elements. A row for every worker would take over 10,000. */
