@@ -8,7 +8,8 @@ import java.util.stream.LongStream;
 
 /** Counts what a series of schedules has reached, so that a test fails if the schedules become too easy. */
 final class SimCoverage {
-    private static final long FIRST_SEED = Long.getLong("steel.seed", 0);
+    /** Slices of the long tests share one seed, so each skips the schedules of the slices before it. */
+    private static final long FIRST_SEED = Long.getLong("steel.seed", 0) + Long.getLong("steel.schedules.skip", 0);
 
     private final Map<Enum<?>, Long> counts = new HashMap<>();
 
