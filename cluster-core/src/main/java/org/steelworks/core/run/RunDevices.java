@@ -15,7 +15,6 @@ import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.device.Work;
-import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
@@ -75,7 +74,8 @@ final class RunDevices {
         DeviceHistory history = folder.audits()
                 .devices()
                 .inJournalWith(plan == null ? 0 : plan.generation().number());
-        if (history.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0) {
+        boolean predatesHistories = history.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0;
+        if (predatesHistories) {
             history = history.plus(Stream.of(Work.undated("", 1, folder.lastRecordedStep(), Trust.State.UNCHECKED)));
         }
         ledgerStep = folder.lastRecordedStep();
@@ -86,8 +86,17 @@ final class RunDevices {
                 && plan.generation().number() > stored.supersededGeneration()
                 && history.lacks(plan.generation().number())) {
             // The coordinator may have died after it journalled the plan, and before it stored the record.
-            // The members may have trained since then.
-            update(historyWith(plan).backdatedTo(history));
+            // The members may have trained since then. On a full disk, earlier generations are missing too.
+            DeviceHistory completed = history;
+            for (FormedGeneration formed : state.generations()) {
+                if (!predatesHistories
+                        && formed.number() > stored.supersededGeneration()
+                        && formed.number() < plan.generation().number()
+                        && history.lacks(formed.number())) {
+                    completed = extend(completed, formed);
+                }
+            }
+            update(extend(completed, FormedGeneration.of(plan)).backdatedTo(history));
         }
         ownFindings.forEach(this::report);
     }
@@ -144,7 +153,7 @@ final class RunDevices {
 
     void onGeneration(GenerationPlan plan) {
         submittedStep = Math.min(submittedStep, plan.base().step());
-        DeviceHistory next = historyWith(plan).withFindings(cluster.findings());
+        DeviceHistory next = extend(record.devices(), FormedGeneration.of(plan)).withFindings(cluster.findings());
         // State that has returned may come from a device that was found faulty meanwhile. A tolerated one only marks
         // its steps.
         reviewDue |= next.ownDoubt()
@@ -154,20 +163,11 @@ final class RunDevices {
         update(next);
     }
 
-    private DeviceHistory historyWith(GenerationPlan plan) {
+    private DeviceHistory extend(DeviceHistory history, FormedGeneration formed) {
         Map<String, String> members = new HashMap<>();
-        plan.generation()
-                .members()
-                .forEach(member -> members.put(member.worker().toString(), deviceOf(member.worker())));
-        long decidedIn = plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0;
-        return record.devices()
-                .onGeneration(
-                        plan.generation().number(),
-                        members,
-                        plan.base().step(),
-                        decidedIn,
-                        ledgerStep,
-                        environment.nowMs());
+        formed.workers().forEach(worker -> members.put(worker.toString(), deviceOf(worker)));
+        return history.onGeneration(
+                formed.number(), members, formed.baseStep(), formed.decidedIn(), ledgerStep, environment.nowMs());
     }
 
     void onCleanAudit(List<Member> members, long step) {

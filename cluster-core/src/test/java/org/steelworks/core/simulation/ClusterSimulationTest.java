@@ -33,6 +33,19 @@ class ClusterSimulationTest {
         coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
     }
 
+    /**
+     * In this schedule, the first job forms three generations on a full disk, and then its coordinator restarts. A wrong
+     * device took part in step 1, in the second generation. Another job finds that device much later.
+     */
+    @Test
+    void shouldRepairAStepOfAGenerationThatNeverReachedTheDisk() {
+        SimWorld world = new ClusterSchedule(17_851_610).world;
+        world.run();
+
+        assertThat(world.times(Situation.EXCLUSION)).isPositive();
+        assertThat(world.jobs).noneMatch(job -> job.checks.isSpoiled());
+    }
+
     @Test
     void shouldRepeatAScheduleExactly() {
         for (long seed : SimCoverage.seeds(10)) {
