@@ -275,6 +275,22 @@ final class Audits {
                 : new Regroup(ReasonCode.TRAINING_RESUMES.of(step - 1), takeLeaving());
     }
 
+    /**
+     * Handles an audit whose generation is being stopped. The run may end or shrink before it can repeat the audit, so a
+     * disagreement is recorded now. A result that another member has already reported changes nothing.
+     */
+    void onInterrupted(StepNotice.Audited notice) {
+        List<AuditRecord.Span> known = stored.disputed();
+        for (int member : notice.result().involved()) {
+            coverage.dispute(generations.members().get(member).worker(), notice.step());
+        }
+        store();
+        if (!stored.disputed().equals(known)) {
+            voteDue = true;
+            reportDispute(notice.step());
+        }
+    }
+
     private PendingRollback differingWeights(long step, List<Integer> members) {
         List<Member> suspects = members.stream().map(generations.members()::get).toList();
         Reason reason = ReasonCode.AUDIT_WEIGHTS_DIFFER.of(

@@ -87,6 +87,8 @@ public final class Verdicts {
             } else {
                 rollBack(((Audits.RollBack) action).rollback(), nowNs);
             }
+        } else {
+            run.audits.onInterrupted(audited);
         }
     }
 

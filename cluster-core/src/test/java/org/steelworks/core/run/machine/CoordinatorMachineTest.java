@@ -13,7 +13,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.bucket.UpdateUnits;
+import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditPlan;
+import org.steelworks.core.generation.AuditResult;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Decision;
@@ -45,6 +48,7 @@ class CoordinatorMachineTest {
         private GenerationPlan journaledPlan;
         private DataPlace dataChangePoint;
         private final List<RunNotice> events = new ArrayList<>();
+        private AuditRecord audits = AuditRecord.EMPTY;
         private boolean local;
 
         @Override
@@ -89,7 +93,9 @@ class CoordinatorMachineTest {
         }
 
         @Override
-        public void storeAudits(AuditRecord record) {}
+        public void storeAudits(AuditRecord record) {
+            audits = record;
+        }
 
         @Override
         public void findBase() {
@@ -157,6 +163,10 @@ class CoordinatorMachineTest {
     }
 
     private static RunPlanSettings settings(int workers, int[] bucketElements) {
+        return settings(workers, bucketElements, AuditSettings.OFF);
+    }
+
+    private static RunPlanSettings settings(int workers, int[] bucketElements, AuditSettings audits) {
         return new RunPlanSettings(
                 LEAVES,
                 bucketElements,
@@ -170,7 +180,7 @@ class CoordinatorMachineTest {
                 step -> false,
                 3600 * SECOND,
                 parts -> new Digest128(1, 1),
-                AuditSettings.OFF);
+                audits);
     }
 
     private Member member(int slot, long incarnation) {
@@ -1045,6 +1055,47 @@ class CoordinatorMachineTest {
 
         assertThat(effects.calls).contains("expel if silent 1");
         assertThat(seconds).isBetween((double) from, (double) to);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldMarkTheStepsOfAFailedAuditWhetherItPrecedesOrFollowsAStopRequest(boolean stopsFirst) {
+        startAuditedRun(member(0, 1), member(1, 1));
+        if (stopsFirst) {
+            machine.departures().onStopRequested(nowNs);
+        }
+
+        reportDisagreementOfFirstTwoMembers(8);
+        machine.departures().onStopRequested(nowNs);
+
+        assertThat(effects.audits.trustAt(7).state()).isEqualTo(Trust.State.DOUBTFUL);
+        assertThat(eventReasons(RunNotice.Type.DISPUTED))
+                .singleElement()
+                .asString()
+                .contains("n/w0", "n/w1");
+    }
+
+    @Test
+    void shouldHoldAVoteOnAnAuditThatFailedDuringAGenerationChange() {
+        startAuditedRun(member(0, 1), member(1, 1), member(2, 1));
+        machine.onFeedMoved(Reason.plain("the feed moved"), nowNs);
+
+        reportDisagreementOfFirstTwoMembers(8);
+        formGeneration();
+
+        assertThat(machine.plan().audit().mode()).isEqualTo(AuditPlan.Mode.VOTE);
+    }
+
+    private void startAuditedRun(Member... workers) {
+        machine = new CoordinatorMachine(
+                settings(workers.length, new int[] {10}, new AuditSettings(8, true, true)), effects, 0, 0);
+        startRun(workers);
+    }
+
+    private void reportDisagreementOfFirstTwoMembers(long step) {
+        AuditResult result = new AuditResult(List.of(0, 1), List.of(0, 1), 0, List.of());
+        StepNotice notice = new StepNotice.Audited(machine.generationNumber(), step, result, 2 * step);
+        members.forEach(member -> machine.onNotice(member, notice, nowNs));
     }
 
     private void reportStableThrough(long last) {
