@@ -35,7 +35,7 @@ class DataBenchSystemTest {
         return copy;
     }
 
-    /** The short form is {@code BenchCommandTest}. */
+    /** This benchmark has no short form. {@code BenchCommandTest} tests only the command around it. */
     @Test
     @Tag("long")
     void shouldProcessTheWholeCorpusInEveryBenchmark() throws Exception {

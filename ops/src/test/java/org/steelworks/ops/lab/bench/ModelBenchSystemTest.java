@@ -16,7 +16,7 @@ import org.steelworks.core.spec.FeedForwardKind;
 import org.steelworks.core.spec.MlpKind;
 import org.steelworks.core.spec.ModelSpec;
 
-/** Runs the evaluation and serving benchmarks on a tiny model. The short form is {@code BenchCommandTest}. */
+/** Runs the evaluation and serving benchmarks on a tiny model. They have no short form. */
 @Tag("long")
 class ModelBenchSystemTest {
     private static final ModelSpec TINY =

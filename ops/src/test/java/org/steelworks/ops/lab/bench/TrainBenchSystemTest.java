@@ -19,7 +19,7 @@ class TrainBenchSystemTest {
     @TempDir
     private Path dir;
 
-    /** The short form is {@code BenchCommandTest}. */
+    /** This benchmark has no short form. {@code BenchCommandTest} tests only the command around it. */
     @Test
     @Tag("long")
     void shouldMeasureThroughputAndMemoryWithTwoWorkers() throws IOException {

@@ -31,8 +31,8 @@ import org.steelworks.ops.node.http.RunningServer;
 import org.steelworks.ops.node.status.StatusBoard;
 
 /**
- * Tests the dashboard's size and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs. The short
- * form is {@code DashboardBrowserTest}.
+ * Tests the dashboard's size and usability in a real browser, with 1,000 workers, 1,250 actors and 200 jobs.
+ * {@code DashboardBrowserTest} tests the pages with a small cluster.
  */
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
