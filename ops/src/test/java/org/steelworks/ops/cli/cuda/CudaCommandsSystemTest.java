@@ -74,7 +74,13 @@ class CudaCommandsSystemTest {
         Path recipe = TinyRun.write(folder, 10);
         Files.writeString(recipe, Files.readString(recipe).replace(", replicas: all", ""));
 
-        assertSucceeds(train(recipe, "--workers", 2));
+        Process node = train(recipe, "--workers", 2);
+        await("two workers with 8 threads")
+                .atMost(TIMEOUT)
+                // A process may end while it is read.
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> countDescendantsWith(node, "OMP_NUM_THREADS=8") == 2);
+        assertSucceeds(node);
 
         assertThat(Files.readString(folder.resolve("run/recipe.resolved.yaml")))
                 .contains("replicas: 2", "threads_per_worker: 8");
@@ -82,7 +88,7 @@ class CudaCommandsSystemTest {
                 .containsPattern("\"cuda.self_test\" ?: ?\"[0-9a-f]{32}\"")
                 .containsPattern("\"head.chunk_rows\" ?: ?\"8192\"")
                 .containsPattern("\"kernels.set\" ?: ?\"fused\"")
-                .containsPattern("\"threads\" ?: ?\"8\"");
+                .doesNotContain("\"threads\"");
         assertThat(run().steps()).isEqualTo(10);
         assertThat(processesThatLaunched("flash_bwd")).isEqualTo(2);
     }
@@ -409,6 +415,15 @@ class CudaCommandsSystemTest {
         Matcher matcher = line.matcher(output());
         assertThat(matcher.find()).as(output()).isTrue();
         return matcher.group(1);
+    }
+
+    private static int countDescendantsWith(Process process, String variable) throws IOException {
+        int count = 0;
+        for (ProcessHandle child : process.descendants().toList()) {
+            String variables = Files.readString(Path.of("/proc/" + child.pid() + "/environ"));
+            count += List.of(variables.split("\0", -1)).contains(variable) ? 1 : 0;
+        }
+        return count;
     }
 
     private void assertSucceeds(Process process) throws Exception {
