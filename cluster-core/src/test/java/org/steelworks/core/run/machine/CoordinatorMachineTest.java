@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.AuditPlan;
@@ -25,7 +23,6 @@ import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StableStep;
 import org.steelworks.core.generation.StopReport;
-import org.steelworks.core.generation.ValidationLosses;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.progress.Activity;
@@ -33,226 +30,11 @@ import org.steelworks.core.progress.Progress;
 import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.protocol.WorkerProtocol;
 import org.steelworks.core.reason.Reason;
-import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
 import org.steelworks.core.testkit.Faults;
 
 /** Tests individual decisions of the coordinator. The simulation covers event orderings. */
-class CoordinatorMachineTest {
-    private static final long SECOND = 1_000_000_000L;
-    private static final int LEAVES = 4;
-
-    /** Records the machine's effects. The tests supply the responses that a real coordinator would send. */
-    private static final class Effects implements CoordinatorPort {
-        private final List<String> calls = new ArrayList<>();
-        private GenerationPlan journaledPlan;
-        private DataPlace dataChangePoint;
-        private final List<RunNotice> events = new ArrayList<>();
-        private AuditRecord audits = AuditRecord.EMPTY;
-        private boolean local;
-
-        @Override
-        public void stop(Member member, long number) {
-            calls.add("stop " + member.worker().slot());
-        }
-
-        @Override
-        public void sendPlan(Member member, GenerationPlan plan) {}
-
-        @Override
-        public void acknowledge(Member member, long step) {}
-
-        @Override
-        public void release(Member member, String reason) {
-            calls.add("release " + member.worker().slot());
-        }
-
-        @Override
-        public void expel(Member member, Reason reason) {
-            calls.add("expel " + member.worker().slot());
-        }
-
-        @Override
-        public void excludeFaulty(Member member, Reason reason) {
-            calls.add("exclude " + member.worker().slot());
-        }
-
-        @Override
-        public void expelIfSilent(Member member, Reason reason) {
-            calls.add("expel if silent " + member.worker().slot());
-        }
-
-        @Override
-        public void journal(GenerationPlan plan) {
-            journaledPlan = plan;
-        }
-
-        @Override
-        public void persistDataChangePoint(DataPlace changePoint) {
-            dataChangePoint = changePoint;
-        }
-
-        @Override
-        public void storeAudits(AuditRecord record) {
-            audits = record;
-        }
-
-        @Override
-        public void findBase() {
-            calls.add("find base");
-        }
-
-        @Override
-        public void record(List<StableStep> steps) {}
-
-        @Override
-        public void publishEvent(RunNotice notice) {
-            events.add(notice);
-        }
-
-        @Override
-        public void save(Member member, long generation, long step) {
-            calls.add("save " + step);
-        }
-
-        @Override
-        public boolean isLocal(Member member) {
-            return local;
-        }
-
-        @Override
-        public void onFinding(WorkerId worker, Reason reason) {}
-
-        @Override
-        public void onCleanAudit(long step) {}
-
-        @Override
-        public void confirm(long step) {}
-
-        @Override
-        public void recordValidation(long step, double loss) {
-            calls.add("validation of " + step + ": " + loss);
-        }
-
-        @Override
-        public void part(WorkerProtocol.PartReport part, boolean timed) {
-            calls.add("part of " + part.step() + (timed ? ", timed" : ""));
-        }
-
-        @Override
-        public void abandonSave(long step) {}
-
-        @Override
-        public void ended(long step, boolean completed) {
-            calls.add("ended at " + step);
-        }
-
-        @Override
-        public void failed(Reason reason) {
-            calls.add("failed: " + reason);
-        }
-    }
-
-    private final Effects effects = new Effects();
-    private final List<Member> members = new ArrayList<>();
-    private CoordinatorMachine machine = new CoordinatorMachine(settings(2), effects, 0, 0);
-    private long nowNs;
-
-    private static RunPlanSettings settings(int workers) {
-        return settings(workers, new int[] {10});
-    }
-
-    private static RunPlanSettings settings(int workers, int[] bucketElements) {
-        return settings(workers, bucketElements, AuditSettings.OFF);
-    }
-
-    private static RunPlanSettings settings(int workers, int[] bucketElements, AuditSettings audits) {
-        return new RunPlanSettings(
-                LEAVES,
-                bucketElements,
-                UpdateUnits.single(bucketElements.length),
-                workers,
-                workers,
-                2,
-                100,
-                10,
-                false,
-                step -> false,
-                3600 * SECOND,
-                parts -> new Digest128(1, 1),
-                audits);
-    }
-
-    private Member member(int slot, long incarnation) {
-        return new Member(new WorkerId("n", slot), incarnation);
-    }
-
-    /** Registers the workers, forms a generation from the initial weights and reports all members ready. */
-    private void startRun(Member... workers) {
-        members.clear();
-        members.addAll(List.of(workers));
-        members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        formGeneration();
-    }
-
-    private void plan() {
-        members.forEach(member ->
-                machine.changes().onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
-        machine.changes().onBaseFound(Base.initial(), Reason.plain("the beginning"), nowNs);
-        machine.changes().onJournaled(effects.journaledPlan.generation().number(), nowNs);
-    }
-
-    private Progress idle(Member member) {
-        return Progress.NONE;
-    }
-
-    private Progress busy(Activity activity) {
-        return new Progress(activity, nowNs, nowNs, 0);
-    }
-
-    /**
-     * Advances time until the phase changes, by at most {@code seconds}.
-     *
-     * @param heartbeats returns the progress in a member's heartbeat, or null to send none
-     * @return the elapsed seconds
-     */
-    private double advanceTime(double seconds, Function<Member, Progress> heartbeats) {
-        Phase phase = machine.phase();
-        long fromNs = nowNs;
-        machine.onTick(nowNs);
-        while (machine.phase() == phase && nowNs - fromNs < seconds * SECOND) {
-            nowNs += SECOND / 4;
-            for (Member member : members) {
-                Progress progress = heartbeats.apply(member);
-                if (progress != null) {
-                    machine.onNotice(
-                            member,
-                            new StepNotice.Heartbeat(machine.generationNumber(), progress, -1, List.of()),
-                            nowNs);
-                }
-            }
-            machine.onTick(nowNs);
-        }
-        return (nowNs - fromNs) / 1e9;
-    }
-
-    private void reportDecidedStep(long step) {
-        machine.onNotice(members.get(0), new StepNotice.Stable(machine.generationNumber(), step, List.of()), nowNs);
-    }
-
-    private List<String> eventReasons(RunNotice.Type type) {
-        return effects.events.stream()
-                .filter(event -> event.type() == type)
-                .map(RunNotice::reason)
-                .toList();
-    }
-
-    private void formGeneration() {
-        plan();
-        members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(machine.generationNumber()), nowNs));
-        assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
-    }
-
+class CoordinatorMachineTest extends CoordinatorFixture {
     @Test
     @Faults(17)
     void shouldFailTheRunWhenWorkersKeepCrashingAtTheSameStep() {
@@ -509,45 +291,6 @@ class CoordinatorMachineTest {
         assertThat(successorEffects.calls).doesNotContain("find base");
     }
 
-    /** Returns the report of a member that holds the full state of a step and has received no acknowledgements. */
-    private static StopReport stopReportAt(long step, long enteredGeneration) {
-        return stopReportAt(step, enteredGeneration, 1);
-    }
-
-    /**
-     * Returns the report of a member that holds the full state of a step.
-     *
-     * @param firstUnacknowledgedStep the first step that has not been acknowledged to the member
-     */
-    private static StopReport stopReportAt(long step, long enteredGeneration, long firstUnacknowledgedStep) {
-        BitSet allBuckets = new BitSet();
-        allBuckets.set(0);
-        List<Decision> unacknowledged = LongStream.rangeClosed(firstUnacknowledgedStep, step)
-                .mapToObj(CoordinatorMachineTest::decision)
-                .toList();
-        return new StopReport(
-                step,
-                step,
-                enteredGeneration,
-                step,
-                enteredGeneration,
-                allBuckets,
-                allBuckets,
-                enteredGeneration,
-                decision(step),
-                unacknowledged);
-    }
-
-    private static Decision decision(long step) {
-        return new Decision(step, true, step, 1, 1, 1, 1, new Digest128(1, 1), null, null, null, List.of());
-    }
-
-    private void reportAllStoppedAt(long step, long enteredGeneration) {
-        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        members.forEach(member -> machine.changes()
-                .onStopReport(member, machine.generationNumber(), stopReportAt(step, enteredGeneration), nowNs));
-    }
-
     @Test
     void shouldAddDataAfterTheLastDecidedStepAndKeepAllMembers() {
         startRun(member(0, 1), member(1, 1));
@@ -796,154 +539,6 @@ class CoordinatorMachineTest {
 
         assertThat(effects.calls).contains("expel 1");
         assertThat(effects.journaledPlan.base().step()).isEqualTo(3);
-    }
-
-    /** Runs a generation that trains no steps and only saves a checkpoint of its starting step. */
-    private void runSaveOnlyGeneration(long step, long generation) {
-        machine.onRecorded(step - 1, nowNs);
-        machine.changes().onJournaled(generation, nowNs);
-        for (Member member : effects.journaledPlan.generation().members()) {
-            machine.onNotice(member, new StepNotice.Ready(generation), nowNs);
-            machine.onNotice(
-                    member,
-                    new StepNotice.Finished(
-                            generation,
-                            step,
-                            StableStep.unmeasured(decision(step)),
-                            List.of(),
-                            List.of(),
-                            ValidationLosses.NONE),
-                    nowNs);
-        }
-        machine.onRecorded(step, nowNs);
-    }
-
-    @Test
-    void shouldSaveTheLastDecidedStepOnNodeShutdown() {
-        startRun(member(0, 1), member(1, 1));
-
-        machine.onRecorded(6, nowNs);
-        machine.departures().onSuspended(nowNs);
-        reportAllStoppedAt(7, 1);
-
-        assertThat(effects.journaledPlan.lastStep()).isEqualTo(7);
-        assertThat(effects.journaledPlan.snapshotBase()).isTrue();
-        runSaveOnlyGeneration(7, 2);
-        assertThat(effects.calls).doesNotContain("ended at 7");
-        machine.onPublished(7, nowNs);
-        assertThat(effects.calls).contains("ended at 7");
-    }
-
-    @Test
-    void shouldReleaseADrainedWorkerAtOnceButSaveBeforeTheLastHolderLeaves() {
-        startRun(member(0, 1), member(1, 1));
-        machine.onRecorded(6, nowNs);
-
-        machine.departures().onLeaving(members.remove(1), Reason.plain("drained"), nowNs);
-        assertThat(effects.calls).contains("release 1");
-        machine.departures().onLeaving(members.get(0), Reason.plain("drained"), nowNs);
-        reportAllStoppedAt(7, 1);
-        runSaveOnlyGeneration(7, 2);
-        assertThat(effects.journaledPlan.snapshotBase()).isTrue();
-        assertThat(effects.calls).doesNotContain("release 0");
-
-        machine.onPublished(7, nowNs);
-        assertThat(effects.calls).contains("release 0").doesNotContain("ended at 7");
-        assertThat(machine.phase()).isEqualTo(Phase.WAITING);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void shouldTrainOnIfTheSaveForAPauseOrAShrinkFails(boolean pause) {
-        startRun(member(0, 1), member(1, 1));
-        machine.onRecorded(6, nowNs);
-        machine.departures().onLeaving(members.remove(1), ReasonCode.SCALED_DOWN.of(), nowNs);
-        if (pause) {
-            machine.departures().onPauseRequested(nowNs);
-        } else {
-            machine.departures().onLeaving(members.get(0), ReasonCode.SCALED_DOWN.of(), nowNs);
-        }
-        reportAllStoppedAt(7, 1);
-        runSaveOnlyGeneration(7, 2);
-        assertThat(effects.journaledPlan.lastStep()).isEqualTo(7);
-
-        machine.saves().onFailed(7, Reason.plain("the disk is full"), nowNs);
-        machine.onTick(nowNs);
-        assertThat(machine.departures().canSave()).isFalse();
-        if (pause) {
-            machine.departures().onPauseRequested(nowNs);
-        } else {
-            machine.departures().onShrinkCancelled(nowNs);
-        }
-        reportAllStoppedAt(7, 2);
-
-        assertThat(effects.journaledPlan.lastStep()).isEqualTo(100);
-        assertThat(effects.calls).doesNotContain("release 0", "ended at 7");
-    }
-
-    @Test
-    void shouldExcludeAJoinerFromASaveOnlyGeneration() {
-        startRun(member(0, 1), member(1, 1));
-
-        machine.departures().onSuspended(nowNs);
-        machine.changes().onStopReport(members.get(0), machine.generationNumber(), stopReportAt(7, 1), nowNs);
-        machine.changes().onStopReport(members.get(1), machine.generationNumber(), StopReport.empty(), nowNs);
-
-        assertThat(effects.journaledPlan.generation().members()).containsExactly(members.get(0));
-    }
-
-    @Test
-    void shouldEndAtOnceIfNothingIsNewerThanTheCheckpoint() {
-        CoordinatorMachine waiting = new CoordinatorMachine(settings(2), effects, 5, 5);
-        waiting.departures().onSuspended(nowNs);
-        assertThat(effects.calls).containsExactly("ended at 5");
-
-        members.addAll(List.of(member(0, 1), member(1, 1)));
-        members.forEach(member -> machine.onRegistered(member, 0, nowNs));
-        members.forEach(member ->
-                machine.changes().onStopReport(member, machine.generationNumber(), StopReport.empty(), nowNs));
-        assertThat(machine.phase()).isEqualTo(Phase.FINDING_BASE);
-        machine.departures().onSuspended(nowNs);
-        assertThat(machine.phase()).isEqualTo(Phase.ENDED);
-    }
-
-    @Test
-    void shouldSaveTheLastDecidedStepBeforeItFails() {
-        startRun(member(0, 1), member(1, 1));
-
-        machine.onRecorded(6, nowNs);
-        machine.departures().onFailure(Reason.plain("no blocks can be fed"), nowNs);
-        reportAllStoppedAt(7, 1);
-        runSaveOnlyGeneration(7, 2);
-        assertThat(effects.calls).doesNotContain("failed: no blocks can be fed");
-        machine.onPublished(7, nowNs);
-
-        assertThat(effects.calls).contains("failed: no blocks can be fed").doesNotContain("ended at 7");
-    }
-
-    @Test
-    void shouldFailInBoundedTimeWhenTheLastStepCannotBeSaved() {
-        startRun(member(0, 1), member(1, 1));
-        machine.onRecorded(6, nowNs);
-        machine.departures().onFailure(Reason.plain("no blocks can be fed"), nowNs);
-        reportAllStoppedAt(7, 1);
-        runSaveOnlyGeneration(7, 2);
-        machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
-
-        for (int i = 0; i < 1000 && machine.phase() != Phase.ENDED; i++) {
-            nowNs += SECOND / 10;
-            machine.onTick(nowNs);
-            if (machine.phase() == Phase.STOPPING) {
-                reportAllStoppedAt(7, machine.generationNumber());
-                runSaveOnlyGeneration(7, machine.generationNumber());
-                machine.saves().onFailed(7, Reason.plain("No space left on device"), nowNs);
-            }
-        }
-
-        assertThat(effects.calls.get(effects.calls.size() - 1))
-                .startsWith("failed: no blocks can be fed; the checkpoint of step 7 could not be written:"
-                        + " No space left on device");
-        assertThat(nowNs).isLessThan(100 * SECOND);
     }
 
     @Test
