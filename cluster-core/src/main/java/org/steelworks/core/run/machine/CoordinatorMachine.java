@@ -159,7 +159,7 @@ public final class CoordinatorMachine {
         run.workers
                 .earlierIncarnations(member)
                 .forEach(older -> onExited(older, ReasonCode.WORKER_RESTARTED.of(), nowNs));
-        if (!run.workers.register(member)) {
+        if (!run.workers.register(member, inGeneration)) {
             return;
         }
         if (run.phase() == Phase.WAITING) {

@@ -37,8 +37,8 @@ final class Membership {
     private final Set<Member> reattachedMembers = new HashSet<>();
     /** The workers being drained, each with its reason. They are released after the next checkpoint. */
     private final Map<Member, Reason> draining = new TreeMap<>();
-    /** Members of the newest generation that are still receiving bucket state in the background. */
-    private final Set<Member> receivingState = new HashSet<>();
+    /** Members of the newest generation that are still receiving their buckets, or have dropped them. */
+    private final Set<Member> lackingState = new HashSet<>();
 
     private final MissingHolders missing = new MissingHolders();
     /** Whether the registered workers have stopped and lack recorded steps that a missing member may have. */
@@ -124,8 +124,12 @@ final class Membership {
         return List.copyOf(registered.subSet(Member.first(member.worker()), member));
     }
 
-    /** Registers a worker. Returns false if it was already registered, or is refused as faulty. */
-    boolean register(Member member) {
+    /**
+     * Registers a worker. Returns false if it was already registered, or is refused as faulty.
+     *
+     * @param inGeneration the worker's current generation, or 0 if it has none
+     */
+    boolean register(Member member, long inGeneration) {
         if (audits.isFaulty(member.worker()) && !registered.contains(member)) {
             missing.resolve(member);
             excludeFaulty(member, ReasonCode.FOUND_FAULTY.of(member.worker()));
@@ -139,6 +143,11 @@ final class Membership {
             return false;
         }
         changes++;
+        if (generations.includes(member)
+                && inGeneration < generations.plan().generation().number()) {
+            // A process that has left the run returns under the same name, but without its buckets.
+            lackingState.add(member);
+        }
         liveness.add(member, generations.includes(member));
         notices.emitForMember(Type.JOINED, member, ReasonCode.REGISTERED.of());
         return true;
@@ -325,20 +334,19 @@ final class Membership {
                         // bucket's primary always has it.
                         .limit(holders.length > settings.replicas() ? 1 : holders.length)
                         .mapToObj(generation.members()::get)
-                        .anyMatch(holder -> registered.contains(holder)
-                                && counts.test(holder)
-                                && !receivingState.contains(holder)));
+                        .anyMatch(holder ->
+                                registered.contains(holder) && counts.test(holder) && !lackingState.contains(holder)));
     }
 
     void expectStateTransfers(Collection<Member> receivers) {
-        receivingState.clear();
-        receivingState.addAll(receivers);
+        lackingState.clear();
+        lackingState.addAll(receivers);
     }
 
     /** Records that a member has received its state. Returns whether all state transfers are complete. */
     boolean markStateReceived(Member member) {
-        receivingState.remove(member);
-        return receivingState.isEmpty();
+        lackingState.remove(member);
+        return lackingState.isEmpty();
     }
 
     // ---- missing holders

@@ -73,6 +73,19 @@ class DeparturesTest extends CoordinatorFixture {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    void shouldCountAReturnedMemberAsAHolderOnlyIfItIsStillInTheGeneration(boolean keptItsState) {
+        startRun(member(0, 1), member(1, 1));
+        machine.onRecorded(6, nowNs);
+        machine.onMissing(members.get(1), Reason.plain("unreachable"), nowNs);
+        machine.onRegistered(members.get(1), keptItsState ? 1 : 0, nowNs);
+
+        machine.departures().onLeaving(members.get(0), ReasonCode.SCALED_DOWN.of(), nowNs);
+
+        assertThat(effects.calls.contains("release 0")).isEqualTo(keptItsState);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     void shouldTrainOnIfTheSaveForAPauseOrAShrinkFails(boolean pause) {
         startRun(member(0, 1), member(1, 1));
         machine.onRecorded(6, nowNs);
