@@ -225,8 +225,9 @@ final class RunDevices {
         update(record.devices().onChapter(step, environment.nowMs()));
     }
 
+    /** The devices' work includes the queued steps, because those may still reach the ledger. */
     void onEnd(long step) {
-        update(record.devices().onEnd(step, environment.nowMs()));
+        update(record.devices().onEnd(Math.max(step, ledgerStep), environment.nowMs()));
     }
 
     private void update(DeviceHistory next) {

@@ -728,7 +728,7 @@ final class RunDriver implements CoordinatorPort {
         reports.reportKind(chapters.kind());
         life.onResult(update);
         if (life.releasesWorkers()) {
-            devices.onEnd(Math.max(step, durableStep));
+            devices.onEnd(step);
         }
         pendingJournalWrites.add(
                 new JournalWrite(new RunEvent.Ended(assignment.fence(), step, completed, failure.english()), () -> {}));

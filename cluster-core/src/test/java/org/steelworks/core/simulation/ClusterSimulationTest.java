@@ -46,6 +46,20 @@ class ClusterSimulationTest {
         assertThat(world.jobs).noneMatch(job -> job.checks.isSpoiled());
     }
 
+    /**
+     * In this schedule, the second job's steps wait for a full disk. The job fails as soon as they are written, because a
+     * replayed step differs. Another job then finds its only device faulty, and its owner asks for a repair.
+     */
+    @Test
+    void shouldMarkStepsThatReachTheLedgerAsTheRunFails() {
+        SimWorld world = new ClusterSchedule(17_858_393).world;
+        world.run();
+
+        SimJob failed = world.job("pretrain-0002");
+        assertThat(failed.rollbacks).isOne();
+        assertThat(failed.checks.isSpoiled()).isFalse();
+    }
+
     @Test
     void shouldRepeatAScheduleExactly() {
         for (long seed : SimCoverage.seeds(10)) {
