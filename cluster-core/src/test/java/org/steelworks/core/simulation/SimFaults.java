@@ -112,8 +112,6 @@ final class SimFaults {
             case MACHINES_REPLACED -> {
                 world.hardwareVersion++;
                 world.slots.forEach(SimSlot::kill);
-                // A run waits a minute for its own kind of machine.
-                world.disturbFor(300_000 * MS);
             }
         }
     }

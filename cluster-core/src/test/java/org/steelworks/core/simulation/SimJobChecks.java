@@ -22,6 +22,8 @@ import org.steelworks.core.step.StepMachine;
 final class SimJobChecks {
     /** A worker that has been responsive for this long must be known to its coordinator. */
     private static final long RESPONSIVE_NS = 12_000 * MS;
+    /** How long a run waits for its own fingerprint before it begins a chapter on other machines. */
+    private static final long CHAPTER_WAIT_NS = 60_000 * MS;
 
     /** The workers that were reported as slow, each with the step at which that first happened. */
     final Map<String, Long> reportedSlow = new TreeMap<>();
@@ -34,6 +36,9 @@ final class SimJobChecks {
     private final SimJob job;
     /** The time at which a shutdown of the control node met a running generation, or -1. */
     private long shutdownNs = -1;
+
+    /** The last {@link SimWorld#hardwareVersion} of which this launch has refused a worker. */
+    private int refusedHardware;
 
     private boolean training;
     private boolean completed;
@@ -148,6 +153,10 @@ final class SimJobChecks {
             case EXPELLED -> {
                 expelledSlots.add(WorkerId.parse(notice.worker()).slot());
                 firstExpelledNs = firstExpelledNs < 0 ? world.now() : firstExpelledNs;
+                if (notice.cause().is(ReasonCode.REFUSED) && refusedHardware < world.hardwareVersion) {
+                    refusedHardware = world.hardwareVersion;
+                    world.disturbFor(CHAPTER_WAIT_NS);
+                }
             }
             case FAULTY ->
                 world.check(
@@ -170,6 +179,7 @@ final class SimJobChecks {
     // ---- a step is lost only if every copy of it was
 
     void onLaunched() {
+        refusedHardware = 0;
         training = false;
         shutdownNs = -1;
     }
