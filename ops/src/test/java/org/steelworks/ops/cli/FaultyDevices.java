@@ -13,19 +13,7 @@ import org.steelworks.core.run.machine.RunPlanSettings;
 /** Makes the workers of real nodes wrong or slow from outside, through a preloaded library. */
 public record FaultyDevices(Path folder) {
     public static FaultyDevices build(Path folder) throws IOException, InterruptedException {
-        Files.createDirectories(folder);
-        Process compiler = new ProcessBuilder(
-                        "g++",
-                        "-shared",
-                        "-fPIC",
-                        "-o",
-                        folder.resolve("faulty-device.so").toString(),
-                        "src/test/native/faulty-device.cpp",
-                        "-ldl")
-                .redirectErrorStream(true)
-                .start();
-        assertThat(compiler.getInputStream()).hasContent("");
-        assertThat(compiler.waitFor()).isZero();
+        NativeTestLibrary.build("faulty-device", folder);
         return new FaultyDevices(folder);
     }
 

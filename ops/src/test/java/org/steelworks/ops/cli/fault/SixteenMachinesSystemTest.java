@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.ops.cli.FaultyDevices;
 import org.steelworks.ops.cli.LabRun;
+import org.steelworks.ops.cli.NativeTestLibrary;
 import org.steelworks.ops.cli.TrainedRun;
 import org.steelworks.ops.cli.WatchedRun;
 import org.steelworks.ops.lab.LabCluster;
@@ -34,13 +37,13 @@ class SixteenMachinesSystemTest {
     /** Gives a leaf about three seconds, during which its worker waits as it would for a GPU. */
     private static final int MILLIS_PER_PRODUCT = 70;
 
-    /** All nodes share this host's cores. At their default rates, their heartbeats and timers alone would fill two. */
-    private static final String[] CROWDED_HOST = {
-        "-Dpekko.cluster.failure-detector.heartbeat-interval=5s",
-        "-Dpekko.scheduler.tick-duration=50ms",
-        "-Dsteel.cluster.heartbeat-pause=15s",
-        "-Dsteel.aeron.idle-park=50ms"
-    };
+    /**
+     * All nodes share this host's cores, and their heartbeats and timers alone would fill two. Their clocks run this many
+     * times slower, which keeps the proportions of the default intervals and timeouts.
+     */
+    private static final int CLOCK_SLOWDOWN = 4;
+    /** Aeron measures this timeout by the time of day, which is not slowed. Its default is 10 s. */
+    private static final String DRIVER_TIMEOUT = "-Dsteel.aeron.driver-timeout=" + 10 * CLOCK_SLOWDOWN + "s";
 
     @Test
     void shouldKeepItsBitsWhenFourOfSixteenMachinesAreReplaced(@TempDir Path dir) throws Exception {
@@ -48,7 +51,10 @@ class SixteenMachinesSystemTest {
         for (int machine = 1; machine <= MACHINES + LOST; machine++) {
             devices.set("machine-" + machine + "/w0", 0, MILLIS_PER_PRODUCT);
         }
-        try (LabRun commands = new LabRun(dir.resolve("lab"), devices.environment(), CROWDED_HOST)) {
+        Map<String, String> environment = new HashMap<>(devices.environment());
+        environment.merge("LD_PRELOAD", " " + NativeTestLibrary.build("slow-clock", dir), String::concat);
+        environment.put("CLOCK_SLOWDOWN", Integer.toString(CLOCK_SLOWDOWN));
+        try (LabRun commands = new LabRun(dir.resolve("lab"), environment, DRIVER_TIMEOUT)) {
             LabCluster lab = commands.lab();
             lab.add();
             commands.forwardPorts();
