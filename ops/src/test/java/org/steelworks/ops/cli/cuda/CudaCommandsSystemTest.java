@@ -77,6 +77,7 @@ class CudaCommandsSystemTest {
         Process node = train(recipe, "--workers", 2);
         await("two workers with 8 threads")
                 .atMost(TIMEOUT)
+                .failFast(() -> assertThat(node.isAlive()).as(output()).isTrue())
                 // A process may end while it is read.
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> countDescendantsWith(node, "OMP_NUM_THREADS=8") == 2);
