@@ -6,7 +6,7 @@ package org.steelworks.core.spec;
  * @param minWorkers the number of free workers that the run waits for
  * @param maxWorkers the maximum number of workers
  * @param replicas holders per bucket, or {@link #ALL} for every member
- * @param threadsPerWorker the fixed thread count of a worker's kernels, which is part of the fingerprint
+ * @param threadsPerWorker the fixed thread count of a worker's kernels, which is part of a CPU run's fingerprint
  * @param otherMachines the policy when no available worker has the run's fingerprint
  * @param auditEvery the steps between audits, {@link #AUDIT_AUTO} or {@link #AUDIT_OFF}
  */
