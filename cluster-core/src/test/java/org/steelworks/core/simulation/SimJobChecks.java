@@ -37,9 +37,6 @@ final class SimJobChecks {
     /** The time at which a shutdown of the control node met a running generation, or -1. */
     private long shutdownNs = -1;
 
-    /** The last {@link SimWorld#hardwareVersion} of which this launch has refused a worker. */
-    private int refusedHardware;
-
     private boolean training;
     private boolean completed;
     /** Whether the run has given up its workers' state with a reason, since its last generation began. */
@@ -153,8 +150,8 @@ final class SimJobChecks {
             case EXPELLED -> {
                 expelledSlots.add(WorkerId.parse(notice.worker()).slot());
                 firstExpelledNs = firstExpelledNs < 0 ? world.now() : firstExpelledNs;
-                if (notice.cause().is(ReasonCode.REFUSED) && refusedHardware < world.hardwareVersion) {
-                    refusedHardware = world.hardwareVersion;
+                if (notice.cause().is(ReasonCode.REFUSED) && world.hardwareVersion > 0) {
+                    // The wait begins again if the refused workers go away and return.
                     world.disturbFor(CHAPTER_WAIT_NS);
                 }
             }
@@ -179,7 +176,6 @@ final class SimJobChecks {
     // ---- a step is lost only if every copy of it was
 
     void onLaunched() {
-        refusedHardware = 0;
         training = false;
         shutdownNs = -1;
     }
