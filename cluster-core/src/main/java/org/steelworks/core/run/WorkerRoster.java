@@ -197,10 +197,12 @@ final class WorkerRoster {
             Member member = slots.memberOf(leaving.slot());
             if (member != null && machine.isRegistered(member)) {
                 machine.departures().onLeaving(member, ReasonCode.SLOT_GONE.of(), nowNs());
-            } else if (!slots.hasWorkerOf(leaving.slot(), machine.possibleHolders())) {
+            } else if (!slots.held(leaving.slot())) {
                 leaving.slot()
                         .tell(new SlotProtocol.Release(
                                 run, ReasonCode.SLOT_GONE.of().english()));
+            } else if (!slots.hasWorkerOf(leaving.slot(), machine.possibleHolders())) {
+                release(leaving.slot(), ReasonCode.SLOT_GONE.of().english());
             }
         } else if (message instanceof SlotProtocol.Exited exited) {
             slots.exited(exited.member(), nowNs());

@@ -60,6 +60,18 @@ class ClusterSimulationTest {
         assertThat(failed.checks.isSpoiled()).isFalse();
     }
 
+    /**
+     * In this schedule, a slot is drained while its worker restarts. The drain ends before the first job's release arrives,
+     * so the slot never leaves the cluster's list. {@link SimIdleCheck} fails if the job does not claim it again.
+     */
+    @Test
+    void shouldClaimASlotAgainWhoseDrainEndedBeforeItsRelease() {
+        SimWorld world = new ClusterSchedule(17_858_531).world;
+        world.run();
+
+        assertThat(world.job().checks.hasCompleted()).isTrue();
+    }
+
     @Test
     void shouldRepeatAScheduleExactly() {
         for (long seed : SimCoverage.seeds(10)) {
