@@ -144,7 +144,8 @@ final class Membership {
         }
         changes++;
         if (generations.includes(member)
-                && inGeneration < generations.plan().generation().number()) {
+                && generations.isNewest(generations.plan().generation().number())
+                && inGeneration < generations.number()) {
             // A process that has left the run returns under the same name, but without its buckets.
             lackingState.add(member);
         }

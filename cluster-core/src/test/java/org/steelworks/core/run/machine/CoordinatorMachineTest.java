@@ -371,6 +371,25 @@ class CoordinatorMachineTest extends CoordinatorFixture {
     }
 
     @Test
+    void shouldRebalanceAlthoughAReplacedMemberReturnsAsASpare() {
+        startRun(member(0, 1), member(1, 1));
+        Member replaced = members.set(1, member(2, 1));
+        machine.onMissing(replaced, Reason.plain("unreachable"), nowNs);
+        machine.onRegistered(members.get(1), 0, nowNs);
+        machine.changes().onStopReport(members.get(0), 1, stopReportAt(7, 1), nowNs);
+        machine.changes().onStopReport(members.get(1), 1, StopReport.empty(), nowNs);
+        assertThat(effects.journaledPlan.generation().members()).isEqualTo(members);
+
+        machine.onRegistered(replaced, 0, nowNs);
+        machine.changes().onJournaled(2, nowNs);
+        members.forEach(member -> machine.onNotice(member, new StepNotice.Ready(2), nowNs));
+        assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
+
+        machine.onNotice(members.get(1), new StepNotice.Settled(2), nowNs);
+        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
+    }
+
+    @Test
     void shouldKeepDataChangesAfterACoordinatorRestart() {
         startRun(member(0, 1), member(1, 1));
         GenerationPlan plan = machine.plan();
