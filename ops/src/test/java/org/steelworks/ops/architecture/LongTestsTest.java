@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,13 +37,14 @@ class LongTestsTest {
     }
 
     @Test
-    void shouldNumberSlicesConsecutivelyAndKeepEachWithinSixteenMinutes() throws Exception {
-        Map<Integer, Double> minutes = new TreeMap<>();
-        rows().forEach(row -> minutes.merge(row.slice(), row.minutes(), Double::sum));
+    void shouldNumberSlicesConsecutivelyAndKeepEachShortEnoughForCi() throws Exception {
+        Map<Integer, List<Row>> slices = rows().stream().collect(Collectors.groupingBy(Row::slice));
 
-        assertThat(minutes).allSatisfy((slice, sum) -> {
-            assertThat(slice).isBetween(1, minutes.size());
-            assertThat(sum).as("minutes of slice %d", slice).isLessThanOrEqualTo(16);
+        assertThat(slices).allSatisfy((slice, rows) -> {
+            assertThat(slice).isBetween(1, slices.size());
+            assertThat(rows.stream().mapToDouble(Row::minutes).sum())
+                    .as("minutes of slice %d", slice)
+                    .isLessThanOrEqualTo(rows.size() == 1 ? 16 : 11);
         });
     }
 
