@@ -28,7 +28,7 @@ class SharingSystemTest {
     @TempDir
     Path dir;
 
-    /** The short forms are {@code SharingSimulationTest} and the next test, which pauses a real run. */
+    /** The short forms are {@code SharingSimulationTest} and {@code SharingActorTest}. */
     @Test
     @Tag("long")
     void shouldShrinkAndPauseALongRunWithoutLosingAStep() throws Exception {
@@ -81,7 +81,9 @@ class SharingSystemTest {
         run.assertHealthy(recipe, dir.resolve("alone"));
     }
 
+    /** The short form is {@code SharingActorTest}. */
     @Test
+    @Tag("long")
     void shouldStartAnUrgentJobWhileThePausedRunsMirrorHangs() throws Exception {
         Path recipe = TinyRun.write(dir, TinyRun.ENDLESS);
         TrainedRun run = new TrainedRun(dir.resolve("long"));

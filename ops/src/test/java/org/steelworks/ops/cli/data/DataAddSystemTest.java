@@ -21,7 +21,7 @@ import org.steelworks.ops.cli.TrainedRun;
 @Timeout(900)
 class DataAddSystemTest extends ChangingDataScenario {
 
-    /** In the default suite, {@link DataMixSystemTest} adds data to a running job. */
+    /** The short form is {@code GrowingCorpusScenarioTest}. */
     @Test
     @Tag("long")
     void shouldAddDataToARunningJobAndSurviveANodeKill() throws Exception {
@@ -75,7 +75,7 @@ class DataAddSystemTest extends ChangingDataScenario {
         assertMatchesUninterruptedRun(recipe, run);
     }
 
-    /** The short forms are {@code GrowingCorpusScenarioTest} and {@link DataMixSystemTest}. */
+    /** The short form is {@code GrowingCorpusScenarioTest}. */
     @Test
     @Tag("long")
     void shouldUseAddedDataWhenAKilledRunResumes() throws Exception {

@@ -20,7 +20,9 @@ import org.steelworks.ops.cli.TinyRun;
 @Timeout(900)
 class DataMixSystemTest extends ChangingDataScenario {
 
+    /** The short form is {@code GrowingCorpusScenarioTest}. */
     @Test
+    @Tag("long")
     void shouldReweightARunningJobAndSurviveANodeKill() throws Exception {
         Path recipe = enableShuffling(TinyRun.writeMixture(dir, TinyRun.ENDLESS));
         int port = FreePort.find();
@@ -86,7 +88,7 @@ class DataMixSystemTest extends ChangingDataScenario {
         assertThat(repeated.err()).contains("last/tiny_process0_0000000000.bin has the same content");
     }
 
-    /** The short forms are {@code GrowingCorpusScenarioTest} and the test above. */
+    /** The short form is {@code GrowingCorpusScenarioTest}. */
     @Test
     @Tag("long")
     void shouldUseNewWeightsWhenAKilledRunResumes() throws Exception {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,7 +49,9 @@ class ContinueSystemTest {
         assertThat(verify.exitCode()).as(verify.err()).isZero();
     }
 
+    /** The short form is the test above. */
     @Test
+    @Tag("long")
     void shouldKeepTheScheduleAndTrainPastItsEndOnlyOnRequest() throws IOException {
         train(recipe(3, "min_lr: 0.0"), run, 1);
         CliRun refused = CliRun.of("continue", run, "--steps", "+2");

@@ -50,7 +50,9 @@ class ForkChangesSystemTest {
                 .contains("checkpoint.keep_every", "Choose 200");
     }
 
+    /** The short form is {@code shouldForkAtStepZero}. */
     @Test
+    @Tag("long")
     void aForkOfAForkVerifiesWithoutItsAncestors() throws IOException {
         Path first = folder.resolve("first");
         Path second = folder.resolve("second");

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +36,9 @@ class DrillCommandSystemTest {
         return CliRun.of(all.toArray());
     }
 
+    /** The faster tests of recovery are {@code ClusterSimulationTest} and {@code TrainSystemTest}. */
     @Test
+    @Tag("long")
     @Faults({28, 51})
     void shouldPrintExpectedAndObservedRecovery() throws Exception {
         port = FreePort.find();

@@ -145,7 +145,9 @@ class PretrainingTokensSystemTest {
         Steel.ok("config", "validate", corpus.recipe(), "--set=model.init=" + export);
     }
 
+    /** The short form is {@code PretrainingTokensTest}. */
     @Test
+    @Tag("long")
     void validationIsSpreadAndAResumedRunKeepsItsDecisions() throws IOException {
         OwnCorpus corpus = new OwnCorpus(folder, new Random(2));
         Path tokenizer = corpus.tokenizer("mine", 280, false);

@@ -151,16 +151,20 @@ class BlameSystemTest {
                 .contains("steel fork " + run + " --at " + (SPIKE_STEP - 1), JUNK_FILE + ":1")
                 .doesNotContain("\u001b");
 
-        List<String> skip = new ArrayList<>();
-        blame.path("skip").forEach(sample -> skip.add(sample.asText()));
-        Path fork = awaitSuccess(
-                Steel.ok(withClusterOptions("fork", JOB, "--at", SPIKE_STEP - 1, "--skip", String.join(",", skip)))
-                        .strip());
+        Path fork = forkWithoutBlamedSamples(blame);
 
         assertThat(lossSpikes(fork)).doesNotContain(SPIKE_STEP, SPIKE_STEP + 1);
         assertThat(Steel.metric(fork, SPIKE_STEP, "loss")).isLessThan(Steel.metric(run, SPIKE_STEP, "loss") - 0.5);
         assertThat(Steel.ok("data", "show", fork, "--step", SPIKE_STEP + 1))
                 .isEqualTo(Steel.ok("data", "show", run, "--step", SPIKE_STEP + 1));
+    }
+
+    private static Path forkWithoutBlamedSamples(JsonNode blame) throws IOException {
+        List<String> skip = new ArrayList<>();
+        blame.path("skip").forEach(sample -> skip.add(sample.asText()));
+        return awaitSuccess(
+                Steel.ok(withClusterOptions("fork", JOB, "--at", SPIKE_STEP - 1, "--skip", String.join(",", skip)))
+                        .strip());
     }
 
     private static List<Integer> lossSpikes(Path dir) throws IOException {
@@ -169,10 +173,16 @@ class BlameSystemTest {
                 .toList();
     }
 
+    /** The short form is the test above, which forks from the command line. */
     @Test
+    @Tag("long")
     @Order(2)
     @Tag("needs-chromium")
     void theButtonForksAndThePagesShowTreeChartAndSamples() throws Exception {
+        // The pages also show the fork of the test above, which --long does not run.
+        if (!Files.exists(run.resolveSibling("pretrain-0002"))) {
+            forkWithoutBlamedSamples(Steel.json("blame", run, "--step", SPIKE_STEP, "--json"));
+        }
         try (TestBrowser browser = new TestBrowser()) {
             BrowserSession first = signIn(browser, "en-US", 1280);
             Page page = first.page();

@@ -38,7 +38,9 @@ class ClusterPlanTest {
     private final ObjectNode status = new ObjectMapper().createObjectNode();
     private final StringWriter output = new StringWriter();
 
+    /** The short form is {@code PlannedRecipeTest}. */
     @Test
+    @Tag("long")
     void shouldChooseLoraInBf16AndUseAllGpus() throws Exception {
         node("a", 89, 24, 0);
         node("b", 89, 24, 0);
@@ -54,7 +56,7 @@ class ClusterPlanTest {
         assertRequiresDiskSpaceForABf16Export(run);
     }
 
-    /** The short form is the test above. */
+    /** The short form is {@code PlannedRecipeTest}. */
     @Test
     @Tag("long")
     void shouldAdaptMicroBatchAndRecomputationToFreeGpuMemory() throws Exception {

@@ -81,7 +81,9 @@ class OwnTextRunSystemTest {
         return in;
     }
 
+    /** The short forms are {@code QuickstartSystemTest} and {@code OwnTextSystemTest}. */
     @Test
+    @Tag("long")
     void shouldTrainOnAFolderAndWriteARunnableRecipe() throws Exception {
         List<String> output = run(writeInputFiles(), "mine", false);
 

@@ -20,6 +20,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -166,7 +167,9 @@ class EvalJobActorTest {
         assertThat(await(RunUpdate.Finished.class).step()).isEqualTo(QUESTIONS);
     }
 
+    /** The short form is {@code CheckpointCurveSystemTest}. */
     @Test
+    @Tag("long")
     void shouldScoreCheckpointsAsTheyAppearEvenIfTheRunDeletesThem() throws Exception {
         Path run = temp.resolve("run");
         TinyModel.writeRun(run, 1);
