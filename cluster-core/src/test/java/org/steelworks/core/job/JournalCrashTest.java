@@ -2,6 +2,7 @@ package org.steelworks.core.job;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -17,12 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that H2 finds every commit in a file that was not closed. A copy of the open file is what a kill leaves. */
 class JournalCrashTest {
-    /** The write delay is that of the journal. Without retention, the test also covers reused space in the file. */
-    private static final String OPTIONS = ";WRITE_DELAY=0;RETENTION_TIME=0";
-
     @Test
     void shouldKeepEveryCommitThatHasReturned(@TempDir Path folder) throws Exception {
-        String url = "jdbc:h2:file:" + JournalReserve.protect(folder + "/journal") + OPTIONS;
+        // Without retention, the test also covers reused space in the file.
+        String url = defaultUrl(folder) + ";RETENTION_TIME=0";
+        Path killed = Files.createDirectory(folder.resolve("killed"));
         Random random = new Random(1);
         try (Connection journal = DriverManager.getConnection(url);
                 Statement statement = journal.createStatement()) {
@@ -31,12 +31,16 @@ class JournalCrashTest {
                 append(journal, new byte[random.nextInt(1500)]);
                 Files.copy(
                         folder.resolve("journal.mv.db"),
-                        folder.resolve("killed.mv.db"),
+                        killed.resolve("journal.mv.db"),
                         StandardCopyOption.REPLACE_EXISTING);
 
-                assertThat(countEvents(folder.resolve("killed"))).isEqualTo(commits);
+                assertThat(countEvents(killed)).isEqualTo(commits);
             }
         }
+    }
+
+    private static String defaultUrl(Path nodeFolder) {
+        return JobSettings.from(ConfigFactory.load(), nodeFolder).database().url();
     }
 
     private static void append(Connection journal, byte[] payload) throws SQLException {
@@ -46,8 +50,8 @@ class JournalCrashTest {
         }
     }
 
-    private static int countEvents(Path database) throws SQLException {
-        try (Connection connection = DriverManager.getConnection("jdbc:h2:file:" + database + ";MAX_COMPACT_TIME=0");
+    private static int countEvents(Path nodeFolder) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(defaultUrl(nodeFolder) + ";MAX_COMPACT_TIME=0");
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("SELECT COUNT(*) FROM events")) {
             assertThat(rows.next()).isTrue();
