@@ -7,7 +7,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.LongStream;
-import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
@@ -31,74 +30,112 @@ abstract class CoordinatorFixture {
 
     /** Records the machine's effects. The tests supply the responses that a real coordinator would send. */
     static final class Effects implements CoordinatorPort {
+        /** Every call, in order. */
+        final List<PortCall> log = new ArrayList<>();
+        /** A short description of some of the calls, in order. */
         final List<String> calls = new ArrayList<>();
+
         GenerationPlan journaledPlan;
         DataPlace dataChangePoint;
         final List<RunNotice> events = new ArrayList<>();
         AuditRecord audits = AuditRecord.EMPTY;
         boolean local;
 
+        /** Returns the calls of one type, in order. */
+        <T extends PortCall> List<T> all(Class<T> type) {
+            return log.stream().filter(type::isInstance).map(type::cast).toList();
+        }
+
+        /** Returns the events of one type, in order. */
+        List<RunNotice> events(RunNotice.Type type) {
+            return events.stream().filter(event -> event.type() == type).toList();
+        }
+
+        /** Forgets the calls and events so far. The newest plan, data change point and audit record stay. */
+        void clear() {
+            log.clear();
+            calls.clear();
+            events.clear();
+        }
+
         @Override
         public void stop(Member member, long number) {
+            log.add(new PortCall.Stop(member, number));
             calls.add("stop " + member.worker().slot());
         }
 
         @Override
-        public void sendPlan(Member member, GenerationPlan plan) {}
+        public void sendPlan(Member member, GenerationPlan plan) {
+            log.add(new PortCall.SendPlan(member, plan));
+        }
 
         @Override
-        public void acknowledge(Member member, long step) {}
+        public void acknowledge(Member member, long step) {
+            log.add(new PortCall.Acknowledge(member, step));
+        }
 
         @Override
         public void release(Member member, String reason) {
+            log.add(new PortCall.Release(member, reason));
             calls.add("release " + member.worker().slot());
         }
 
         @Override
         public void expel(Member member, Reason reason) {
+            log.add(new PortCall.Expel(member, reason));
             calls.add("expel " + member.worker().slot());
         }
 
         @Override
         public void excludeFaulty(Member member, Reason reason) {
+            log.add(new PortCall.ExcludeFaulty(member, reason));
             calls.add("exclude " + member.worker().slot());
         }
 
         @Override
         public void expelIfSilent(Member member, Reason reason) {
+            log.add(new PortCall.ExpelIfSilent(member, reason));
             calls.add("expel if silent " + member.worker().slot());
         }
 
         @Override
         public void journal(GenerationPlan plan) {
+            log.add(new PortCall.Journal(plan));
             journaledPlan = plan;
         }
 
         @Override
         public void persistDataChangePoint(DataPlace changePoint) {
+            log.add(new PortCall.PersistDataChangePoint(changePoint));
             dataChangePoint = changePoint;
         }
 
         @Override
         public void storeAudits(AuditRecord record) {
+            log.add(new PortCall.StoreAudits(record));
             audits = record;
         }
 
         @Override
         public void findBase() {
+            log.add(new PortCall.FindBase());
             calls.add("find base");
         }
 
         @Override
-        public void record(List<StableStep> steps) {}
+        public void record(List<StableStep> steps) {
+            log.add(new PortCall.RecordSteps(List.copyOf(steps)));
+        }
 
         @Override
         public void publishEvent(RunNotice notice) {
+            log.add(new PortCall.PublishEvent(notice));
             events.add(notice);
         }
 
         @Override
         public void save(Member member, long generation, long step) {
+            log.add(new PortCall.Save(member, generation, step));
             calls.add("save " + step);
         }
 
@@ -108,34 +145,46 @@ abstract class CoordinatorFixture {
         }
 
         @Override
-        public void onFinding(WorkerId worker, Reason reason) {}
+        public void onFinding(WorkerId worker, Reason reason) {
+            log.add(new PortCall.OnFinding(worker, reason));
+        }
 
         @Override
-        public void onCleanAudit(long step) {}
+        public void onCleanAudit(long step) {
+            log.add(new PortCall.OnCleanAudit(step));
+        }
 
         @Override
-        public void confirm(long step) {}
+        public void confirm(long step) {
+            log.add(new PortCall.Confirm(step));
+        }
 
         @Override
         public void recordValidation(long step, double loss) {
+            log.add(new PortCall.RecordValidation(step, loss));
             calls.add("validation of " + step + ": " + loss);
         }
 
         @Override
         public void part(WorkerProtocol.PartReport part, boolean timed) {
+            log.add(new PortCall.Part(part, timed));
             calls.add("part of " + part.step() + (timed ? ", timed" : ""));
         }
 
         @Override
-        public void abandonSave(long step) {}
+        public void abandonSave(long step) {
+            log.add(new PortCall.AbandonSave(step));
+        }
 
         @Override
         public void ended(long step, boolean completed) {
+            log.add(new PortCall.Ended(step, completed));
             calls.add("ended at " + step);
         }
 
         @Override
         public void failed(Reason reason) {
+            log.add(new PortCall.Failed(reason));
             calls.add("failed: " + reason);
         }
     }
@@ -154,20 +203,16 @@ abstract class CoordinatorFixture {
     }
 
     static RunPlanSettings settings(int workers, int[] bucketElements, AuditSettings audits) {
-        return new RunPlanSettings(
-                LEAVES,
-                bucketElements,
-                UpdateUnits.single(bucketElements.length),
-                workers,
-                workers,
-                2,
-                100,
-                10,
-                false,
-                step -> false,
-                3600 * SECOND,
-                parts -> new Digest128(1, 1),
-                audits);
+        return new PlanSettingsBuilder()
+                .workers(workers)
+                .buckets(bucketElements)
+                .audits(audits)
+                .build();
+    }
+
+    /** Replaces the machine with one that has these settings, an empty ledger and no checkpoint. */
+    void useSettings(PlanSettingsBuilder settings) {
+        machine = new CoordinatorMachine(settings.build(), effects, 0, 0);
     }
 
     Member member(int slot, long incarnation) {
@@ -228,10 +273,7 @@ abstract class CoordinatorFixture {
     }
 
     List<String> eventReasons(RunNotice.Type type) {
-        return effects.events.stream()
-                .filter(event -> event.type() == type)
-                .map(RunNotice::reason)
-                .toList();
+        return effects.events(type).stream().map(RunNotice::reason).toList();
     }
 
     void formGeneration() {
