@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.steelworks.core.bucket.UpdateUnits;
 
 class HolderPlanTest {
     private static int[] parseInts(String text) {
@@ -67,14 +68,70 @@ class HolderPlanTest {
                 .isEqualTo(holders);
     }
 
+    /** Buckets 1 and 2 are one unit. */
+    @ParameterizedTest
+    @CsvSource({
+        // the unit is as large as bucket 0
+        "'|', '|', 0 1 1, '0|1 2'",
+        // a part of a unit is no copy, so the unit stays with member 0
+        "'1 2|0 1', '|', 1 0 0, '1 2|0'",
+        // of the surplus copies, those of the previous placement stay
+        "'0 1 2|0 1 2', '0|1 2', 0 1 1, '0|1 2'",
+        "'0 1 2|0 1 2', '1 2|0', 1 0 0, '1 2|0'"
+    })
+    void shouldPlaceAllBucketsOfAUnitTogether(String heldBuckets, String previous, String holders, String placement) {
+        HolderPlan plan = HolderPlan.ofUnits(
+                new UpdateUnits(3, parseSets("2").get(0)),
+                parseInts("20 10 10"),
+                Machines.even(1, 2),
+                1,
+                parseSets(heldBuckets),
+                parseSets(previous));
+
+        assertThat(format(plan.holders())).isEqualTo(holders);
+        assertThat(plan.placement()).isEqualTo(parseSets(placement));
+    }
+
+    /** {@code continuing} lists the buckets that are in the unit of their predecessor. */
+    @ParameterizedTest
+    @CsvSource({
+        // the largest bucket is assigned first
+        "10 10 20, '', '0 1 2|0 1 2', 1 1 0",
+        // bucket 0 moves to member 1, because only member 0 has the smaller ones
+        "30 20 20, '', '0 1 2|0', 1 0 0",
+        // a move that would only swap the loads is not made
+        "20 10 10, '', '0 1|0 2', 0 0 1",
+        // bucket 1 leaves member 1, which then has room for bucket 0
+        "50 40 30 20, '', '0 2|0 1 3|1', 1 2 0 1",
+        // member 0 has only a part of the unit
+        "10 10 10, 1, '0 2|0 1 2', 1 1 0"
+    })
+    void shouldDivideACheckpointEvenlyAmongTheMembersThatHaveTheBuckets(
+            String bucketSizes, String continuing, String heldBuckets, String writers) {
+        int[] sizes = parseInts(bucketSizes);
+        UpdateUnits units = new UpdateUnits(sizes.length, parseSets(continuing).get(0));
+
+        assertThat(format(HolderPlan.forCheckpointOnly(units, sizes, parseSets(heldBuckets))))
+                .isEqualTo(writers);
+    }
+
     private static String plan(String bucketSizes, Machines machines, int replicas, String heldBuckets) {
+        return format(HolderPlan.of(parseInts(bucketSizes), machines, replicas, parseSets(heldBuckets))
+                .holders());
+    }
+
+    private static List<BitSet> parseSets(String bucketsByMember) {
         List<BitSet> sets = new ArrayList<>();
-        for (String member : heldBuckets.split("\\|", -1)) {
+        for (String member : bucketsByMember.split("\\|", -1)) {
             BitSet buckets = new BitSet();
             Arrays.stream(parseInts(member)).forEach(buckets::set);
             sets.add(buckets);
         }
-        return HolderPlan.of(parseInts(bucketSizes), machines, replicas, sets).holders().stream()
+        return sets;
+    }
+
+    private static String format(List<int[]> holders) {
+        return holders.stream()
                 .map(bucket -> Arrays.stream(bucket).mapToObj(String::valueOf).collect(Collectors.joining("+")))
                 .collect(Collectors.joining(" "));
     }
