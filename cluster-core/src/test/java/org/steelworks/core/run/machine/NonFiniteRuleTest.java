@@ -36,6 +36,19 @@ class NonFiniteRuleTest {
             Abcde bCdea cdEab deaBc, Unexplained
             # A suspect that is left alone does not prove that the data is bad.
             Ab bA A,          Undecided
+            # Neighbouring leaves are not the same leaves.
+            Abc cBa,          Undecided
+            aBc Cab,          Undecided
+            # A worker that repeats its own leaves proves nothing about them.
+            Abc Abc,          Undecided
+            Ab ab Ab,         Undecided
+            # Only one of two failures follows its leaves.
+            Abc BCa,          Undecided
+            # The run gives up only after four attempts with the same workers.
+            Abcde bCdea cdEab,             Undecided
+            Abcde bCdea cdEab feaBc,       Undecided
+            Fbcde bCdea cdEab deaBc,       Undecided
+            fbcde Abcde bCdea cdEab deaBc, Unexplained[attempts=5]
             """)
     void shouldFindWhatTheFaultFollows(String words, String expected) {
         List<NonFiniteRule.Attempt> attempts = new ArrayList<>();
