@@ -1,24 +1,14 @@
 package org.steelworks.core.device;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.device.Histories.found;
+import static org.steelworks.core.device.Histories.workers;
 
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.steelworks.core.reason.Reason;
 
 class DeviceHistoryTest {
     private static final long NEWEST = Long.MAX_VALUE;
-
-    private static Map<String, String> workers(String... names) {
-        return Stream.of(names).collect(Collectors.toMap(name -> name, name -> name));
-    }
-
-    private static List<Finding> found(String worker, long cleanMs, long liftedMs) {
-        return List.of(new Finding(worker, worker, "finder", Reason.plain("wrong"), true, 1000, cleanMs, liftedMs));
-    }
 
     /** Workers a and b are audited at step 10. Worker c replaces b after step 15. */
     private static DeviceHistory run() {

@@ -1,0 +1,84 @@
+package org.steelworks.core.device;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.steelworks.core.device.Histories.found;
+import static org.steelworks.core.device.Histories.history;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.steelworks.core.json.Mappers;
+
+/** Pins the stored form of every case of {@link Work}. Run journals and {@code audits.json} have these fields. */
+class StoredWorkTest {
+    private static final String JSON =
+            """
+            {"work":[
+            {"worker":"","device":"","from":1,"to":2,"recordedTo":0,
+            "sinceMs":0,"untilMs":0,"generation":0,"state":"AUDITED","foundBy":""},
+            {"worker":"a/w0","device":"GPU-1","from":3,"to":10,"recordedTo":0,
+            "sinceMs":100,"untilMs":200,"generation":4,"state":"AUDITED","foundBy":""},
+            {"worker":"a/w0","device":"GPU-1","from":11,"to":null,"recordedTo":0,
+            "sinceMs":200,"untilMs":null,"generation":5,"state":"UNCHECKED","foundBy":""},
+            {"worker":"b/w0","device":"b/w0","from":3,"to":10,"recordedTo":0,
+            "sinceMs":100,"untilMs":200,"generation":4,"state":"AUDITED","foundBy":""},
+            {"worker":"b/w0","device":"b/w0","from":11,"to":10,"recordedTo":14,
+            "sinceMs":200,"untilMs":300,"generation":4,"state":"DOUBTFUL","foundBy":"finder"},
+            {"worker":"c/w0","device":"","from":11,"to":null,"recordedTo":0,
+            "sinceMs":300,"untilMs":null,"generation":5,"state":"UNCHECKED","foundBy":""},
+            {"worker":"a/w0","device":"GPU-1","from":11,"to":12,"recordedTo":0,
+            "sinceMs":200,"untilMs":null,"generation":5,"state":"DOUBTFUL","foundBy":""},
+            {"worker":"d/w0","device":"","from":13,"to":null,"recordedTo":0,
+            "sinceMs":0,"untilMs":0,"generation":0,"state":"DOUBTFUL","foundBy":""}
+            ],"start":{"run":"parent","step":7,"work":[
+            {"worker":"","device":"","from":1,"to":7,"recordedTo":0,
+            "sinceMs":0,"untilMs":0,"generation":0,"state":"UNCHECKED","foundBy":""}
+            ]}}
+            """
+                    .replace("\n", "");
+
+    private static DeviceHistory everyCase() {
+        DeviceHistory history = DeviceHistory.EMPTY
+                .asStartOf("parent", 7, 50)
+                .plus(Stream.of(Work.undated("", 1, 2L, Trust.State.AUDITED)))
+                .onGeneration(4, Map.of("a/w0", "GPU-1", "b/w0", "b/w0"), 2, 0, 2, 100)
+                .onCleanAudit(10, 200)
+                .onGeneration(5, Map.of("a/w0", "GPU-1", "c/w0", ""), 10, 0, 14, 300)
+                .withFindings(found("b/w0", 0, 0));
+        return history.plus(Stream.of(
+                history.dated(Work.undated("a/w0", 11, 12L, Trust.State.DOUBTFUL)),
+                Work.undated("d/w0", 13, null, Trust.State.DOUBTFUL)));
+    }
+
+    @Test
+    void shouldWriteEveryCaseAsItWasReleased() throws JsonProcessingException {
+        assertThat(Mappers.JSON.writeValueAsString(everyCase())).isEqualTo(JSON);
+    }
+
+    @Test
+    void shouldReadEveryCaseAsItWasReleased() throws JsonProcessingException {
+        assertThat(Mappers.JSON.readValue(JSON, DeviceHistory.class)).isEqualTo(everyCase());
+    }
+
+    @Test
+    void shouldKeepEveryCaseThroughAChangeThatDoesNotConcernIt() throws JsonProcessingException {
+        DeviceHistory reviewed =
+                Mappers.JSON.readValue(JSON, DeviceHistory.class).withFindings(found("e/w0", 0, 0));
+
+        assertThat(Mappers.JSON.writeValueAsString(reviewed)).isEqualTo(JSON);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"worker", "device", "from", "state", "foundBy"})
+    void shouldRefuseWorkThatLacksARequiredField(String field) {
+        String damaged =
+                JSON.replaceFirst(",?\"" + field + "\":(\"\\w*\"|\\d+)", "").replace("{,", "{");
+
+        assertThatThrownBy(() -> Mappers.JSON.readValue(damaged, DeviceHistory.class))
+                .hasRootCauseInstanceOf(IllegalArgumentException.class);
+    }
+}
