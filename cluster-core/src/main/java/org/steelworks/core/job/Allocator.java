@@ -9,8 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
+import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.recipe.RecipeException;
@@ -35,7 +38,7 @@ final class Allocator {
     private final ActiveRuns runs;
     private final JobWatch watch;
     private final Clock clock;
-    private final DeviceKeeper devices;
+    private final SlotCensus<ActorRef<SlotProtocol.ToSlot>> devices;
     private final boolean joinable;
     private final Map<JobId, Known> known = new HashMap<>();
     private Capacity capacity;
@@ -46,7 +49,7 @@ final class Allocator {
     Allocator(
             JobSettings settings,
             ActiveRuns runs,
-            DeviceKeeper devices,
+            SlotCensus<ActorRef<SlotProtocol.ToSlot>> devices,
             JobWatch watch,
             boolean joinable,
             Clock clock) {

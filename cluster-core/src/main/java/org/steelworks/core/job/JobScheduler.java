@@ -18,6 +18,7 @@ import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.ClusterSingletonSettings;
 import org.apache.pekko.cluster.typed.SingletonActor;
 import org.steelworks.core.device.DeviceKind;
+import org.steelworks.core.device.SlotCensus;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.RecipeReader;
 
@@ -229,7 +230,7 @@ public final class JobScheduler {
     /** List a page of the jobs submitted after {@code after}, or the first page if it is null. */
     public record ListJobs(JobId after, int limit, ActorRef<JobAnswer> replyTo) implements Command, JobMessage {}
 
-    /** Reports how many workers of each kind are in service. The scheduler's {@link DeviceKeeper} counts them. */
+    /** Reports how many workers of each kind are in service. The scheduler's {@link SlotCensus} counts them. */
     public record WorkersCounted(Map<DeviceKind, Integer> workers) implements Command {}
 
     /**

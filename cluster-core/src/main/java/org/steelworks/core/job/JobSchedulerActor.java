@@ -93,7 +93,7 @@ final class JobSchedulerActor extends AbstractBehavior<Command> {
         this.records = new RunJournalEvents(runs, clock);
         this.startTracker = new StartTracker(runs, clock);
         this.devices = new DeviceKeeper(context, runs, clock);
-        this.allocator = new Allocator(settings, runs, devices, watch, launcher.isJoinable(), clock);
+        this.allocator = new Allocator(settings, runs, devices.census(), watch, launcher.isJoinable(), clock);
         this.journal = new JournalLink(
                 context,
                 timers,
