@@ -31,13 +31,14 @@ public record Finding(
     }
 
     /** Whether the device did this work after its last clean audit, and before its readmission. */
-    boolean doubts(Work work) {
-        boolean sameDevice = work.device().isEmpty()
-                ? work.worker().equals(worker)
-                : work.device().equals(device);
+    boolean doubts(WorkSpan work) {
+        Participant participant = work.participant();
+        boolean sameDevice = participant.hasKnownDevice()
+                ? participant.device().equals(device)
+                : participant.worker().equals(worker);
         return proven
                 && sameDevice
-                && (work.untilMs() == null || work.untilMs() >= cleanMs)
-                && (isOpen() || work.sinceMs() < liftedMs);
+                && work.time().untilMs() >= cleanMs
+                && (isOpen() || work.time().sinceMs() < liftedMs);
     }
 }

@@ -5,15 +5,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive steps in which one device took part. Times are epoch milliseconds on the control node.
- *
- * @param device see {@link Finding#device}. Empty if it is not known, so that the worker's name must stand for it
- * @param to the last step, or null while the device trains. It is below {@code from} if the device finished no step
- * @param recordedTo 0, unless the ledger has the device's results through this later step. Other devices are computing those
- *     steps again, and have not confirmed them yet
- * @param untilMs null while the device trains
- * @param generation the last generation of which the device was a member
- * @param foundBy for doubtful work, the job that found the device faulty. Empty if results were only disputed
+ * The stored form of a {@link WorkSpan}, as {@code audits.json} and the run journal have it. Its fields must not change.
+ * Decisions read the span, so only this class knows which case a null, a 0 or an empty string stands for.
  */
 public record Work(
         String worker,
@@ -32,47 +25,66 @@ public record Work(
         }
     }
 
-    /** Creates work of an unknown time. Only a device that has never had a clean audit in this cluster can cast doubt on it. */
+    /**
+     * Creates work whose device and time are not known.
+     *
+     * @param to null if the last step is not known either
+     */
     public static Work undated(String worker, long from, @Nullable Long to, Trust.State state) {
         return new Work(worker, "", from, to, 0, 0, 0L, 0, state, "");
     }
 
-    /** Whether the device took part in this step or an earlier one. */
-    boolean affects(long step) {
-        return from <= step && (to == null || from <= Math.max(to, recordedTo));
+    /** Creates the work of a run's first steps, if no file says which workers computed them. */
+    public static Work ofUnknownWorkers(long lastStep, Trust.State state) {
+        return undated("", 1, lastStep, state);
     }
 
-    /** Whether the device's result differed from another's, in an audit whose time is known. */
-    boolean isDisputed() {
-        return state == Trust.State.DOUBTFUL && foundBy.isEmpty() && (untilMs == null || untilMs > 0);
+    static Work of(WorkSpan span) {
+        Participant participant = span.participant();
+        StepRange steps = span.steps();
+        return new Work(
+                participant.worker(),
+                participant.hasKnownDevice() ? participant.device() : "",
+                steps.from(),
+                steps instanceof StepRange.Open ? null : steps.to(),
+                steps instanceof StepRange.Unconfirmed unconfirmed ? unconfirmed.recordedTo() : 0,
+                span.time().sinceMs(),
+                span.isOngoing() ? null : span.time().untilMs(),
+                span.generation(),
+                span.standing().state(),
+                span.standing() instanceof Standing.Faulty faulty ? faulty.job() : "");
     }
 
-    Work covering(long first, @Nullable Long last, long since, @Nullable Long until) {
-        return new Work(worker, device, first, last, 0, since, until, generation, state, foundBy);
+    WorkSpan toSpan() {
+        return new WorkSpan(participant(), steps(), time(), generation, standing());
     }
 
-    /** Returns this work after the run has returned to {@code baseStep}, while its ledger ends with {@code ledgerStep}. */
-    Work replayedAfter(long baseStep, long ledgerStep, long nowMs) {
-        long recorded = Math.min(ledgerStep, to == null ? ledgerStep : Math.max(to, recordedTo));
-        return endingAt(baseStep, nowMs)
-                .withRecordedTo((recorded > baseStep || recordedTo > 0) && recorded >= from ? recorded : 0);
+    private Participant participant() {
+        if (device.isEmpty()) {
+            return worker.isEmpty() ? new Participant.UnknownWorkers() : new Participant.UnknownDevice(worker);
+        }
+        return device.equals(worker) ? new Participant.NamedDevice(worker) : new Participant.OwnGpu(worker, device);
     }
 
-    Work withRecordedTo(long step) {
-        return new Work(worker, device, from, to, step, sinceMs, untilMs, generation, state, foundBy);
+    private StepRange steps() {
+        if (to == null) {
+            return new StepRange.Open(from);
+        }
+        return recordedTo == 0 ? new StepRange.Closed(from, to) : new StepRange.Unconfirmed(from, to, recordedTo);
     }
 
-    /** Returns this work without the steps after {@code step}. */
-    Work endingAt(long step, long nowMs) {
-        return covering(
-                from, to == null ? step : Math.min(to, step), sinceMs, untilMs == null ? Long.valueOf(nowMs) : untilMs);
+    private TimeRange time() {
+        if (untilMs == null) {
+            return new TimeRange.Ongoing(sinceMs);
+        }
+        return sinceMs == 0 && untilMs == 0 ? new TimeRange.Undated() : new TimeRange.Ended(sinceMs, untilMs);
     }
 
-    Work inGeneration(long number) {
-        return new Work(worker, device, from, to, recordedTo, sinceMs, untilMs, number, state, foundBy);
-    }
-
-    Work in(Trust.State next, String finder) {
-        return new Work(worker, device, from, to, recordedTo, sinceMs, untilMs, generation, next, finder);
+    private Standing standing() {
+        return switch (state) {
+            case UNCHECKED -> new Standing.Unchecked();
+            case AUDITED -> new Standing.Audited();
+            case DOUBTFUL -> foundBy.isEmpty() ? new Standing.Suspect() : new Standing.Faulty(foundBy);
+        };
     }
 }

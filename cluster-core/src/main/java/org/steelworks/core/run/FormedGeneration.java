@@ -1,6 +1,7 @@
 package org.steelworks.core.run;
 
 import java.util.List;
+import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
@@ -18,5 +19,9 @@ record FormedGeneration(long number, List<WorkerId> workers, long baseStep, long
                 plan.generation().members().stream().map(Member::worker).toList(),
                 plan.base().step(),
                 plan.base().source() == Base.Source.MEMBERS ? plan.decidedIn() : 0);
+    }
+
+    DeviceHistory addTo(DeviceHistory history, WorkerDevices devices, long ledgerStep, long nowMs) {
+        return history.onGeneration(number, devices.participants(workers), baseStep, decidedIn, ledgerStep, nowMs);
     }
 }

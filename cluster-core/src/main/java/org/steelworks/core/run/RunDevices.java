@@ -1,20 +1,17 @@
 package org.steelworks.core.run;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Dispute;
 import org.steelworks.core.device.Exclusion;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Trust;
-import org.steelworks.core.device.Work;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.id.WorkerId;
@@ -24,7 +21,6 @@ import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.PendingRollback;
 import org.steelworks.core.spec.ObjectiveSpec;
-import org.steelworks.core.spec.TrainSpec;
 
 /**
  * Connects a run to the cluster's record of devices. It keeps the run's {@link DeviceHistory}, reports audits and findings to
@@ -41,12 +37,15 @@ final class RunDevices {
     private final RunStorage storage;
     private final RunEnvironment environment;
     private final Consumer<RunDriver.JournalWrite> journal;
-    private final Map<WorkerId, String> gpus = new HashMap<>();
+    private final WorkerDevices devices;
     private final List<Finding> ownFindings;
 
     private AuditRecord record;
+    /** The record as it was last passed to the folder. */
     private AuditRecord stored;
+
     private DeviceReport cluster = DeviceReport.EMPTY;
+    /** The state that the scheduler was last told, or null. */
     private Trust reported;
     /** The ledger's last step, including steps that are still queued. */
     private long ledgerStep;
@@ -54,7 +53,9 @@ final class RunDevices {
     private long submittedStep;
 
     private int unjournalledFindings;
+    /** Whether {@link #takeDoubt} has to look at the history again. */
     private boolean reviewDue = true;
+    /** A repair begins by computing disputed steps again too. Later disputes only mark their steps. */
     private boolean repairsDisputes;
 
     RunDevices(
@@ -68,36 +69,14 @@ final class RunDevices {
         this.storage = storage;
         this.environment = environment;
         this.journal = journal;
+        this.devices = new WorkerDevices(assignment.setup().train().device());
         this.ownFindings = new ArrayList<>(state.findings());
         this.repairsDisputes = assignment.purpose() == RunAssignment.Purpose.REPAIR;
-        GenerationPlan plan = state.plan();
-        DeviceHistory history = folder.audits()
-                .devices()
-                .inJournalWith(plan == null ? 0 : plan.generation().number());
-        boolean predatesHistories = history.equals(DeviceHistory.EMPTY) && folder.lastRecordedStep() > 0;
-        if (predatesHistories) {
-            history = history.plus(Stream.of(Work.undated("", 1, folder.lastRecordedStep(), Trust.State.UNCHECKED)));
-        }
-        ledgerStep = folder.lastRecordedStep();
-        stored = folder.audits();
-        record = stored.withDevices(history);
-        if (plan != null
-                && state.ended() == null
-                && plan.generation().number() > stored.supersededGeneration()
-                && history.lacks(plan.generation().number())) {
-            // The coordinator may have died after it journalled the plan, and before it stored the record.
-            // The members may have trained since then. On a full disk, earlier generations are missing too.
-            DeviceHistory completed = history;
-            for (FormedGeneration formed : state.generations()) {
-                if (!predatesHistories
-                        && formed.number() > stored.supersededGeneration()
-                        && formed.number() < plan.generation().number()
-                        && history.lacks(formed.number())) {
-                    completed = extend(completed, formed);
-                }
-            }
-            update(extend(completed, FormedGeneration.of(plan)).backdatedTo(history));
-        }
+        this.ledgerStep = folder.lastRecordedStep();
+        this.stored = folder.audits();
+        DeviceHistoryRecovery recovery = new DeviceHistoryRecovery(state, folder);
+        this.record = stored.withDevices(recovery.known());
+        recovery.completed(devices, environment.nowMs()).ifPresent(this::update);
         ownFindings.forEach(this::report);
     }
 
@@ -109,22 +88,17 @@ final class RunDevices {
 
     /** @param gpu see {@link SlotProtocol.Claimed#gpu} */
     void onClaimed(WorkerId worker, String gpu) {
-        gpus.put(worker, gpu);
+        devices.onClaimed(worker, gpu);
     }
 
-    /** Empty if the worker has not said which GPU it has. */
-    private String deviceOf(WorkerId worker) {
-        String gpu = assignment.setup().train().device() == TrainSpec.Device.CUDA ? gpus.get(worker) : "";
-        return gpu == null ? "" : gpu.isEmpty() ? worker.toString() : gpu;
-    }
-
+    /** See {@link Finding#device}. */
     private String identify(WorkerId worker) {
-        return deviceOf(worker).isEmpty() ? worker.toString() : deviceOf(worker);
+        return devices.participant(worker).device();
     }
 
     /** A slot may offer its worker before its node has learnt of the exclusion. */
     Optional<Reason> exclusionOf(WorkerId worker) {
-        return cluster.exclusionOf(worker.toString(), gpus.getOrDefault(worker, ""))
+        return devices.exclusionOf(worker, cluster)
                 .filter(Exclusion::automatic)
                 .map(exclusion -> ReasonCode.DEVICE_EXCLUDED.of(exclusion.reason()));
     }
@@ -145,29 +119,22 @@ final class RunDevices {
     /** Called when the ledger has stored or compared a step. */
     void onRecorded(long step) {
         long confirmed = Math.min(step, submittedStep);
-        if (record.devices().work().stream()
-                .anyMatch(work -> work.recordedTo() > 0 && work.recordedTo() <= confirmed)) {
+        if (record.devices().awaitsConfirmation(confirmed)) {
             update(record.devices().onConfirmed(confirmed));
         }
     }
 
     void onGeneration(GenerationPlan plan) {
         submittedStep = Math.min(submittedStep, plan.base().step());
-        DeviceHistory next = extend(record.devices(), FormedGeneration.of(plan)).withFindings(cluster.findings());
+        DeviceHistory next = FormedGeneration.of(plan)
+                .addTo(record.devices(), devices, ledgerStep, environment.nowMs())
+                .withFindings(cluster.findings());
         // State that has returned may come from a device that was found faulty meanwhile. A tolerated one only marks
         // its steps.
         reviewDue |= next.ownDoubt()
-                .filter(doubt -> cluster.findings().stream()
-                        .noneMatch(finding -> doubt.devices().contains(finding.device()) && cluster.tolerates(finding)))
+                .filter(doubt -> toleratedCauses(doubt).isEmpty())
                 .isPresent();
         update(next);
-    }
-
-    private DeviceHistory extend(DeviceHistory history, FormedGeneration formed) {
-        Map<String, String> members = new HashMap<>();
-        formed.workers().forEach(worker -> members.put(worker.toString(), deviceOf(worker)));
-        return history.onGeneration(
-                formed.number(), members, formed.baseStep(), formed.decidedIn(), ledgerStep, environment.nowMs());
     }
 
     void onCleanAudit(List<Member> members, long step) {
@@ -179,29 +146,19 @@ final class RunDevices {
     }
 
     void onDispute(Reason reason) {
-        List<String> devices = record.disputed().stream()
+        List<String> parties = record.disputed().stream()
                 .map(span -> identify(WorkerId.parse(span.worker())))
                 .toList();
         environment.report(new RunUpdate.Disputed(new Dispute(
-                job(), reason.is(ReasonCode.AUDIT_DISPUTED) ? devices : List.of(), reason, environment.nowMs())));
+                job(), reason.is(ReasonCode.AUDIT_DISPUTED) ? parties : List.of(), reason, environment.nowMs())));
     }
 
     /** The folder learns of the verdict only after the journal, so that no crash leaves a rollback without its finding. */
     void onFinding(WorkerId worker, Reason reason) {
-        ObjectiveSpec objective = assignment.setup().objective();
         // Outside audits, a reward program can make any worker overflow.
-        boolean runsProgram = objective != null
-                && objective.method() instanceof ObjectiveSpec.Grpo grpo
-                && !grpo.command().isEmpty();
-        Finding finding = new Finding(
-                identify(worker),
-                worker.toString(),
-                job(),
-                reason,
-                reason.is(ReasonCode.AUDIT_FAULTY) || !runsProgram,
-                environment.nowMs(),
-                0,
-                0);
+        boolean proven = reason.is(ReasonCode.AUDIT_FAULTY) || !runsRewardProgram();
+        Finding finding =
+                new Finding(identify(worker), worker.toString(), job(), reason, proven, environment.nowMs(), 0, 0);
         ownFindings.add(finding);
         report(finding);
         unjournalledFindings++;
@@ -209,6 +166,13 @@ final class RunDevices {
             unjournalledFindings--;
             store();
         }));
+    }
+
+    private boolean runsRewardProgram() {
+        ObjectiveSpec objective = assignment.setup().objective();
+        return objective != null
+                && objective.method() instanceof ObjectiveSpec.Grpo grpo
+                && !grpo.command().isEmpty();
     }
 
     private void report(Finding finding) {
@@ -264,6 +228,7 @@ final class RunDevices {
                 .toList();
     }
 
+    /** Whether the cluster has all of this run's findings about a worker, and has excluded or readmitted its devices. */
     private boolean isSettled(String worker) {
         List<Finding> findings = cluster.findings().stream()
                 .filter(finding -> finding.worker().equals(worker))
@@ -293,9 +258,15 @@ final class RunDevices {
                 new PendingRollback(trust.lastGoodStep(), trust.reason(), List.of()),
                 record.devices().wrongWorkers(),
                 ledgerStep,
-                cluster.findings().stream()
-                        .filter(finding -> trust.devices().contains(finding.device()) && cluster.tolerates(finding))
+                toleratedCauses(trust).stream()
                         .map(finding -> WorkerId.parse(finding.worker()))
                         .toList()));
+    }
+
+    /** Returns the findings that cause a doubt, and whose devices the cluster has not excluded. */
+    private List<Finding> toleratedCauses(Trust doubt) {
+        return cluster.findings().stream()
+                .filter(finding -> doubt.devices().contains(finding.device()) && cluster.tolerates(finding))
+                .toList();
     }
 }

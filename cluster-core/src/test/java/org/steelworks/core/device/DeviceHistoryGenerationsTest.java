@@ -7,7 +7,6 @@ import static org.steelworks.core.device.Histories.work;
 import static org.steelworks.core.device.Histories.workers;
 
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Histories.WorkBuilder;
 
@@ -27,7 +26,8 @@ class DeviceHistoryGenerationsTest {
 
     @Test
     void shouldBeginNewWorkWhenAWorkerHasAnotherCard() {
-        DeviceHistory next = history(work("a").on("GPU-1")).onGeneration(2, Map.of("a", "GPU-2"), 15, 1, 15, 300);
+        DeviceHistory next = history(work("a").on("GPU-1"))
+                .onGeneration(2, List.of(new Participant.OwnGpu("a", "GPU-2")), 15, 1, 15, 300);
 
         assertThat(next)
                 .isEqualTo(history(

@@ -88,6 +88,16 @@ class DeviceHistoryTrustTest {
     }
 
     @Test
+    void shouldListTheDoubtfulWorkThatHasFinishedSteps() {
+        WorkBuilder training = work("a").foundBy("finder");
+        WorkBuilder oneStep = ended("b", 6, 6).foundBy("finder");
+        DeviceHistory history =
+                history(training, oneStep, ended("c", 6, 5).recordedTo(9).foundBy("finder"), ended("d", 1, 9));
+
+        assertThat(history.doubtfulWork()).containsExactly(training.build(), oneStep.build());
+    }
+
+    @Test
     void shouldBlameNoDeviceForADispute() {
         DeviceHistory history = history(
                 ended("a", 6, 9).doubtful(),

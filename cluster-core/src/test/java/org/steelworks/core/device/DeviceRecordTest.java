@@ -57,7 +57,7 @@ class DeviceRecordTest {
     @Test
     void shouldNeitherExcludeNorDoubtOnAFindingThatARewardProgramMayHaveCaused() {
         apply(record.onFinding(new Finding("a/w0", "a/w0", "job", WRONG, false, 100, 0, 0), true, FOUR));
-        DeviceHistory other = DeviceHistory.EMPTY.onGeneration(1, Map.of("a/w0", "a/w0"), 0, 0, 0, 50);
+        DeviceHistory other = DeviceHistory.EMPTY.onGeneration(1, Histories.workers("a/w0"), 0, 0, 0, 50);
 
         assertThat(record.report().exclusions()).isEmpty();
         assertThat(other.withFindings(record.report().findings())).isEqualTo(other);

@@ -1,8 +1,6 @@
 package org.steelworks.core.device;
 
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.reason.Reason;
@@ -109,8 +107,8 @@ public final class Histories {
     }
 
     /** Returns workers whose names identify their devices. */
-    static Map<String, String> workers(String... names) {
-        return Stream.of(names).collect(Collectors.toMap(name -> name, name -> name));
+    static List<Participant> workers(String... names) {
+        return Stream.of(names).<Participant>map(Participant.NamedDevice::new).toList();
     }
 
     /** Returns a proven finding that the job {@code finder} made at time 1000. */

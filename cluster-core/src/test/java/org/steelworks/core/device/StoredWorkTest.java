@@ -6,7 +6,7 @@ import static org.steelworks.core.device.Histories.found;
 import static org.steelworks.core.device.Histories.history;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import java.util.Map;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,12 +42,13 @@ class StoredWorkTest {
                     .replace("\n", "");
 
     private static DeviceHistory everyCase() {
+        Participant card = new Participant.OwnGpu("a/w0", "GPU-1");
         DeviceHistory history = DeviceHistory.EMPTY
                 .asStartOf("parent", 7, 50)
-                .plus(Stream.of(Work.undated("", 1, 2L, Trust.State.AUDITED)))
-                .onGeneration(4, Map.of("a/w0", "GPU-1", "b/w0", "b/w0"), 2, 0, 2, 100)
+                .plus(Stream.of(Work.ofUnknownWorkers(2, Trust.State.AUDITED)))
+                .onGeneration(4, List.of(card, new Participant.NamedDevice("b/w0")), 2, 0, 2, 100)
                 .onCleanAudit(10, 200)
-                .onGeneration(5, Map.of("a/w0", "GPU-1", "c/w0", ""), 10, 0, 14, 300)
+                .onGeneration(5, List.of(card, new Participant.UnknownDevice("c/w0")), 10, 0, 14, 300)
                 .withFindings(found("b/w0", 0, 0));
         return history.plus(Stream.of(
                 history.dated(Work.undated("a/w0", 11, 12L, Trust.State.DOUBTFUL)),

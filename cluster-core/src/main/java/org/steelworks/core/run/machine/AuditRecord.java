@@ -55,7 +55,7 @@ public record AuditRecord(
                 .plus(
                         lastCleanStep == 0
                                 ? Stream.empty()
-                                : Stream.of(Work.undated("", 1, lastCleanStep, Trust.State.AUDITED)))
+                                : Stream.of(Work.ofUnknownWorkers(lastCleanStep, Trust.State.AUDITED)))
                 .plus(work(unverified, Trust.State.UNCHECKED))
                 .plus(work(unchecked, Trust.State.UNCHECKED));
     }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
-import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.device.DeviceHistory;
 import org.steelworks.core.device.Finding;
+import org.steelworks.core.device.Participant;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
@@ -49,7 +49,7 @@ class AuditRecordTest {
     /** The worker {@code g/w0} has computed the steps after 20, and another job has found it faulty. */
     private static DeviceHistory withFinding() {
         return DeviceHistory.EMPTY
-                .onGeneration(1, Map.of("g/w0", "GPU-1"), 20, 0, 20, 1000)
+                .onGeneration(1, List.of(new Participant.OwnGpu("g/w0", "GPU-1")), 20, 0, 20, 1000)
                 .withFindings(List.of(new Finding("GPU-1", "g/w0", "job-2", Reason.plain("wrong"), true, 2000, 0, 0)));
     }
 

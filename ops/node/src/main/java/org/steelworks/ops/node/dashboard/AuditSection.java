@@ -5,7 +5,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.steelworks.core.device.Trust;
 import org.steelworks.core.html.Html;
 import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.ops.run.files.AuditFile;
@@ -29,8 +28,7 @@ record AuditSection(Html html, Words words) {
                 audits.lastCleanStep() == 0
                         ? words.translate("audits.none")
                         : words.translate("audits.clean", Words.count(audits.lastCleanStep())));
-        List<AuditRecord.Span> doubtful = audits.devices().work().stream()
-                .filter(work -> work.state() == Trust.State.DOUBTFUL && (work.to() == null || work.from() <= work.to()))
+        List<AuditRecord.Span> doubtful = audits.devices().doubtfulWork().stream()
                 .map(work -> new AuditRecord.Span(work.worker(), work.from(), work.to()))
                 .toList();
         if (Stream.of(doubtful, audits.disputed(), audits.superseded(), audits.unverified())
