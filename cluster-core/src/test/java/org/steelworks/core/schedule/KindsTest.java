@@ -1,6 +1,13 @@
 package org.steelworks.core.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.schedule.TestKinds.A100;
+import static org.steelworks.core.schedule.TestKinds.AMD;
+import static org.steelworks.core.schedule.TestKinds.EPYC;
+import static org.steelworks.core.schedule.TestKinds.H100;
+import static org.steelworks.core.schedule.TestKinds.INTEL;
+import static org.steelworks.core.schedule.TestKinds.MIXED;
+import static org.steelworks.core.schedule.TestKinds.XEON;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,23 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
-import org.steelworks.core.reason.Reason;
 
 class KindsTest {
-    private static final DeviceKind A10 = DeviceKind.ofGpu("NVIDIA A10", 72);
-    private static final DeviceKind A100 = DeviceKind.ofGpu("NVIDIA A100-SXM4-80GB", 108);
-    private static final DeviceKind H100 = DeviceKind.ofGpu("NVIDIA H100 80GB HBM3", 132);
-    private static final DeviceKind INTEL = cpu("GenuineIntel", "106");
-    private static final DeviceKind AMD = cpu("AuthenticAMD", "17");
-    private static final DeviceKind XEON = INTEL.with(new DeviceKind(Map.of("cpu.name", "Intel(R) Xeon(R) 8375C")));
-    private static final DeviceKind EPYC = AMD.with(new DeviceKind(Map.of("cpu.name", "AMD EPYC 9654")));
-    private static final Capacity MIXED =
-            new Capacity(Map.of(A100.with(XEON), 2, H100.with(XEON), 1, H100.with(EPYC), 3), 9);
-
-    private static DeviceKind cpu(String vendor, String model) {
-        return new DeviceKind(Map.of("cpu.vendor", vendor, "cpu.family", "6", "cpu.model", model));
-    }
-
     /** Jobs are written as in {@link PolicyTest}. A and H are the kinds that a job may take. The cluster has 2 A and 4 H. */
     @ParameterizedTest
     @CsvSource(
@@ -143,78 +135,5 @@ class KindsTest {
         items.keySet().removeIf(key -> key.startsWith("cuda"));
         items.put("device", "cpu");
         assertThat(MIXED.workers(DeviceKind.of(items))).isEqualTo(3);
-    }
-
-    private static KindRule rule(
-            Capacity capacity, boolean gpu, String model, DeviceKind own, int needed, KindRule.Move move) {
-        return new KindRule(
-                new KindRule.Facts(
-                        new JobId("j"),
-                        new Needs(true, 8, gpu, model, false, DeviceKind.ANY),
-                        own,
-                        Set.of(),
-                        needed,
-                        move),
-                capacity);
-    }
-
-    private static KindRule newJob(Capacity capacity, boolean gpu, String model) {
-        return rule(capacity, gpu, model, null, 1, KindRule.Move.NEVER);
-    }
-
-    @Test
-    void shouldMatchModelsByWholeWords() {
-        DeviceKind longer = DeviceKind.ofGpu("NVIDIA A10 Max", 80);
-        Capacity capacity = new Capacity(Map.of(A10, 1, longer, 1, A100, 1, H100, 1), 9);
-
-        assertThat(newJob(capacity, true, "h100").options()).containsExactly(H100);
-        assertThat(newJob(capacity, true, "A100 80GB").options()).containsExactly(A100);
-        assertThat(newJob(capacity, true, "A10").options()).containsExactlyInAnyOrder(A10, longer);
-        assertThat(newJob(capacity, true, "NVIDIA A10").options()).containsExactly(A10);
-        assertThat(newJob(MIXED, false, "xeon").options()).containsExactly(INTEL);
-        assertThat(newJob(MIXED, false, "").options()).containsExactlyInAnyOrder(INTEL, AMD);
-    }
-
-    @Test
-    void shouldLeaveItsOwnKindOnlyIfThatIsAllowedAndNecessary() {
-        assertThat(rule(MIXED, true, "", A10, 1, KindRule.Move.NEVER).options()).containsExactly(A10);
-        assertThat(rule(MIXED, true, "", A10, 1, KindRule.Move.IF_GONE).options())
-                .containsExactlyInAnyOrder(A100, H100);
-        assertThat(rule(MIXED, true, "", A100, 2, KindRule.Move.IF_SHORT).options())
-                .containsExactly(A100);
-        assertThat(rule(MIXED, true, "", A100, 3, KindRule.Move.IF_GONE).options())
-                .containsExactly(A100);
-        assertThat(rule(MIXED, true, "", A100, 3, KindRule.Move.IF_SHORT).options())
-                .containsExactly(H100);
-        assertThat(rule(MIXED, true, "H100", A100, 1, KindRule.Move.IF_SHORT).options())
-                .containsExactly(H100);
-        assertThat(rule(MIXED, true, "", A100.with(AMD), 3, KindRule.Move.IF_SHORT)
-                        .options())
-                .containsExactly(H100.with(AMD));
-    }
-
-    @Test
-    void shouldSayWhatIsMissingAndWhatExists() {
-        String cluster = "2 × NVIDIA A100-SXM4-80GB, 4 × NVIDIA H100 80GB HBM3";
-
-        assertThat(newJob(MIXED, true, "B200").shortage().english()).contains("'B200'", cluster);
-        assertThat(newJob(MIXED, false, "H100").shortage().english())
-                .contains("3 × Intel(R) Xeon(R) 8375C", "3 × AMD EPYC 9654");
-        assertThat(rule(MIXED, true, "", null, 5, KindRule.Move.NEVER)
-                        .shortage()
-                        .english())
-                .contains("5 workers of one kind", cluster);
-        assertThat(rule(MIXED, true, "", A10, 3, KindRule.Move.NEVER).shortage())
-                .hasToString(
-                        "the job waits for 3 workers with NVIDIA A10, on which it began; the cluster has " + cluster
-                                + "; `steel resume j --new-chapter` moves it to NVIDIA H100 80GB HBM3, in a new chapter");
-        assertThat(rule(MIXED, true, "H100", A100, 1, KindRule.Move.NEVER)
-                        .shortage()
-                        .english())
-                .contains("began on NVIDIA A100", "'H100'", "--new-chapter");
-        assertThat(rule(MIXED, true, "", A100, 2, KindRule.Move.NEVER).shortage())
-                .isEqualTo(Reason.NONE);
-        assertThat(rule(MIXED, true, "", A100, 2, KindRule.Move.NEVER).restriction())
-                .hasToString("it runs only on NVIDIA A100-SXM4-80GB");
     }
 }
