@@ -20,6 +20,7 @@ import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.schedule.Capacity;
 import org.steelworks.core.schedule.Demand;
+import org.steelworks.core.schedule.DeviceModel;
 import org.steelworks.core.schedule.DeviceRule;
 import org.steelworks.core.schedule.Grants;
 import org.steelworks.core.schedule.KindRule;
@@ -277,7 +278,7 @@ final class Allocator {
                     table::kindOfFolder);
         } catch (RecipeException | NumberFormatException e) {
             // The job reports the invalid recipe when it starts.
-            return new Needs(job.isTraining(), job.maxWorkers(), false, "", false, DeviceKind.ANY);
+            return new Needs(job.isTraining(), job.maxWorkers(), false, new DeviceModel.Any(), false, DeviceKind.ANY);
         }
     }
 
@@ -286,13 +287,18 @@ final class Allocator {
     private KindRule kindRule(JobTable table, Job job) {
         Needs need = needs(table, job);
         DeviceKind own = table.ownKind(job.id());
-        // Where no machine can join, the run itself refuses other workers, and fails with the difference.
-        KindRule.Move move = job.newChapter()
-                ? KindRule.Move.IF_SHORT
-                : need.movesByItself() || !joinable ? KindRule.Move.IF_GONE : KindRule.Move.NEVER;
+        KindRule.Binding binding = own == null ? new KindRule.Unbound() : new KindRule.Bound(own, move(job, need));
         int needed = job.state() == JobState.RUNNING ? 1 : Math.max(1, job.minWorkers());
         return new KindRule(
-                new KindRule.Facts(job.id(), need, own, known.get(job.id()).unfit(), needed, move), capacity);
+                new KindRule.Facts(job.id(), need, binding, known.get(job.id()).unfit(), needed), capacity);
+    }
+
+    private KindRule.Move move(Job job, Needs need) {
+        if (job.newChapter()) {
+            return KindRule.Move.IF_SHORT;
+        }
+        // Where no machine can join, the run itself refuses other workers, and fails with the difference.
+        return need.movesByItself() || !joinable ? KindRule.Move.IF_GONE : KindRule.Move.NEVER;
     }
 
     /** See {@link KindRule#shortage}. */
@@ -341,7 +347,7 @@ final class Allocator {
 
     private DeviceKind nextKind(JobTable table, Demand job, List<Demand> running) {
         KindRule rule = kindRule(table, table.find(job.job()));
-        DeviceKind own = rule.job().own();
+        DeviceKind own = table.ownKind(job.job());
         List<DeviceKind> options = rule.options();
         DeviceKind best =
                 options.contains(job.kind()) ? job.kind() : DeviceRule.freest(job.on(options), running, capacity);

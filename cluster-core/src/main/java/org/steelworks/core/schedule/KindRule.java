@@ -1,12 +1,9 @@
 package org.steelworks.core.schedule;
 
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.steelworks.core.device.DeviceKind;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.reason.Reason;
@@ -20,16 +17,24 @@ public record KindRule(Facts job, Capacity capacity) {
     /**
      * What is known about a job.
      *
-     * @param own the kind of its fingerprint, or null if the scheduler knows none
      * @param unfit the kinds whose workers have all refused the job
      * @param needed how many workers it needs now, at least 1
      */
-    public record Facts(JobId id, Needs needs, DeviceKind own, Set<DeviceKind> unfit, int needed, Move move) {}
+    public record Facts(JobId id, Needs needs, Binding binding, Set<DeviceKind> unfit, int needed) {}
+
+    /** Whether a fingerprint ties a job to one kind. */
+    public sealed interface Binding {}
+
+    /** The scheduler knows no fingerprint of the job. */
+    public record Unbound() implements Binding {}
+
+    /** @param own the kind of the job's fingerprint */
+    public record Bound(DeviceKind own, Move move) implements Binding {}
 
     /** Whether a job may leave its own kind. */
     public enum Move {
         NEVER,
-        /** If the kind has no worker left. */
+        /** If the kind has no worker left, or the recipe names another model. */
         IF_GONE,
         /** Also if the kind has too few workers, because the user has asked for a new chapter. */
         IF_SHORT
@@ -37,143 +42,173 @@ public record KindRule(Facts job, Capacity capacity) {
 
     /** Returns at least one kind. If none has enough workers, {@link #shortage} may say more. */
     public List<DeviceKind> options() {
-        DeviceKind own = job.own();
-        List<DeviceKind> usable = usable();
-        if (own != null) {
-            boolean moves = job.move() != Move.NEVER
-                    && (hasOtherModel() || capacity.workers(own) < (job.move() == Move.IF_SHORT ? job.needed() : 1));
-            return moves && !usable.isEmpty() ? usable : List.of(hasOtherModel() ? nowhere() : own);
-        } else if (usable.isEmpty()) {
-            List<DeviceKind> named = named();
-            return !named.isEmpty() ? named : List.of(job.needs().model().isEmpty() ? base() : nowhere());
-        }
-        return narrow(usable, kind -> !kind.excludes(job.needs().likelyKind()));
+        return job.binding() instanceof Bound bound ? optionsOfBoundJob(bound) : optionsOfUnboundJob();
     }
 
     /** Whether the job has another kind to try if the workers of this one refuse it. */
     public boolean hasAlternativeTo(DeviceKind current) {
-        return named().contains(current)
-                && !current.equals(job.own())
-                && usable().stream()
-                        .anyMatch(kind -> !kind.equals(current) && !job.unfit().contains(kind));
+        if (job.binding() instanceof Bound bound && bound.own().equals(current)) {
+            return false;
+        }
+        return kindsThatRecipeAllows().contains(current)
+                && kindsToStartOn().stream().anyMatch(kind -> !kind.equals(current) && !hasRefused(kind));
     }
 
-    private DeviceKind base() {
-        return job.needs().anyKind();
+    private List<DeviceKind> optionsOfUnboundJob() {
+        List<DeviceKind> startable = kindsToStartOn();
+        if (!startable.isEmpty()) {
+            return preferring(startable, kind -> !kind.excludes(job.needs().likelyKind()));
+        }
+        List<DeviceKind> allowed = kindsThatRecipeAllows();
+        return allowed.isEmpty() ? List.of(placeholderWithoutWorkers()) : allowed;
     }
 
-    /** A kind that includes no slot. */
-    private DeviceKind nowhere() {
-        return base().with(new DeviceKind(Map.of(Needs.MODEL_KEY, job.needs().model())));
+    private List<DeviceKind> optionsOfBoundJob(Bound bound) {
+        List<DeviceKind> destinations = mayLeave(bound) ? kindsToStartOn() : List.of();
+        if (!destinations.isEmpty()) {
+            return destinations;
+        }
+        return List.of(recipeRulesOut(bound.own()) ? placeholderWithoutWorkers() : bound.own());
     }
 
-    private List<DeviceKind> usable() {
-        return narrow(
-                named().stream()
-                        .filter(kind -> capacity.workers(kind) >= job.needed())
-                        .toList(),
-                kind -> !job.unfit().contains(kind));
+    private boolean mayLeave(Bound bound) {
+        int usableWorkers = recipeRulesOut(bound.own()) ? 0 : capacity.workers(bound.own());
+        return switch (bound.move()) {
+            case NEVER -> false;
+            case IF_GONE -> usableWorkers == 0;
+            case IF_SHORT -> usableWorkers < job.needed();
+        };
     }
 
-    /** Applies a filter, unless that would leave nothing. */
-    private static List<DeviceKind> narrow(List<DeviceKind> kinds, Predicate<DeviceKind> filter) {
-        return kinds.stream().anyMatch(filter) ? kinds.stream().filter(filter).toList() : kinds;
+    /** The kind for which a job waits if the cluster offers it none: the recipe's device and model. */
+    private DeviceKind placeholderWithoutWorkers() {
+        DeviceKind device = job.needs().anyKind();
+        return job.needs().model() instanceof DeviceModel.Named model ? device.with(model.kindWithoutSlots()) : device;
     }
 
-    /** The kinds that the recipe allows. A full name does not stand for longer names, if a worker has it. */
-    private List<DeviceKind> named() {
-        List<DeviceKind> pools = capacity.poolsOf(base()).filter(this::hasModel).toList();
-        return narrow(pools, pool -> words(modelOf(pool))
-                        .equals(words(job.needs().model())))
-                .stream()
-                .map(this::kindOn)
-                .distinct()
+    // ---- the cluster's kinds
+
+    /** The allowed kinds that have enough workers. Those that have refused the job count only if all have. */
+    private List<DeviceKind> kindsToStartOn() {
+        List<DeviceKind> largeEnough = kindsThatRecipeAllows().stream()
+                .filter(kind -> capacity.workers(kind) >= job.needed())
                 .toList();
+        return preferring(largeEnough, kind -> !hasRefused(kind));
+    }
+
+    private boolean hasRefused(DeviceKind kind) {
+        return job.unfit().contains(kind);
+    }
+
+    /** The kinds with the recipe's device and model. A full name does not stand for longer names, if a worker has it. */
+    private List<DeviceKind> kindsThatRecipeAllows() {
+        List<DeviceKind> pools =
+                poolsWithRecipeDevice().stream().filter(this::hasRecipeModel).toList();
+        return kindsOn(
+                job.needs().model() instanceof DeviceModel.Named model
+                        ? preferring(pools, pool -> model.isFullName(productName(pool)))
+                        : pools);
+    }
+
+    /** The pools with a GPU for a job on GPUs, and all pools for a job on CPUs. */
+    private List<DeviceKind> poolsWithRecipeDevice() {
+        return capacity.poolsOf(job.needs().anyKind()).toList();
+    }
+
+    /** Whether the cluster has workers of a kind, but the recipe names another model than theirs. */
+    private boolean recipeRulesOut(DeviceKind kind) {
+        return capacity.workers(kind) > 0 && capacity.poolsOf(kind).noneMatch(this::hasRecipeModel);
+    }
+
+    private boolean hasRecipeModel(DeviceKind pool) {
+        return job.needs().model().matches(productName(pool));
+    }
+
+    private String productName(DeviceKind pool) {
+        return job.needs().gpu() ? pool.gpuName() : pool.cpuName();
+    }
+
+    private List<DeviceKind> kindsOn(List<DeviceKind> pools) {
+        return pools.stream().map(this::kindOn).distinct().toList();
     }
 
     /** Returns the kind that the job would have on a slot. */
     private DeviceKind kindOn(DeviceKind pool) {
-        if (job.own() != null) {
-            return pool.only(job.own().items().keySet());
+        if (job.binding() instanceof Bound bound) {
+            return pool.only(bound.own().items().keySet());
         } else if (job.needs().gpu()) {
             return pool.gpu();
         }
         // Only some evaluations on CPUs depend on the model, and those report their kind.
-        return job.needs().trains() || !job.needs().model().isEmpty() ? pool.cpu() : DeviceKind.ANY;
+        return job.needs().trains() || job.needs().model() instanceof DeviceModel.Named ? pool.cpu() : DeviceKind.ANY;
     }
 
-    private String modelOf(DeviceKind pool) {
-        return job.needs().gpu() ? pool.gpuName() : pool.cpuName();
-    }
-
-    /** Compares whole words, because an A10 is not an A100. */
-    private boolean hasModel(DeviceKind pool) {
-        return words(modelOf(pool)).containsAll(words(job.needs().model()));
-    }
-
-    private static List<String> words(String name) {
-        return Stream.of(name.toLowerCase(Locale.ROOT).split("[^\\p{L}\\p{N}]+"))
-                .filter(word -> !word.isEmpty())
-                .toList();
-    }
-
-    /** Whether the recipe names another model than the job's own. */
-    private boolean hasOtherModel() {
-        return capacity.workers(job.own()) > 0 && capacity.poolsOf(job.own()).noneMatch(this::hasModel);
+    /** Returns the preferred kinds, or all of them if none is preferred. */
+    private static List<DeviceKind> preferring(List<DeviceKind> kinds, Predicate<DeviceKind> isPreferred) {
+        List<DeviceKind> preferred = kinds.stream().filter(isPreferred).toList();
+        return preferred.isEmpty() ? kinds : preferred;
     }
 
     // ---- reasons
 
     /** Says why the job cannot run even on an idle cluster. Empty if it can, or if kinds are not the cause. */
     public Reason shortage() {
-        int most = options().stream().mapToInt(capacity::workers).max().orElseThrow();
-        if (most >= job.needed() || most == capacity.workers(base())) {
+        int maxWorkers = options().stream().mapToInt(capacity::workers).max().orElseThrow();
+        if (maxWorkers >= job.needed()
+                || maxWorkers == capacity.workers(job.needs().anyKind())) {
             return Reason.NONE;
         }
-        String cluster = capacity.poolsOf(base())
-                .map(this::kindOn)
-                .distinct()
-                .map(kind -> capacity.workers(kind) + " × " + name(kind))
-                .collect(Collectors.joining(", "));
-        if (named().isEmpty() && (job.own() == null || hasOtherModel())) {
-            return ReasonCode.NO_SUCH_MODEL.of(job.needs().model(), cluster);
-        } else if (job.own() == null) {
-            return ReasonCode.KINDS_TOO_SMALL.of(job.needed(), cluster);
+        if (job.binding() instanceof Bound bound && !recipeRulesOut(bound.own())) {
+            return ReasonCode.WAITS_FOR_KIND
+                    .of(job.needed(), names().of(bound.own()), describeCluster())
+                    .and(howToMove());
         }
-        Reason reason = hasOtherModel()
-                ? ReasonCode.OTHER_MODEL.of(name(job.own()), job.needs().model())
-                : ReasonCode.WAITS_FOR_KIND.of(job.needed(), name(job.own()), cluster);
-        if (usable().isEmpty()) {
-            return reason;
+        return job.needs().model() instanceof DeviceModel.Named model ? shortageOf(model) : kindsTooSmall();
+    }
+
+    /** The shortage of a job that has no kind of its own, or whose recipe rules that kind out. */
+    private Reason shortageOf(DeviceModel.Named model) {
+        if (kindsThatRecipeAllows().isEmpty()) {
+            return ReasonCode.NO_SUCH_MODEL.of(model.text(), describeCluster());
+        } else if (job.binding() instanceof Bound bound) {
+            return ReasonCode.OTHER_MODEL
+                    .of(names().of(bound.own()), model.text())
+                    .and(howToMove());
         }
-        return reason.and(
-                job.needs().trains()
-                        ? ReasonCode.CHAPTER_MOVES.of(job.id(), names(usable()))
-                        : ReasonCode.SUBMIT_MOVES.of(names(usable())));
+        return kindsTooSmall();
+    }
+
+    private Reason kindsTooSmall() {
+        return ReasonCode.KINDS_TOO_SMALL.of(job.needed(), describeCluster());
+    }
+
+    /** Empty if no kind could take the job. */
+    private Reason howToMove() {
+        List<DeviceKind> destinations = kindsToStartOn();
+        if (destinations.isEmpty()) {
+            return Reason.NONE;
+        }
+        String names = names().anyOf(destinations);
+        return job.needs().trains() ? ReasonCode.CHAPTER_MOVES.of(job.id(), names) : ReasonCode.SUBMIT_MOVES.of(names);
     }
 
     /** Names the kinds for which a queued job waits. Empty if it can use every worker. */
     public Reason restriction() {
         List<DeviceKind> options = options();
-        boolean usesAll =
-                capacity.poolsOf(base()).allMatch(pool -> options.stream().anyMatch(kind -> kind.includes(pool)));
-        return usesAll ? Reason.NONE : ReasonCode.RUNS_ONLY_ON.of(names(options));
+        boolean usesAll = poolsWithRecipeDevice().stream()
+                .allMatch(pool -> options.stream().anyMatch(kind -> kind.includes(pool)));
+        return usesAll ? Reason.NONE : ReasonCode.RUNS_ONLY_ON.of(names().anyOf(options));
     }
 
-    private String names(List<DeviceKind> kinds) {
-        return kinds.stream().map(this::name).collect(Collectors.joining(" / "));
+    private String describeCluster() {
+        return names().withWorkers(kindsOn(poolsWithRecipeDevice()));
     }
 
-    private String name(DeviceKind kind) {
-        String cpu = capacity.poolsOf(kind.cpu())
-                .map(DeviceKind::cpuName)
-                .distinct()
-                .reduce((first, second) -> first + " / " + second)
-                .orElse(kind.cpuName());
-        boolean ambiguous = Stream.concat(capacity.poolsOf(base()), Stream.ofNullable(job.own()))
-                .anyMatch(other ->
-                        other.gpuName().equals(kind.gpuName()) && other.gpu().excludes(kind));
-        String gpu = ambiguous ? kind.longGpuName() : kind.gpuName();
-        return !kind.hasGpu() ? cpu : kind.equals(kind.gpu()) ? gpu : gpu + " + " + cpu;
+    private KindNames names() {
+        List<DeviceKind> compared = new ArrayList<>(poolsWithRecipeDevice());
+        if (job.binding() instanceof Bound bound) {
+            compared.add(bound.own());
+        }
+        return new KindNames(capacity, compared);
     }
 }

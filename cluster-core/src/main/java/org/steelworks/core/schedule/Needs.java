@@ -11,14 +11,16 @@ import org.steelworks.core.spec.TrainSpec;
 /**
  * What a recipe says about a job's workers.
  *
- * @param model the value of {@code cluster.device_model}, or empty
  * @param movesByItself whether {@code cluster.other_machines} allows a new chapter
  * @param likelyKind the kind of the run that the job forks or continues, or {@link DeviceKind#ANY}
  */
 public record Needs(
-        boolean trains, int usableWorkers, boolean gpu, String model, boolean movesByItself, DeviceKind likelyKind) {
-    static final String MODEL_KEY = "cluster.device_model";
-
+        boolean trains,
+        int usableWorkers,
+        boolean gpu,
+        DeviceModel model,
+        boolean movesByItself,
+        DeviceKind likelyKind) {
     /**
      * @param values the recipe's YAML text by key
      * @param kindOfFolder returns the kind of the run in a folder, or {@link DeviceKind#ANY}
@@ -38,7 +40,7 @@ public record Needs(
                 trains,
                 usable,
                 gpu,
-                text.apply(MODEL_KEY),
+                DeviceModel.of(text.apply(DeviceModel.KEY)),
                 text.apply("cluster.other_machines").equals(ClusterSpec.FingerprintMismatchPolicy.CHAPTER.key()),
                 likely.equals(DeviceKind.ANY) ? kindOfFolder.apply(text.apply("fork.run")) : likely);
     }

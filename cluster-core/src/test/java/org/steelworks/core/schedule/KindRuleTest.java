@@ -35,8 +35,7 @@ class KindRuleTest {
         private boolean gpu = true;
         private String model = "";
         private DeviceKind likely = DeviceKind.ANY;
-        private DeviceKind own;
-        private KindRule.Move move = NEVER;
+        private KindRule.Binding binding = new KindRule.Unbound();
         private Set<DeviceKind> unfit = Set.of();
         private int needed = 1;
 
@@ -65,9 +64,8 @@ class KindRuleTest {
             return this;
         }
 
-        Case began(DeviceKind kind, KindRule.Move mayMove) {
-            own = kind;
-            move = mayMove;
+        Case began(DeviceKind kind, KindRule.Move move) {
+            binding = new KindRule.Bound(kind, move);
             return this;
         }
 
@@ -82,8 +80,8 @@ class KindRuleTest {
         }
 
         KindRule rule() {
-            Needs needs = new Needs(trains, 8, gpu, model, false, likely);
-            return new KindRule(new KindRule.Facts(new JobId("j"), needs, own, unfit, needed, move), capacity);
+            Needs needs = new Needs(trains, 8, gpu, DeviceModel.of(model), false, likely);
+            return new KindRule(new KindRule.Facts(new JobId("j"), needs, binding, unfit, needed), capacity);
         }
 
         List<DeviceKind> options() {
