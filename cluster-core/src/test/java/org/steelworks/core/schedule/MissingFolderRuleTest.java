@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class MissingFolderRuleTest {
     @Test
     void shouldNotRestartFromScratchIfTheFilesAreOnAnotherNode() {
-        assertThat(MissingFolderRule.refusal("/runs/a", 7, true))
+        assertThat(MissingFolderRule.refusal("/runs/a", 1, true))
                 .startsWith("its folder /runs/a is not on the control node")
                 .contains("steel.jobs.dir");
     }
