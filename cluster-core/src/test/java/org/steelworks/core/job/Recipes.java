@@ -20,7 +20,10 @@ final class Recipes {
             cluster: {workers: {min: 2, max: 4}}
             """;
 
-    private static final RecipeReader READER =
+    /** An evaluation on CPUs. */
+    static final String EVALUATION = "kind: eval\neval: {model: ./m, data: d, tasks: [piqa]}\n";
+
+    static final RecipeReader READER =
             new RecipeReader(path -> TestModels.small().build());
 
     private Recipes() {}

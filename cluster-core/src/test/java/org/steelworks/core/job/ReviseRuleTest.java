@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -24,32 +25,11 @@ class ReviseRuleTest {
         recipeWithFewerWorkers = Recipes.read(Recipes.TRAINING.replace("max: 4", "max: 3"), work);
     }
 
-    private static JobEvent.Submitted submitted(String id, String dir) {
-        return new JobEvent.Submitted(
-                1,
-                5,
-                id,
-                id,
-                "digest",
-                id,
-                "pretrain",
-                originalRecipe.resolvedYaml(),
-                dir,
-                0,
-                20,
-                2,
-                4,
-                null,
-                null,
-                null,
-                false,
-                true);
-    }
-
     static Stream<Arguments> decisions() {
         return Stream.of(
                 Arguments.of("same text, same folder", true, originalRecipe, "/a", List.of(), "Unchanged"),
                 Arguments.of("the same of a job that waits", false, originalRecipe, "/a", List.of(), "Unchanged"),
+                Arguments.of("another spelling of the folder", true, originalRecipe, "/x/../a", List.of(), "Unchanged"),
                 Arguments.of("other workers", true, recipeWithFewerWorkers, "/a", List.of(), "Change"),
                 Arguments.of("another folder", true, originalRecipe, "/c", List.of(), "Change"),
                 Arguments.of(
@@ -75,10 +55,13 @@ class ReviseRuleTest {
     void shouldAllowWorkerAndFolderChangesOnlyAfterTheJobEnds(
             String description, boolean ended, Recipe recipe, String dir, List<String> differences, String expected) {
         JobTable table = new JobTable();
-        table.apply(submitted("pretrain-0001", "/a"));
-        table.apply(submitted("pretrain-0002", "/b"));
+        new TestJob("pretrain-0001")
+                .recipe(originalRecipe.resolvedYaml())
+                .dir("/a")
+                .submitTo(table);
+        new TestJob("pretrain-0002").dir("/b").submitTo(table);
         if (ended) {
-            table.apply(new JobEvent.Stopped(1, 6, "pretrain-0001", 3));
+            table.apply(new JobEvent.Stopped(TestJob.FENCE, 6, "pretrain-0001", 3));
         }
         JobScheduler.Revise revise = new JobScheduler.Revise("k", "text", "r.yaml", "/work", dir, null);
 
@@ -92,7 +75,7 @@ class ReviseRuleTest {
         if (outcome instanceof ChangeRule.Change changed) {
             assertThat(changed.event())
                     .isEqualTo(new JobEvent.Revised(
-                            1,
+                            TestJob.FENCE,
                             7,
                             "pretrain-0001",
                             recipe.resolvedYaml(),
@@ -100,5 +83,20 @@ class ReviseRuleTest {
                             2,
                             recipe == recipeWithFewerWorkers ? 3 : 4));
         }
+    }
+
+    @Test
+    void shouldNotMoveAJobThatHasARun() {
+        JobTable table = new JobTable();
+        JobId id = new TestJob("pretrain-0001")
+                .recipe(originalRecipe.resolvedYaml())
+                .submitTo(table);
+        table.apply(new JobEvent.Launched(TestJob.FENCE, 6, id.value(), 1, 2));
+        JobScheduler.Revise revise = new JobScheduler.Revise("k", "text", "r.yaml", "/work", "/moved", null);
+
+        ChangeRuleTest.assertRefuses(
+                ReviseRule.decide(table, table.find(id), revise, originalRecipe, List.of(), 7),
+                JobAnswer.Cause.WRONG_STATE,
+                "STARTING");
     }
 }

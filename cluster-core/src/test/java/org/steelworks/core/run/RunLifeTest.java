@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.job.RunUpdate;
@@ -44,6 +45,80 @@ class RunLifeTest {
 
         life.onChapterBegun();
         assertThat(life.is(RunLife.State.STOPPING)).isTrue();
+    }
+
+    @Test
+    void shouldTrainFromItsFirstGenerationUnlessARequestCameFirst() {
+        assertThat(states()).containsExactly(RunLife.State.STARTING);
+        assertThat(life.admitsWorkers()).isTrue();
+
+        life.onGenerationRuns();
+        assertThat(states()).containsExactly(RunLife.State.TRAINING);
+
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onGenerationRuns();
+        assertThat(states()).containsExactly(RunLife.State.PAUSING);
+    }
+
+    @Test
+    void shouldContinueToSaveIfTheRequestIsRepeated() {
+        life.onRequest(RunLife.Request.SUSPEND);
+        life.onSaveBegins();
+        life.onRequest(RunLife.Request.SUSPEND);
+        life.onChapterBegun();
+        life.onCannotSave();
+
+        assertThat(states()).containsExactly(RunLife.State.SAVING);
+    }
+
+    @Test
+    void shouldLetAStopWinOverASuspensionAndThatOverAPause() {
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onRequest(RunLife.Request.SUSPEND);
+        assertThat(life.request()).isEqualTo(RunLife.Request.SUSPEND);
+
+        life.onRequest(RunLife.Request.STOP);
+        life.onRequest(RunLife.Request.SUSPEND);
+        assertThat(life.request()).isEqualTo(RunLife.Request.STOP);
+        assertThat(states()).containsExactly(RunLife.State.STOPPING);
+    }
+
+    @Test
+    void shouldTrainAfterARollbackDuringWhichAPauseWasDropped() {
+        life.onRequest(RunLife.Request.PAUSE);
+        life.onChapterRequested();
+        life.onCannotSave();
+        assertThat(states()).containsExactly(RunLife.State.ROLLING_BACK);
+
+        life.onChapterBegun();
+        assertThat(states()).containsExactly(RunLife.State.TRAINING);
+    }
+
+    @Test
+    void shouldKeepItsResultUntilItHasEnded() {
+        life.onRequest(RunLife.Request.PAUSE);
+        assertThat(life.hasResult()).isFalse();
+
+        life.onResult(new RunUpdate.Stopped(3));
+        life.onCannotSave();
+        assertThat(states()).containsExactly(RunLife.State.MIRRORING);
+        assertThat(life.admitsWorkers()).isFalse();
+
+        life.onClosed();
+        assertThat(states()).containsExactly(RunLife.State.ENDED);
+        assertThat(life.result()).isEqualTo(new RunUpdate.Stopped(3));
+    }
+
+    @Test
+    void shouldReleaseItsWorkersUnlessItLeavesThemToTheNextCoordinator() {
+        assertThat(life.releasesWorkers()).isTrue();
+
+        life.onWorkersLeft();
+        assertThat(life.releasesWorkers()).isFalse();
+    }
+
+    private Stream<RunLife.State> states() {
+        return Stream.of(RunLife.State.values()).filter(life::is);
     }
 
     @Test

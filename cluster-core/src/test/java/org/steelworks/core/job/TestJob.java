@@ -1,0 +1,85 @@
+package org.steelworks.core.job;
+
+import org.steelworks.core.id.JobId;
+
+/** Builds the submission of a job. By default it has no owner, 1 to 4 workers, and a folder that is named after it. */
+final class TestJob {
+    /** The fencing number of the scheduler that accepts the job. */
+    static final long FENCE = 3;
+
+    private final String id;
+    private String key;
+    private String recipe = "";
+    private String dir;
+    private int priority;
+    private int minWorkers = 1;
+    private int maxWorkers = 4;
+    private JobOwner owner;
+    private String group;
+
+    /** @param id begins with the job's kind, such as {@code sft-0001} */
+    TestJob(String id) {
+        this.id = id;
+        this.dir = "/" + id;
+    }
+
+    TestJob key(String clientKey) {
+        key = clientKey;
+        return this;
+    }
+
+    TestJob recipe(String text) {
+        recipe = text;
+        return this;
+    }
+
+    TestJob dir(String folder) {
+        dir = folder;
+        return this;
+    }
+
+    TestJob priority(int value) {
+        priority = value;
+        return this;
+    }
+
+    TestJob workers(int min, int max) {
+        minWorkers = min;
+        maxWorkers = max;
+        return this;
+    }
+
+    TestJob owner(JobOwner token) {
+        owner = token;
+        return this;
+    }
+
+    TestJob group(String name) {
+        group = name;
+        return this;
+    }
+
+    JobId submitTo(JobTable table) {
+        String kind = id.substring(0, id.indexOf('-'));
+        table.apply(new JobEvent.Submitted(
+                FENCE,
+                0,
+                id,
+                key,
+                "digest",
+                id,
+                kind,
+                recipe,
+                dir,
+                priority,
+                100,
+                minWorkers,
+                maxWorkers,
+                owner,
+                null,
+                group,
+                false,
+                true));
+        return new JobId(id);
+    }
+}
