@@ -96,7 +96,7 @@ class HolderPlanTest {
     @ParameterizedTest
     @CsvSource({
         // the largest bucket is assigned first
-        "10 10 20, '', '0 1 2|0 1 2', 1 1 0",
+        "20 30 30 40, '', '0 1 2 3|0 1 2 3', 0 1 1 0",
         // bucket 0 moves to member 1, because only member 0 has the smaller ones
         "30 20 20, '', '0 1 2|0', 1 0 0",
         // a move that would only swap the loads is not made

@@ -97,6 +97,15 @@ class HolderRebalancingTest {
             assertThat(kept.size()).isGreaterThanOrEqualTo(Math.min(replicas, before.size()));
             assertThat(countMachines(machines, kept))
                     .isGreaterThanOrEqualTo(Math.min(replicas, countMachines(machines, before)));
+            for (int member : kept) {
+                List<Integer> others =
+                        kept.stream().filter(other -> other != member).toList();
+                boolean needed = others.size() < replicas
+                        || countMachines(machines, others) < Math.min(replicas, countMachines(machines, before));
+                assertThat(plan.placement().get(member).get(bucket) || needed)
+                        .as("a copy that is to leave stays only while it is needed")
+                        .isTrue();
+            }
             assertThat(before.isEmpty() || before.contains(holders[0]))
                     .as("the primary has the bucket")
                     .isTrue();

@@ -8,10 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.DataPlace;
-import org.steelworks.core.generation.Generation;
-import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.leaf.LeafRange;
@@ -199,11 +196,10 @@ class CoordinatorRecoveryTest extends RecoveryFixture {
     @ParameterizedTest
     @CsvSource({"99, true", "100, false"})
     void shouldReturnWorkToAFormerStragglerUnlessNoStepIsLeft(long step, boolean returned) {
-        Generation uneven = new Generation(
-                1, List.of(A, B), List.of(new LeafRange(0, 3), new LeafRange(3, 4)), List.of(new int[] {0, 1}));
-        effects.journaledPlan = new GenerationPlan(
-                uneven, Base.initial(), null, 0, new int[] {-1}, 100, false, -1, 0, null, 1, null, "", 0, null);
-        restartCoordinator(recipe(), 98, 4);
+        effects.journaledPlan = new GenerationPlanBuilder(List.of(A, B))
+                .ranges(List.of(new LeafRange(0, 3), new LeafRange(3, 4)))
+                .build();
+        restartCoordinator(recipe().buckets(10, 10), 98, 4);
         reattach(A, B);
 
         send(
@@ -223,5 +219,58 @@ class CoordinatorRecoveryTest extends RecoveryFixture {
 
         assertThat(machine.takeover().takeRollback()).contains(rollback);
         assertThat(machine.takeover().takeRollback()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldNotTakeOverAgainFromMembersThatItHasExpelled(boolean bothReturned) {
+        reattach(A);
+        if (bothReturned) {
+            reattach(B);
+        } else {
+            advanceTime(2, this::idle);
+            answerStop(holding(7, 1, 0), A);
+            enterPlannedGeneration();
+        }
+        advanceTime(60, member -> null);
+        assertThat(machine.phase()).isEqualTo(Phase.WAITING);
+
+        assertThat(advanceTime(60, member -> null)).isEqualTo(60);
+    }
+
+    @Test
+    void shouldNotTakeTheBaseForANewStepIfTheLedgerEndsBeforeIt() {
+        register(A, B);
+        answerStop(holding(7, 1, 0), A, B);
+        restartCoordinator(recipe().workers(2, 3), 6, 4);
+        reattach(A, B);
+        register(C);
+
+        reportDecidedStep(7);
+
+        assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
+    }
+
+    @Test
+    void shouldKeepADrainedMemberWhileAnotherHasNotReturned() {
+        useSettings(recipe().workers(3).replicas(3));
+        trainTo(7, A, B, C);
+        restartCoordinator(recipe().workers(3).replicas(3), 6, 4);
+        reattach(A, B);
+        effects.clear();
+
+        machine.departures().onLeaving(A, ReasonCode.SCALED_DOWN.of(), nowNs);
+
+        assertThat(effects.log).isEmpty();
+    }
+
+    /** The heartbeat limit of 3.5 s grows by 1 s for each of the state's 12 GB. */
+    @Test
+    void shouldAllowForTheAllocationsOfAMemberThatMayBeInItsFirstStep() {
+        restartCoordinator(recipe().buckets(1_000_000_000), 6, 4);
+        reattach(A, B);
+
+        assertThat(advanceTime(60, member -> member.equals(A) ? busy(Activity.COMPUTING) : null))
+                .isEqualTo(15.5);
     }
 }

@@ -8,6 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.Base;
+import org.steelworks.core.generation.LeafEffort;
 import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.protocol.StepNotice;
@@ -317,5 +318,41 @@ class DrainTest extends RecoveryFixture {
 
         assertThat(effects.all(Release.class)).containsExactly(new Release(C, SURPLUS.english()));
         assertThat(causes(Type.STOPPING)).isEqualTo(cancelled ? List.of() : List.of(ReasonCode.AUDIT_DUE.of()));
+    }
+
+    @Test
+    void shouldReleaseAJoinerAtOnceIfItsPlanWasAbandoned() {
+        useSettings(recipe().workers(2, 3));
+        trainTo(7, A, B);
+        interrupt();
+        register(C);
+        answerStop(StopReport.empty(), C);
+        answerStop(holding(7, 1, 0), A, B);
+        machine.onExited(B, KILLED, nowNs);
+
+        drain(C, DRAINED);
+
+        assertThat(effects.all(Release.class)).containsExactly(new Release(C, DRAINED.english()));
+    }
+
+    @Test
+    void shouldReleaseAStragglerAndMeasureTheNextGenerationAfresh() {
+        trainTo(2, A, B);
+
+        for (int step = 4; step < 100 && machine.phase() == Phase.RUNNING; step += 4) {
+            for (Member member : members) {
+                long busyNs = (member.equals(B) ? 80 : 8) * SECOND;
+                send(
+                        member,
+                        new StepNotice.Computed(
+                                1, step, 4, 80 * SECOND, 0, new LeafEffort(busyNs, 8, 64, 512, 64, 8), List.of()));
+            }
+        }
+
+        assertThat(effects.all(Release.class)).containsExactly(new Release(B, ReasonCode.STRAGGLER_REMOVED.english()));
+        assertThat(machine.balance().times()).hasSize(2);
+        answerStop(holding(2, 1, 0), A);
+        journalPlan();
+        assertThat(machine.balance().times()).isEmpty();
     }
 }

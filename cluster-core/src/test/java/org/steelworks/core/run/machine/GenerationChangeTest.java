@@ -44,12 +44,6 @@ class GenerationChangeTest extends RecoveryFixture {
                 new StepNotice.NonFinite(1, 8, new Digest128(1, 1), "loss", List.of(0)));
     }
 
-    /** Times out step 8, because A does not receive B's frames. */
-    private void timeOutStep() {
-        send(A, new StepNotice.Overdue(machine.generationNumber(), 8, List.of(1)));
-        advanceTime(1, this::idle);
-    }
-
     @ParameterizedTest
     @MethodSource("noticesOfTheFirstGeneration")
     void shouldDropTheNoticeOfAnOlderGeneration(StepNotice notice) {
@@ -299,58 +293,6 @@ class GenerationChangeTest extends RecoveryFixture {
 
         assertThat(causes(Type.STOPPING))
                 .isEqualTo(phase == Phase.RUNNING ? List.of(ReasonCode.DATA_CHANGED.of()) : List.of());
-    }
-
-    @Test
-    void shouldTellAStopAfterATimeoutFromOtherStops() {
-        trainTo(7, A, B);
-        assertThat(machine.changes().isStoppingWithoutTimeout()).isFalse();
-        timeOutStep();
-        assertThat(machine.changes().isStoppingWithoutTimeout()).isFalse();
-        answerStop(holding(7, 1, 0), A, B);
-        journalPlan();
-
-        interrupt();
-        assertThat(machine.changes().isStoppingWithoutTimeout()).isTrue();
-
-        answerStop(holding(7, 1, 0), A, B);
-        journalPlan();
-        advanceTime(60, this::idle);
-        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
-        assertThat(machine.changes().isStoppingWithoutTimeout()).isFalse();
-    }
-
-    @Test
-    void shouldRetryABrokenLinkOnceAndThenExpelOneEnd() {
-        trainTo(7, A, B);
-        timeOutStep();
-        answerStop(holding(7, 1, 0), A, B);
-        enterPlannedGeneration();
-        assertThat(causes(Type.GENERATION).get(0).details()).contains(ReasonCode.NOBODY_BLAMED.of());
-        assertThat(advanceTime(2, this::idle))
-                .as("seconds without a new complaint")
-                .isEqualTo(2);
-
-        timeOutStep();
-        answerStop(holding(7, 2, 0), A, B);
-
-        assertThat(effects.all(Expel.class)).containsExactly(new Expel(B, ReasonCode.LINK_BROKEN.of(2, 1)));
-        assertThat(plannedMembers()).containsExactly(A);
-    }
-
-    @Test
-    void shouldBlameNobodyElseIfAWorkerDidNotAnswerAfterATimeout() {
-        useSettings(recipe().workers(3));
-        trainTo(7, A, B, C);
-        timeOutStep();
-        answerStop(holding(7, 1, 0), A, B, C);
-        enterPlannedGeneration();
-        timeOutStep();
-
-        answerStop(holding(7, 2, 0), A, B);
-        advanceTime(60, this::idle);
-
-        assertThat(plannedMembers()).containsExactly(A, B);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.BitSet;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +19,6 @@ import org.steelworks.core.generation.GenerationPlan.BaseValidation;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.leaf.LeafRange;
-import org.steelworks.core.protocol.StepNotice;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.CoordinatorMachine.Phase;
@@ -85,10 +85,10 @@ class GenerationPlannerTest extends RecoveryFixture {
                         AuditPlan.NONE));
         assertThat(effects.log).containsExactly(new Journal(effects.journaledPlan));
         assertThat(detailsOfTheNextGeneration())
-                .startsWith(ReasonCode.NO_STATE.of(), BASE_REASON)
-                .hasSize(3)
-                .last()
-                .matches(ranges -> ranges.is(ReasonCode.LEAF_RANGES));
+                .containsExactly(
+                        ReasonCode.NO_STATE.of(),
+                        BASE_REASON,
+                        ReasonCode.LEAF_RANGES.of(2, 4, 2).withDetail(ReasonCode.MACHINE_ROOTS.of(2, 2)));
     }
 
     @Test
@@ -295,25 +295,27 @@ class GenerationPlannerTest extends RecoveryFixture {
                         AuditPlan.NONE));
     }
 
-    @Test
-    void shouldDropOnlyTheCopiesThatWereToLeaveOnceAJoinerHasItsBuckets() {
-        useSettings(recipe().workers(2, 3).buckets(90, 10, 70, 20, 50, 30, 40, 60, 80));
-        int[] all = IntStream.range(0, 9).toArray();
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5})
+    void shouldDropOnlyTheCopiesThatWereToLeaveOnceJoinersHaveTheirBuckets(int seed) {
+        useSettings(recipe().workers(2, 4)
+                .buckets(new SplittableRandom(seed).ints(12, 1, 100).toArray()));
         trainTo(7, A, B);
         interrupt();
-        register(C);
-        answerStop(holding(7, 1, all), A, B);
-        answerStop(StopReport.empty(), C);
+        register(C, D);
+        answerStop(holding(7, 1, IntStream.range(0, 12).toArray()), A, B);
+        answerStop(StopReport.empty(), C, D);
         enterPlannedGeneration();
-        BitSet received = machine.plan().generation().heldBy(2);
+        Generation moving = machine.plan().generation();
 
-        send(C, new StepNotice.Settled(2));
-        answerStop(holding(7, 2, all), A, B);
-        answerStop(holding(7, 2, received.stream().toArray()), C);
+        interrupt();
+        members.forEach(member -> answerStop(
+                holding(7, 2, moving.heldBy(moving.indexOf(member)).stream().toArray()), member));
 
-        assertThat(received.isEmpty()).isFalse();
-        assertThat(effects.journaledPlan.generation().heldBy(2)).isEqualTo(received);
-        assertThat(effects.journaledPlan.generation().holders()).allMatch(holders -> holders.length == 2);
+        Generation settled = effects.journaledPlan.generation();
+        assertThat(settled.heldBy(2)).isEqualTo(moving.heldBy(2));
+        assertThat(settled.heldBy(3)).isEqualTo(moving.heldBy(3));
+        assertThat(settled.holders()).allMatch(holders -> holders.length == 2);
     }
 
     @Test

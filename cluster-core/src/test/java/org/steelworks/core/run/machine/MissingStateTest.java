@@ -228,4 +228,18 @@ class MissingStateTest extends RecoveryFixture {
         assertThat(effects.all(Release.class)).containsExactly(new Release(C, "killed"));
         assertThat(effects.journaledPlan.lastStep()).isEqualTo(100);
     }
+
+    @Test
+    void shouldNotCarryAFinishedWaitOverToTheNextLoss() {
+        awaitB();
+        machine.onTaken(B.worker());
+        tickAfter(0);
+
+        machine.onMissing(A, UNREACHABLE, nowNs);
+        register(C);
+
+        assertThat(machine.phase())
+                .as("the new worker is asked for its state first")
+                .isEqualTo(Phase.STOPPING);
+    }
 }

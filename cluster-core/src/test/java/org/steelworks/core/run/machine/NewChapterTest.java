@@ -21,6 +21,7 @@ import org.steelworks.core.run.machine.PortCall.ExcludeFaulty;
 import org.steelworks.core.run.machine.PortCall.Expel;
 import org.steelworks.core.run.machine.PortCall.RecordSteps;
 import org.steelworks.core.run.machine.PortCall.Release;
+import org.steelworks.core.run.machine.PortCall.SendPlan;
 import org.steelworks.core.run.machine.RunNotice.Type;
 
 /** Tests what a run discards when it rolls back suspect state and begins a chapter. */
@@ -170,5 +171,27 @@ class NewChapterTest extends RecoveryFixture {
         machine.departures().onLeaving(B, KILLED, nowNs);
 
         assertThat(effects.all(Release.class)).containsExactly(new Release(B, "killed"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a voter is lost", "the run stops"})
+    void shouldRollBackDifferingReplicasIfTheirVoteCannotBeHeld(String cause) {
+        useSettings(recipe().workers(3).audits(new AuditSettings(50, true, true)));
+        trainTo(31, A, B, C);
+        send(C, new StepNotice.Differs(1, 30, 0, 1));
+        assertThat(machine.verdicts().pendingRollback()).isNull();
+
+        if (cause.equals("a voter is lost")) {
+            machine.onExited(A, KILLED, nowNs);
+            answerStop(holding(31, 1, 0), B, C);
+            journalPlan();
+        } else {
+            machine.departures().onStopRequested(nowNs);
+            answerStop(StopReport.empty(), A, B, C);
+        }
+
+        assertThat(machine.verdicts().pendingRollback().lastGoodStep()).isEqualTo(19);
+        assertThat(machine.phase()).isEqualTo(Phase.WAITING);
+        assertThat(effects.all(SendPlan.class)).isEmpty();
     }
 }

@@ -107,8 +107,8 @@ class RegistrationTest extends RecoveryFixture {
 
         register(A);
         assertThat(machine.phase()).isEqualTo(Phase.WAITING);
-        register(B);
-        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
+        register(B, C);
+        assertThat(effects.all(Stop.class)).containsExactly(new Stop(A, 0), new Stop(B, 0));
     }
 
     @Test
@@ -312,5 +312,18 @@ class RegistrationTest extends RecoveryFixture {
         send(C, new StepNotice.Settled(2));
 
         assertThat(machine.phase()).isEqualTo(Phase.RUNNING);
+    }
+
+    @Test
+    void shouldNotLetAWorkerJoinOnceAllMembersHaveFinished() {
+        useSettings(recipe().workers(2, 3));
+        trainTo(99, A, B);
+        send(A, new StepNotice.Stable(1, 99, steps(99, 99)));
+        register(C);
+        finishLastStep();
+
+        reportDecidedStep(100);
+
+        assertThat(machine.phase()).isEqualTo(Phase.ENDING);
     }
 }

@@ -253,4 +253,13 @@ class StepRecordingTest extends RecoveryFixture {
 
         assertThat(effects.log).startsWith(new RecordValidation(100, 2.5)).endsWith(new Ended(100, true));
     }
+
+    @Test
+    void shouldNoticeALostPartOfTheLastCheckpoint() {
+        reach(Phase.ENDING);
+
+        send(A, new StepNotice.Heartbeat(1, Progress.NONE, 100, List.of()));
+
+        assertThat(causes(Type.CHECKPOINT_FAILED)).containsExactly(ReasonCode.PART_MISSING.of(A.worker()));
+    }
 }

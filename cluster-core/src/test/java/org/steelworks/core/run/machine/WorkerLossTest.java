@@ -252,4 +252,14 @@ class WorkerLossTest extends RecoveryFixture {
 
         assertThat(machine.phase()).isEqualTo(expected);
     }
+
+    @Test
+    void shouldNotWaitForASlowLinkIfAnyOneOfThreeMachinesCanBeLost() {
+        useSettings(recipe().workers(3).buckets(10, 10, 10));
+        trainTo(7, A, B, C);
+
+        advanceTime(20, member -> Progress.NONE.plusReceived(nowNs));
+
+        assertThat(machine.phase()).isEqualTo(Phase.STOPPING);
+    }
 }
