@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.steelworks.core.digest.Digest128;
+import org.steelworks.core.generation.AuditResult;
 import org.steelworks.core.generation.Base;
 import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
@@ -321,5 +322,20 @@ class GenerationChangeTest extends RecoveryFixture {
         answerStop(stopReportAt(StepMachine.MAX_UNRECORDED_STEPS, 1), A, B);
 
         assertThat(machine.changes().mayJournal(effects.journaledPlan)).isFalse();
+    }
+
+    @Test
+    void shouldPlanTheNextGenerationOnceAnExpectedVoterIsNotComing() {
+        useSettings(recipe().audits(new AuditSettings(8, true, true)));
+        trainTo(7, A, B);
+        machine.verdicts().expectVoter(true);
+        send(A, new StepNotice.Audited(1, 8, new AuditResult(List.of(0, 1), List.of(0, 1), 0, List.of()), 16));
+        answerStop(holding(7, 1, 0), A, B);
+        assertThat(advanceTime(10, this::idle)).isEqualTo(10);
+
+        machine.verdicts().expectVoter(false);
+        tickAfter(0);
+
+        assertThat(machine.phase()).isEqualTo(Phase.JOURNALING);
     }
 }

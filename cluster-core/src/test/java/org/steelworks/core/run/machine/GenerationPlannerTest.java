@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +15,7 @@ import org.steelworks.core.generation.DataPlace;
 import org.steelworks.core.generation.Generation;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.GenerationPlan.BaseValidation;
+import org.steelworks.core.generation.Member;
 import org.steelworks.core.generation.StopReport;
 import org.steelworks.core.generation.WorkerMemory;
 import org.steelworks.core.leaf.LeafRange;
@@ -54,6 +54,20 @@ class GenerationPlannerTest extends RecoveryFixture {
         answerStop(holding(6, 2, 0), A, B);
         journalPlan();
         interrupt();
+    }
+
+    /** Forms the next generation at step 7, after all state transfers of the current one. */
+    private Generation regroupWith(Member... joiners) {
+        Generation current = machine.plan().generation();
+        interrupt();
+        register(joiners);
+        answerStop(StopReport.empty(), joiners);
+        for (Member member : current.members()) {
+            int[] held = current.heldBy(current.indexOf(member)).stream().toArray();
+            answerStop(holding(7, current.number(), held), member);
+        }
+        enterPlannedGeneration();
+        return machine.plan().generation();
     }
 
     @Test
@@ -296,26 +310,20 @@ class GenerationPlannerTest extends RecoveryFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5})
-    void shouldDropOnlyTheCopiesThatWereToLeaveOnceJoinersHaveTheirBuckets(int seed) {
-        useSettings(recipe().workers(2, 4)
-                .buckets(new SplittableRandom(seed).ints(12, 1, 100).toArray()));
-        trainTo(7, A, B);
-        interrupt();
-        register(C, D);
-        answerStop(holding(7, 1, IntStream.range(0, 12).toArray()), A, B);
-        answerStop(StopReport.empty(), C, D);
-        enterPlannedGeneration();
-        Generation moving = machine.plan().generation();
+    @ValueSource(ints = {1, 2, 3})
+    void shouldDropOnlyTheCopiesThatWereToLeaveOnceAJoinerHasItsBuckets(int seed) {
+        useSettings(recipe().leaves(8)
+                .workers(2, 8)
+                .buckets(new SplittableRandom(seed).ints(20, 1, 100).toArray()));
+        trainTo(7, member(0, 1), member(1, 1));
 
-        interrupt();
-        members.forEach(member -> answerStop(
-                holding(7, 2, moving.heldBy(moving.indexOf(member)).stream().toArray()), member));
+        for (int slot = 2; slot < 8; slot++) {
+            Generation moving = regroupWith(member(slot, 1));
+            Generation settled = regroupWith();
 
-        Generation settled = effects.journaledPlan.generation();
-        assertThat(settled.heldBy(2)).isEqualTo(moving.heldBy(2));
-        assertThat(settled.heldBy(3)).isEqualTo(moving.heldBy(3));
-        assertThat(settled.holders()).allMatch(holders -> holders.length == 2);
+            assertThat(settled.heldBy(slot)).isEqualTo(moving.heldBy(slot));
+            assertThat(settled.holders()).allMatch(holders -> holders.length == 2);
+        }
     }
 
     @Test
