@@ -57,6 +57,11 @@ class AllocatorKindsTest {
         return new RunCommand.Slots(List.of(cluster.pool(kind, UNLIMITED, numbers)), moves, hasAlternative);
     }
 
+    /** The pools in the run's next command. */
+    private List<RunCommand.Pool> poolsOf(JobId job) {
+        return ((RunCommand.Slots) cluster.commandsTo(job).get(0)).pools();
+    }
+
     // ---- new jobs
 
     @Test
@@ -175,12 +180,17 @@ class AllocatorKindsTest {
     @Test
     void shouldLeaveTheMembersOfARunInTheirPool() {
         cluster.setSlots(CPU, A100.with(CPU), A100.with(CPU));
-        JobId onCpus = cluster.start(training().recipe(ON_CPUS).workers(1, 1));
-        cluster.regroup(onCpus, 2);
-        cluster.start(new TestJob("pretrain-0002").recipe(ON_GPUS).workers(1, 1));
+        cluster.start(training().workers(1, 1));
+        JobId onCpus =
+                cluster.start(new TestJob("pretrain-0002").recipe(ON_CPUS).workers(1, 1));
 
-        assertThat(((RunCommand.Slots) cluster.commandsTo(onCpus).get(0)).pools())
-                .containsExactly(cluster.pool(CPU, 1, 0), cluster.pool(A100.with(CPU), 1, 1, 2));
+        cluster.regroup(onCpus, 2);
+        cluster.reconcile();
+        assertThat(poolsOf(onCpus)).containsExactly(cluster.pool(CPU, 1, 0), cluster.pool(A100.with(CPU), 1, 1, 2));
+
+        cluster.regroup(onCpus, 0);
+        cluster.reconcile();
+        assertThat(poolsOf(onCpus)).containsExactly(cluster.pool(CPU, 1, 0), cluster.pool(A100.with(CPU), 0, 1, 2));
     }
 
     // ---- fingerprints
@@ -228,8 +238,7 @@ class AllocatorKindsTest {
         cluster.nowMs += SETTLING_MS;
 
         assertThat(cluster.reconcile()).isEmpty();
-        assertThat(((RunCommand.Slots) cluster.commandsTo(job).get(0)).pools())
-                .containsExactly(cluster.pool(A100, UNLIMITED, 1), cluster.pool(H100, UNLIMITED, 2));
+        assertThat(poolsOf(job)).containsExactly(cluster.pool(A100, UNLIMITED, 1), cluster.pool(H100, UNLIMITED, 2));
     }
 
     // ---- moves

@@ -56,6 +56,10 @@ class AllocatorTest {
         assertThat(cluster.reconcile()).isEmpty();
         cluster.resume(job, false);
         assertThat(cluster.reconcile()).containsExactly(cluster.launched(job, 2, 3));
+
+        cluster.stop(job);
+        cluster.table.apply(new JobEvent.Deleted(FENCE, 0, job.value()));
+        assertThat(cluster.reconcile()).isEmpty();
     }
 
     @Test
@@ -307,9 +311,11 @@ class AllocatorTest {
         cluster.start(training(2, 1, 1));
         cluster.trainOn(large, CPU);
         cluster.setCpus(3);
+        JobId queued = submit(training(3, 5, 5));
 
         assertThat(cluster.reconcile()).isEmpty();
         assertThat(cluster.reasonOf(large)).isEqualTo(Reason.NONE);
+        assertThat(cluster.reasonOf(queued)).isEqualTo(ReasonCode.CLUSTER_TOO_SMALL.of(5, 3));
 
         cluster.nowMs += SETTLING_MS;
         assertThat(cluster.reconcile()).containsExactly(cluster.narrowed(large, 2));
