@@ -60,7 +60,7 @@ class MinimumPlanTest {
             nor one that exceeds the cluster  | 4 | 5-5, 1-1 exempt                                 | - 1
             unless that job was first         | 4 | 5-5 first, 1-1 exempt                           | - -
             one that waits for the same quota | 4 | 2-2 =2 @ada q3, 2-2 @ada q3, 1-1 exempt @ada q3 | 2 - -
-            but not for another owner's       | 4 | 2-2 =2 @ada q3, 2-2 @ada q3, 1-1 exempt @bob q3 | 2 - 1
+            but not for another owner's       | 4 | 2-2 =2 @al q3 p1, 2-2 @al q3 p1, 1-1 exempt q3  | 2 - 1
             """)
     void shouldNotLetAnExemptJobOvertake(String rule, int workers, String jobs, String expected) {
         assertShares(rule, workers, jobs, expected);

@@ -61,7 +61,7 @@ class ShareRuleTest {
         assertThat(decide("1-1").first()).isEmpty();
         assertThat(decide("6-6 =6, 1-1, 1-1 first").first()).isEmpty();
         assertThat(decide("6-6 =6, 7-7, 1-1").first()).containsExactly(C);
-        assertThat(decide("6-6 =6 @ada q6, 1-1 @ada q6, 1-1").first()).containsExactly(C);
+        assertThat(decide("3-3 =3 @ada q3, 3-3 =3, 1-1 @ada q3, 1-1").first()).containsExactly(D);
     }
 
     @Test
