@@ -284,6 +284,10 @@ final class Audits {
         for (int member : notice.result().involved()) {
             coverage.dispute(generations.members().get(member).worker(), notice.step());
         }
+        // A stored rollback may be an earlier coordinator's, and may return to an earlier step.
+        if (!notice.result().otherWeights().isEmpty() && stored.rollback() == null) {
+            deferRollback(differingWeights(notice.step() - 1, notice.result().otherWeights()));
+        }
         store();
         if (!stored.disputed().equals(known)) {
             voteDue = true;

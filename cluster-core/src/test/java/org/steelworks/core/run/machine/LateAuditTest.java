@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.generation.AuditPlan;
 import org.steelworks.core.generation.AuditPlan.Mode;
 import org.steelworks.core.generation.Base;
@@ -16,6 +18,9 @@ import org.steelworks.core.run.machine.RunNotice.Type;
 
 /** The result of an audit reaches the coordinator after it has begun to stop the generation. */
 class LateAuditTest extends AuditFixture {
+    private final PendingRollback weightsDiffer =
+            new PendingRollback(20, ReasonCode.AUDIT_WEIGHTS_DIFFER.of("n/w1", 31), List.of(member(1, 1)));
+
     @Test
     void shouldCountACleanAuditWhileTheGenerationStops() {
         trainPastACleanAudit(2);
@@ -38,6 +43,61 @@ class LateAuditTest extends AuditFixture {
         assertThat(effects.events(Type.DISPUTED))
                 .containsExactly(notice(Type.DISPUTED, 32, ReasonCode.AUDIT_DISPUTED.of("n/w1, n/w2", 24)));
         assertThat(regroupAt(31)).isEqualTo(new AuditPlan(Mode.VOTE, 32, 8));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldRollBackDifferentWeightsInsteadOfSavingThemForAStop(boolean alreadySaved) {
+        trainPastACleanAudit(3);
+        if (alreadySaved) {
+            machine.onPublished(31, nowNs);
+        }
+        machine.departures().onStopRequested(nowNs);
+
+        reportAudit(32, otherWeights(1));
+        reportAllStoppedAt(31, 1);
+        machine.changes().onJournaled(2, nowNs);
+
+        assertRollsBack(weightsDiffer);
+        assertThat(causes(Type.DIFFERS)).containsExactly(weightsDiffer.reason());
+        machine.verdicts().onChapter(20);
+        assertThat(effects.all(PortCall.Ended.class)).containsExactly(new PortCall.Ended(20, false));
+    }
+
+    @Test
+    void shouldRollBackDifferentWeightsAlthoughTheirWorkerHasLeft() {
+        trainPastACleanAudit(3);
+        lose(1);
+
+        reportAudit(32, otherWeights(1));
+        journalPlanAt(31);
+
+        assertRollsBack(weightsDiffer);
+    }
+
+    @Test
+    void shouldVoteBeforeItRollsBackDifferentWeights() {
+        trainPastACleanAudit(3);
+        interrupt();
+
+        reportAudit(32, otherWeights(1));
+        assertThat(regroupAt(31)).isEqualTo(new AuditPlan(Mode.VOTE, 32, 8));
+        reportAudit(32, CLEAN);
+
+        assertRollsBack(weightsDiffer);
+    }
+
+    @Test
+    void shouldKeepTheStoredRollbackOfAnEarlierCoordinator() {
+        trainPastACleanAudit(3);
+        machine.verdicts()
+                .onDoubt(new PendingRollback(5, Reason.plain("a finding"), List.of()), List.of(), 30, List.of(), nowNs);
+        restartCoordinator(recipe().workers(3).audits(EVERY_8), 30, 0);
+        machine.takeover().audits(effects.audits);
+
+        reportAudit(32, otherWeights(1));
+
+        assertThat(effects.audits.rollback()).isEqualTo(new AuditRecord.Rollback(5, "a finding"));
     }
 
     @Test
