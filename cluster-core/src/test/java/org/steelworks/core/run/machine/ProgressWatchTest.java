@@ -3,6 +3,7 @@ package org.steelworks.core.run.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +134,14 @@ class ProgressWatchTest extends TrainingFixture {
         assertThat(effects.events(Type.WORKING))
                 .containsExactly(
                         notice(Type.WORKING, 7, ReasonCode.WORKING.of(30, ReasonCode.ACTIVITY_TRANSFERRING.of())));
+    }
+
+    @Test
+    void shouldCountEachDecidedStepOnceTowardsTheFirstFive() {
+        start(2, recipe());
+        LongStream.rangeClosed(1, 4).forEach(this::decide);
+
+        assertThat(advanceTime(60, this::idle)).isEqualTo(20);
     }
 
     @Test

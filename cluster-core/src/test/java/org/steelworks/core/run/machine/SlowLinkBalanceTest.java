@@ -41,6 +41,16 @@ class SlowLinkBalanceTest extends WorkBalanceFixture {
     }
 
     @Test
+    void shouldIgnoreASlowLinkThatComputingHides() {
+        usualLeafMs = 1000;
+        slowExchangeMs = 100;
+
+        assertThat(slowDown("c", THREE)).isEmpty();
+
+        assertThat(effects.events).isEmpty();
+    }
+
+    @Test
     void shouldRestAllWorkersOfTheMachineUntilTheSameTime() {
         balance = balance(16);
         assertThat(slowDown("c", "a/w0", "b/w0", "c/w0", "c/w1")).contains(removal("c", "c/w0", "c/w1"));

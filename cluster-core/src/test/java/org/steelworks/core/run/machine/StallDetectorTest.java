@@ -187,7 +187,9 @@ class StallDetectorTest {
         hasOnlyCopy = true;
 
         assertThat(msUntilStepStalls(RECEIVED)).isEqualTo(NEVER);
-        assertThat(msUntilStepStalls(Progress.NONE)).isBetween(1750L, 3500L);
+        detector.advance(3000 * MS);
+        detector.onHeartbeat(Progress.NONE, RECEIVED, () -> true);
+        assertThat(msUntilStepStalls(Progress.NONE)).isEqualTo(3500);
     }
 
     @Test

@@ -36,6 +36,8 @@ abstract class WorkBalanceFixture {
     final Map<String, Long> leafMs = new HashMap<>();
     /** The machine whose transfers take 2 s instead of 20 ms. */
     String slowLink = "";
+    /** The part of those 2 s that does not overlap with computing. */
+    long slowExchangeMs = 2000;
     /** The last member's wait for data in each step. */
     long waitMs;
 
@@ -94,7 +96,7 @@ abstract class WorkBalanceFixture {
                         .mapToLong(each -> computingMs(each) + waitingMs(each))
                         .max()
                         .orElseThrow()
-                + (machines.contains(slowLink) ? 2000 : 100);
+                + (machines.contains(slowLink) ? slowExchangeMs : 100);
         LeafEffort effort = new LeafEffort(STEPS * computingMs(member) * MS, (long) STEPS * leaves(member), 0, 0, 0, 0);
         return new StepNotice.Computed(
                 generations.number(),

@@ -48,6 +48,15 @@ class WorkBalanceTest extends WorkBalanceFixture {
     }
 
     @Test
+    void shouldNotRegroupOnlyBecauseTheFirstMeasurementsAllowOtherRanges() {
+        List<Integer> unmeasured = begin("a/w0", "b/w0", "c/w0", "c/w1");
+
+        assertThat(train(12)).isEmpty();
+
+        assertThat(begin("a/w0", "b/w0", "c/w0", "c/w1")).isNotEqualTo(unmeasured);
+    }
+
+    @Test
     void shouldSplitEachMembersStepUntilTheGenerationEnds() {
         leafMs.putAll(Map.of("a/w0", 110L, "a/w2", 90L));
         waitMs = 140;
