@@ -144,10 +144,7 @@ public record DeviceHistory(List<Work> work, @Nullable Start start) {
      */
     public DeviceHistory backdatedTo(DeviceHistory earlier) {
         long sinceMs = earlier.latestStartMs();
-        return map(each -> each.time().sinceMs() > sinceMs && each.steps() instanceof StepRange.Unconfirmed
-                        ? each.with(each.steps().closedAt(Long.MAX_VALUE))
-                        : each)
-                .map(each -> each.with(each.time().backdatedTo(sinceMs)));
+        return map(each -> each.with(each.time().backdatedTo(sinceMs)));
     }
 
     /** Whether {@link #onConfirmed} would change this history. */

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.steelworks.core.device.DeviceHistory;
+import org.steelworks.core.device.DeviceReport;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.device.Work;
 import org.steelworks.core.generation.GenerationPlan;
@@ -70,13 +71,25 @@ class RunDevicesRecoveryTest {
                 formed(fromMembers(3, 6, 2, A)),
                 formed(fromMembers(4, 9, 3, C)));
 
-        assertThat(run.storedHistory().work())
-                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("recordedTo")
-                .containsExactly(
-                        work("a/w0").steps(1, 3).during(100, 900).build(),
-                        work("b/w0").steps(4, 6).during(100, 900).generation(2).build(),
-                        work("a/w0").steps(7, 9).during(100, 900).generation(3).build(),
-                        work("c/w0").from(10).since(100).generation(4).build());
+        // Nothing says who recorded the ledger's steps, so each member that left counts until a step is confirmed.
+        assertThat(run.storedHistory())
+                .isEqualTo(history(
+                        work("a/w0").steps(1, 3).recordedTo(9).during(100, 900),
+                        work("b/w0").steps(4, 6).recordedTo(9).during(100, 900).generation(2),
+                        work("a/w0").steps(7, 9).during(100, 900).generation(3),
+                        work("c/w0").from(10).since(100).generation(4)));
+    }
+
+    @Test
+    void shouldDoubtUnconfirmedLedgerStepsOfAGenerationThatTheFolderMissed() {
+        givenFolder(9, 0, history(work("a/w0")));
+        RunDevices devices = run.start(
+                formed(fromCheckpoint(1, 0, A)), formed(fromMembers(2, 5, 1, A, B)), formed(fromCheckpoint(3, 5, A)));
+
+        devices.onReport(new DeviceReport(List.of(finding("b/w0", "b/w0", 0, 0)), List.of(), List.of()));
+
+        assertThat(devices.takeDoubt().map(doubt -> doubt.rollback().lastGoodStep()))
+                .contains(5L);
     }
 
     @Test
