@@ -115,6 +115,8 @@ class DeviceHistoryGenerationsTest {
         WorkBuilder later = work("b").steps(1, 10).recordedTo(13).during(100, 200);
         DeviceHistory replaying = history(work("a").steps(1, 10).recordedTo(12).during(100, 200), later, work("c"));
 
+        assertThat(List.of(replaying.awaitsConfirmation(11), replaying.awaitsConfirmation(12)))
+                .containsExactly(false, true);
         assertThat(replaying.onConfirmed(12))
                 .isEqualTo(history(work("a").steps(1, 10).during(100, 200), later, work("c")));
     }

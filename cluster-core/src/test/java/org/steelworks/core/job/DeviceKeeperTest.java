@@ -153,6 +153,7 @@ class DeviceKeeperTest {
 
         assertThat(scheduler.selfInbox().getAllReceived())
                 .containsExactly(new JobScheduler.WorkersCounted(Map.of(KIND, 1)));
+        assertThat(keeper.census().slotsOf(KIND)).isEqualTo(Map.of(slot.getRef(), 1));
         assertThat(journal()).isEmpty();
         assertThat(slot.hasMessages()).isFalse();
     }
