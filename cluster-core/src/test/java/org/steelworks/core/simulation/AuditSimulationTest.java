@@ -13,7 +13,7 @@ import org.steelworks.core.simulation.SimDeviceFaults.Fault;
 import org.steelworks.core.spec.ClusterSpec;
 
 /**
- * Simulates devices that compute wrong finite results. In every schedule, {@link SimWorld} also checks that no healthy
+ * Simulates devices that compute wrong finite results. In every schedule, the invariants also check that no healthy
  * device is excluded, and that the ledger and the weights are right unless the run admits a doubt.
  */
 class AuditSimulationTest {

@@ -68,9 +68,7 @@ final class ClusterSchedule {
         if (seed % 4 == 1) {
             addSlowLink(new SplittableRandom(~seed), spanMs);
         }
-        if (world.control.policy == Policy.SHARE) {
-            new SimIdleCheck(world).run();
-        }
+        world.failOnIdleWorkers = world.control.policy == Policy.SHARE;
     }
 
     /** Later jobs tend to have a higher priority, so that they pause earlier ones. */

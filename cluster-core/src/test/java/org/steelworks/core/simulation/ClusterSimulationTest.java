@@ -43,7 +43,7 @@ class ClusterSimulationTest {
         world.run();
 
         assertThat(world.times(Situation.EXCLUSION)).isPositive();
-        assertThat(world.jobs).noneMatch(job -> job.checks.isSpoiled());
+        assertThat(world.jobs).noneMatch(job -> job.devices.isSpoiled());
     }
 
     /**
@@ -57,19 +57,19 @@ class ClusterSimulationTest {
 
         SimJob failed = world.job("pretrain-0002");
         assertThat(failed.rollbacks).isOne();
-        assertThat(failed.checks.isSpoiled()).isFalse();
+        assertThat(failed.devices.isSpoiled()).isFalse();
     }
 
     /**
      * In this schedule, a slot is drained while its worker restarts. The drain ends before the first job's release arrives,
-     * so the slot never leaves the cluster's list. {@link SimIdleCheck} fails if the job does not claim it again.
+     * so the slot never leaves the cluster's list. {@code NoWorkerIdles} fails if the job does not claim it again.
      */
     @Test
     void shouldClaimASlotAgainWhoseDrainEndedBeforeItsRelease() {
         SimWorld world = new ClusterSchedule(17_858_531).world;
         world.run();
 
-        assertThat(world.job().checks.hasCompleted()).isTrue();
+        assertThat(world.job().events.hasCompleted()).isTrue();
     }
 
     @Test

@@ -31,7 +31,7 @@ class FleetSimulationTest {
             assertThat(fleet.pending)
                     .as("faults left with -Dsteel.seed=%s", seed)
                     .isEmpty();
-            assertThat(fleet.world.job().checks.expelledSlots)
+            assertThat(fleet.world.job().events.expelledSlots)
                     .as("-Dsteel.seed=%s", seed)
                     .isSubsetOf(fleet.harmedSlots);
         }
@@ -63,7 +63,7 @@ class FleetSimulationTest {
 
             world.run();
 
-            assertThat(world.job().checks.expelledSlots)
+            assertThat(world.job().events.expelledSlots)
                     .as("-Dsteel.seed=%s", seed)
                     .containsExactly(relay);
         }

@@ -29,7 +29,7 @@ import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.schedule.Policy;
 
 /** The process of the control node. It runs the production scheduler, and through it the launchers and coordinators. */
-final class SimControlNode {
+public final class SimControlNode {
     static final int MAX_RUN_RESTARTS = 3;
     static final Path JOBS_DIR = Path.of("/simulated/jobs");
 
@@ -59,7 +59,7 @@ final class SimControlNode {
         return up;
     }
 
-    boolean isShuttingDown() {
+    public boolean isShuttingDown() {
         return shuttingDown;
     }
 
@@ -174,7 +174,7 @@ final class SimControlNode {
             return;
         }
         shuttingDown = true;
-        world.jobs.forEach(job -> job.checks.onShutdown());
+        world.jobs.forEach(job -> world.observe(each -> each.onShutdown(job)));
         long ending = process;
         tell(new JobScheduler.Suspend(SimRef.on(
                 "control",

@@ -11,8 +11,8 @@ import org.steelworks.core.run.machine.AuditRecord;
 import org.steelworks.core.run.machine.AuditSettings;
 import org.steelworks.core.step.AuditTask;
 
-/** The devices of a schedule that compute wrong finite results, and what the audits must achieve. */
-final class SimDeviceFaults {
+/** The devices of a schedule that compute wrong finite results. */
+public final class SimDeviceFaults {
     enum Fault {
         NONE,
         GRADIENTS,
@@ -22,10 +22,8 @@ final class SimDeviceFaults {
         NOT_REPEATABLE
     }
 
-    private static final long EXCLUSION_NS = 3000 * SimWorld.MS;
-
     final AuditSettings settings;
-    AuditRecord record = AuditRecord.EMPTY;
+    public AuditRecord record = AuditRecord.EMPTY;
     Fault fault = Fault.NONE;
     int slot = -1;
     long fromStep;
@@ -37,12 +35,12 @@ final class SimDeviceFaults {
     boolean replayFailed;
 
     /** The worker whose device computes NaN whenever it has peers, or -1. Alone, it would look like bad data. */
-    int nanSlot = -1;
+    public int nanSlot = -1;
 
     /** The first step in which the {@link SimSharedDevice} may have taken part, whether or not it was wrong then. */
     long firstSharedStep = Long.MAX_VALUE;
     /** Whether the {@link SimSharedDevice} has computed a wrong result for the job or its start. */
-    boolean miscalculated;
+    public boolean miscalculated;
 
     private final SimWorld world;
     private final SimJob job;
@@ -61,7 +59,7 @@ final class SimDeviceFaults {
         job.corrupted = true;
     }
 
-    boolean isFaulty(int device) {
+    public boolean isFaulty(int device) {
         return device == slot || device == nanSlot || device == world.sharedDevice.slot;
     }
 
@@ -71,20 +69,6 @@ final class SimDeviceFaults {
 
     boolean computesNan(int device) {
         return device == nanSlot && !repaired;
-    }
-
-    /** Not even a full disk may delay an exclusion. */
-    private void expectExclusion() {
-        long verdictNs = world.now();
-        world.schedule(
-                EXCLUSION_NS,
-                () -> world.check(
-                        world.slots.stream().anyMatch(each -> isFaulty(each.id.slot()) && each.isExcluded())
-                                || !world.sharedDevice.excludesFaulty
-                                || (world.sharedDevice.slot >= 0
-                                        && !world.sharedDevice.isWrong(world.sharedDevice.slot))
-                                || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
-                        "a wrong device is not excluded"));
     }
 
     /** Returns the bits that a device changes in a result of this kind. */
@@ -115,18 +99,31 @@ final class SimDeviceFaults {
     void onRecord(AuditRecord next) {
         if (record.faulty().isEmpty() && !next.faulty().isEmpty()) {
             blamedAtStep = job.plan == null ? 1 : job.plan.base().step() + 1;
-            expectExclusion();
+            world.observe(each -> each.onVerdict(job));
         }
         record = next;
     }
 
     /** Whether some device of the job is or will be wrong. */
-    boolean hasWrongDevice() {
-        return fault != Fault.NONE || firstSharedStep < Long.MAX_VALUE;
+    public boolean hasWrongDevice() {
+        return fault != Fault.NONE || wasTouched();
+    }
+
+    /** Whether the {@link SimSharedDevice} has been a member of the job or of its start. */
+    public boolean wasTouched() {
+        return firstSharedStep < Long.MAX_VALUE;
+    }
+
+    /** Whether the {@link SimSharedDevice} has made the ledger or a checkpoint differ from the undisturbed run. */
+    public boolean isSpoiled() {
+        return miscalculated
+                && !(job.ledger.stream().allMatch(job.reference::hasGradient)
+                        && job.checkpoints.entrySet().stream()
+                                .allMatch(saved -> job.reference.hasState(saved.getKey(), saved.getValue())));
     }
 
     /** Whether the run admits that the faulty device's steps may be wrong, or never had a second worker to ask. */
-    boolean admitsDoubt() {
+    public boolean admitsDoubt() {
         return fault != Fault.NONE
                 && (replayFailed
                         || (record.lastCleanStep() == 0 && !record.hadQuorum())

@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 /**
  * The duration of each kind of device and disk operation in one simulation run. Durations are sampled log-uniformly.
  */
-final class SimDurations {
+public final class SimDurations {
     enum Operation {
         COMPUTE,
         VALIDATE,
@@ -47,7 +47,7 @@ final class SimDurations {
     /**
      * Returns the multiplier for the time between faults, so that faults hit every operation even when steps are slow.
      */
-    long faultIntervalScale() {
+    public long faultIntervalScale() {
         return slow ? 1 + durations.values().stream().mapToLong(ns -> ns).sum() / SHORT_STEP_NS : 1;
     }
 }

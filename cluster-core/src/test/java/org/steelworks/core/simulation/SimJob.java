@@ -23,6 +23,7 @@ import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.job.JobView;
 import org.steelworks.core.job.RunRequest;
 import org.steelworks.core.protocol.RunSetup;
 import org.steelworks.core.protocol.WorkerProtocol;
@@ -35,7 +36,7 @@ import org.steelworks.core.spec.ClusterSpec;
 import org.steelworks.core.spec.RunSpec;
 
 /** A job's recipe and its folder, which survives the processes. */
-final class SimJob {
+public final class SimJob {
     private static final String RECIPE =
             """
             kind: pretrain
@@ -48,17 +49,17 @@ final class SimJob {
     /** A recipe must name a file that exists. Nothing reads it. */
     private static final Path MODEL_CONFIG = emptyFile();
 
+    public final SimWorld world;
     final Path dir;
-    final SimJobChecks checks;
-    final SimDeviceFaults devices;
-    final ReplicationChecker copies;
+    final SimJobEvents events;
+    public final SimDeviceFaults devices;
 
     // The recipe
     /** The undisturbed run, including all data changes that have been assigned a step. */
-    SimValues reference;
+    public SimValues reference;
 
-    int replicas = 2;
-    int minWorkers = 1;
+    public int replicas = 2;
+    public int minWorkers = 1;
     int maxWorkers;
     int priority;
     /** The time between timed checkpoints, or 0. */
@@ -68,48 +69,47 @@ final class SimJob {
     boolean mirrored;
 
     // The folder
-    final List<Decision> ledger = new ArrayList<>();
-    final NavigableMap<Long, SimState> checkpoints = new TreeMap<>();
+    public final List<Decision> ledger = new ArrayList<>();
+    public final NavigableMap<Long, SimState> checkpoints = new TreeMap<>();
     final Set<Long> timedCheckpoints = new HashSet<>();
     /** The simulated file of each reported checkpoint part. */
     final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> partContents = new IdentityHashMap<>();
 
     long syncedSteps;
-    AuditRecord audits = AuditRecord.EMPTY;
-    Chapter chapter = Chapter.first(null);
+    public AuditRecord audits = AuditRecord.EMPTY;
+    public Chapter chapter = Chapter.first(null);
     /** The number of data changes that have not been assigned a step. */
     int pendingDataChanges;
 
-    DataPlace dataChangePoint = DataPlace.NONE;
+    public DataPlace dataChangePoint = DataPlace.NONE;
     private Fingerprint checkpointFingerprint;
 
     // What has happened
     /** Null until the job is accepted. */
-    JobId id;
+    public JobId id;
     /** Null unless the job has a run. */
     SimLauncher.Launch launch;
 
-    SimRunFiles files;
-    GenerationPlan plan;
+    public SimRunFiles files;
+    public GenerationPlan plan;
     /** The newest process of each worker that has opened the run. */
-    final Map<WorkerId, SimWorker> workers = new TreeMap<>();
+    public final Map<WorkerId, SimWorker> workers = new TreeMap<>();
     /** The last step of each finished chapter. A validation that is missed at such a step is never made up. */
-    final Set<Long> chapterEnds = new HashSet<>();
+    public final Set<Long> chapterEnds = new HashSet<>();
 
     int feedPort = 1;
-    int crashes;
+    public int crashes;
     int generations;
     int rollbacks;
     /** The last stable step, whether or not it is on the disk. */
     long lastAcceptedStep;
     /** The highest step that the ledger had reached when files were lost. */
-    long maxStepAtFileLoss;
+    public long maxStepAtFileLoss;
     /** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */
     boolean anyWorkerHasAllDecisions;
     /** Whether some worker's state may be wrong. */
-    boolean corrupted;
+    public boolean corrupted;
 
-    private final SimWorld world;
     /** The undisturbed runs from before each data change, by the last generation that used the old data. */
     private final NavigableMap<Long, SimValues> referenceByLastGeneration = new TreeMap<>();
 
@@ -118,9 +118,8 @@ final class SimJob {
         this.reference = reference;
         this.maxWorkers = world.slots.size();
         this.dir = SimControlNode.JOBS_DIR.resolve("folder-" + world.jobs.size());
-        this.checks = new SimJobChecks(world, this);
+        this.events = new SimJobEvents(world);
         this.devices = new SimDeviceFaults(world, this, world.seed + world.jobs.size());
-        this.copies = new ReplicationChecker(world, this);
         world.jobs.add(this);
     }
 
@@ -196,16 +195,16 @@ final class SimJob {
     }
 
     /** Returns the undisturbed run with the data of a generation. */
-    SimValues referenceFor(long generation) {
+    public SimValues referenceFor(long generation) {
         Map.Entry<Long, SimValues> before = referenceByLastGeneration.ceilingEntry(generation);
         return before == null ? reference : before.getValue();
     }
 
-    static boolean lacksValidation(Decision decision) {
+    public static boolean lacksValidation(Decision decision) {
         return decision.validationLoss() != null && decision.validationLoss().isNaN();
     }
 
-    long newestCheckpoint() {
+    public long newestCheckpoint() {
         return checkpoints.isEmpty() ? 0 : checkpoints.lastKey();
     }
 
@@ -225,7 +224,7 @@ final class SimJob {
 
     Base base() {
         long newest = newestCheckpoint();
-        world.check(newest >= chapter.step(), "step " + newest + " is before the chapter");
+        world.observe(each -> each.onBase(this, newest));
         if (newest < ledger.size()) {
             world.count(Situation.CHECKPOINT_FALLBACK);
         }
@@ -238,7 +237,7 @@ final class SimJob {
     boolean record(Decision decision) {
         int index = (int) decision.step() - 1;
         if (index >= ledger.size()) {
-            world.check(index == ledger.size(), "the ledger of " + id + " skips to " + decision.step());
+            world.observe(each -> each.onAppending(this, decision.step()));
             ledger.add(decision);
         } else if (!decision.gradientDigest().equals(ledger.get(index).gradientDigest())) {
             return false;
@@ -249,7 +248,7 @@ final class SimJob {
     }
 
     void publish(long step, SimState state, Fingerprint fingerprint, boolean timed) {
-        checks.onCheckpoint(step, state);
+        world.observe(each -> each.onCheckpoint(this, step, state));
         checkpoints.put(step, state);
         checkpointFingerprint = fingerprint;
         if (timed) {
@@ -277,7 +276,8 @@ final class SimJob {
     }
 
     void rollBack(Chapter current, long trustedStep, String reason) {
-        checks.onRollback(trustedStep);
+        world.observe(each -> each.onRollback(this, trustedStep));
+        events.onRollback();
         checkpoints.tailMap(trustedStep, false).clear();
         rollbacks++;
         begin(new Chapter(current.number() + 1, newestCheckpoint(), current.fingerprint(), reason));
@@ -304,7 +304,7 @@ final class SimJob {
         maxStepAtFileLoss = Math.max(maxStepAtFileLoss, ledger.size());
         long minStep = Math.max(chapter.step(), dataChangePoint.step());
         long kept = Math.min(ledger.size(), minStep + world.random.nextLong(Math.max(1, ledger.size() + 1 - minStep)));
-        if (!checks.hasCompleted()) {
+        if (!events.hasCompleted()) {
             truncateLedger(kept);
             checkpoints
                     .keySet()
@@ -323,10 +323,27 @@ final class SimJob {
         if (notice.type() == RunNotice.Type.GENERATION) {
             generations++;
         }
-        checks.onEvent(notice);
+        world.observe(each -> each.onNotice(this, notice));
+        events.onNotice(notice);
+        world.links.onEvent(notice);
         world.kinds.onEvent(this, notice);
         world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step()
                 + " " + notice.worker() + ": " + notice.reason());
+    }
+
+    /** Counts the live workers in the newest generation of an open run. */
+    public long countMembers() {
+        return workers.values().stream()
+                .filter(worker -> worker.isAlive() && worker.slot.isMember())
+                .count();
+    }
+
+    public boolean failedAtBadData(JobView view) {
+        return reference.nonFiniteStep > 0 && !skipNonFinite && view.reason().contains("not finite");
+    }
+
+    public boolean failedInReplay(JobView view) {
+        return devices.hasWrongDevice() && view.reason().contains("a replayed step differs");
     }
 
     void ifLaunched(Consumer<SimLauncher.Launch> action) {

@@ -10,13 +10,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
+import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JournalReserve;
+import org.steelworks.core.run.RunEvent;
 
 /**
  * The journal's database. It writes one byte for each commit through the production code of the journal's file, and a
  * power cut drops the commits whose bytes were not flushed.
  */
 final class SimJournal {
+    private static final String RUN_PREFIX = "run-";
+
     private final SimWorld world;
     private final List<List<PersistentRepr>> commits = new ArrayList<>();
     private final List<CompletableFuture<Void>> writing = new ArrayList<>();
@@ -75,14 +79,29 @@ final class SimJournal {
 
     private void commit(List<PersistentRepr> events) {
         commits.add(events);
-        for (PersistentRepr event : events) {
-            world.trace(() -> "journal " + event.persistenceId() + " " + event.payload());
-            world.sharedDevice.onJournalled(event.persistenceId(), event.payload());
-        }
+        report(events);
         try {
             JournalReserve.writeDurably(file, () -> file.write(ByteBuffer.allocate(1), file.size()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    private void report(List<PersistentRepr> events) {
+        List<JobEvent> jobEvents = new ArrayList<>();
+        for (PersistentRepr stored : events) {
+            world.trace(() -> "journal " + stored.persistenceId() + " " + stored.payload());
+            if (stored.payload() instanceof RunEvent event) {
+                SimJob job = world.job(stored.persistenceId().substring(RUN_PREFIX.length()));
+                world.observe(each -> each.onRunEvent(job, event));
+                world.sharedDevice.onRunEvent(job, event);
+            } else {
+                jobEvents.add((JobEvent) stored.payload());
+            }
+        }
+        if (!jobEvents.isEmpty()) {
+            world.observe(each -> each.onJobEvents(world, jobEvents));
+            jobEvents.forEach(world.sharedDevice::onJobEvent);
         }
     }
 

@@ -16,11 +16,8 @@ import org.steelworks.core.job.RunUpdate;
 import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.run.machine.RunNotice;
 
-/**
- * The kinds of device in a cluster, and what each job needs of them. The invariant is that no run refuses a worker for its
- * kind, unless the job's recipe lets it move.
- */
-final class SimKinds {
+/** The kinds of device in a cluster, and what each job needs of them. */
+public final class SimKinds {
     private static final List<String> CPU = List.of("cpu.model");
     private static final List<String> GPU = List.of("cuda.device");
     /** A GPU run of an earlier release also depends on its host. */
@@ -43,7 +40,7 @@ final class SimKinds {
         this.world = world;
     }
 
-    boolean areMixed() {
+    public boolean areMixed() {
         return !hardware.isEmpty();
     }
 
@@ -105,7 +102,7 @@ final class SimKinds {
         return wishes.getOrDefault(job, USUAL);
     }
 
-    boolean mayMove(SimJob job) {
+    public boolean mayMove(SimJob job) {
         return wish(job).moves();
     }
 
@@ -136,7 +133,10 @@ final class SimKinds {
         return new Fingerprint(items);
     }
 
-    private boolean hasDevice(SimJob job, SimSlot slot) {
+    public boolean hasDevice(SimJob job, SimSlot slot) {
+        if (!areMixed()) {
+            return true;
+        }
         Map<String, String> items = itemsOn(job, slot);
         return items.size() == wish(job).keys().size()
                 && (wish(job).model().isEmpty() || items.containsValue(wish(job).model()));
@@ -144,8 +144,8 @@ final class SimKinds {
 
     /** Returns the fingerprint of a worker that opens a run. */
     Fingerprint onOpened(SimJob job, SimSlot slot, int hardwareVersion) {
+        world.observe(each -> each.onOpened(job, slot));
         if (areMixed()) {
-            world.check(hasDevice(job, slot), slot.id + " lacks the device that " + job.id + " asks for");
             world.countIf(
                     world.slots.stream()
                             .anyMatch(other -> other.worker() != null
@@ -157,12 +157,15 @@ final class SimKinds {
     }
 
     void onEvent(SimJob job, RunNotice notice) {
-        if (notice.type() == RunNotice.Type.EXPELLED && notice.cause().is(ReasonCode.REFUSED) && areMixed()) {
-            SimSlot slot = world.slots.get(WorkerId.parse(notice.worker()).slot());
-            boolean otherKind = !isOwn(job, slot) || BOTH.stream().anyMatch(notice.reason()::contains);
-            world.check(!otherKind || wish(job).moves(), job.id + " refuses " + slot.id + " for its kind");
-            world.countIf(otherKind, Situation.MOVE_TO_ANOTHER_KIND);
-        }
+        world.countIf(isRefusalForKind(job, notice), Situation.MOVE_TO_ANOTHER_KIND);
+    }
+
+    public boolean isRefusalForKind(SimJob job, RunNotice notice) {
+        return notice.type() == RunNotice.Type.EXPELLED
+                && notice.cause().is(ReasonCode.REFUSED)
+                && areMixed()
+                && (!isOwn(job, world.slots.get(WorkerId.parse(notice.worker()).slot()))
+                        || BOTH.stream().anyMatch(notice.reason()::contains));
     }
 
     void onUpdate(SimJob job, RunUpdate update) {
@@ -186,7 +189,7 @@ final class SimKinds {
     }
 
     /** Returns the most slots with a condition that the job could use together. */
-    long mostUsable(SimJob job, Predicate<SimSlot> condition) {
+    public long mostUsable(SimJob job, Predicate<SimSlot> condition) {
         return world.slots.stream()
                 .filter(slot -> condition.test(slot) && (!areMixed() || (hasDevice(job, slot) && isOwn(job, slot))))
                 .collect(Collectors.groupingBy(slot -> itemsOn(job, slot), Collectors.counting()))

@@ -125,10 +125,9 @@ final class SimLauncher implements RunLauncher {
             this.job = world.jobIn(request.dir());
             job.id = request.job();
             job.launch = this;
-            job.checks.onLaunched();
             job.feedPort += world.random.nextInt(3) == 0 ? 1 : 0;
             world.note(() -> job.id + " is launched with " + request.workers() + " workers");
-            world.user.onLaunched(job, request.workers());
+            world.observe(each -> each.onLaunched(job));
             context.scheduleOnce(RunStart.FEED_GRACE, context.getSelf(), (Runnable) start::onFeedGraceOver);
             after(20, () -> {
                 start.onSteps(job.ledger.size() > job.newestCheckpoint());
@@ -264,7 +263,8 @@ final class SimLauncher implements RunLauncher {
         @Override
         public void report(RunUpdate update) {
             if (world.control.process() == process) {
-                job.checks.onUpdate(update);
+                world.kinds.onUpdate(job, update);
+                world.observe(each -> each.onUpdate(job, update));
                 request.replyTo().tell(update);
             }
         }

@@ -17,7 +17,7 @@ import org.steelworks.core.step.ItemKind;
  * The bandwidth of the hosts' links. Items between two hosts queue up, and each pair of hosts has an equal share of a
  * link. Items take no time until a schedule calls {@link #limit}.
  */
-final class SimLinks {
+public final class SimLinks {
     /** The size of every item. */
     static final long BYTES = 4_000_000;
 
@@ -53,6 +53,10 @@ final class SimLinks {
     void limit(String host, double bits) {
         world.note(() -> "the link of " + host + " carries " + bits / 1e6 + " Mbit/s");
         bitsByHost.put(host, bits);
+    }
+
+    public boolean wasLimited(String host) {
+        return bitsByHost.containsKey(host);
     }
 
     /** Runs the action once the item has crossed the link. An item that is under way is not sent again. */
@@ -109,9 +113,6 @@ final class SimLinks {
     void onEvent(RunNotice notice) {
         if (notice.type() == RunNotice.Type.LINK_SLOW) {
             reported.putIfAbsent(notice.worker(), notice);
-            world.check(
-                    bitsByHost.containsKey(notice.worker()) || notice.cause().is(ReasonCode.SLOW_PATH),
-                    "the fast link of " + notice.worker() + " is blamed");
         } else if (notice.type() == RunNotice.Type.LOST && notice.cause().is(ReasonCode.SLOW_LINK_REMOVED)) {
             // The workers of a machine leave within moments of each other, and no rest is shorter than this.
             if (removalsNs.isEmpty() || world.now() - removalsNs.get(removalsNs.size() - 1) > 30_000 * SimWorld.MS) {

@@ -32,7 +32,7 @@ import org.steelworks.core.run.machine.WorkerTime;
 import org.steelworks.core.simulation.SimDurations.Operation;
 
 /** One coordinator's access to the folder of a {@link SimJob}. Like the real files, it does its work in order. */
-final class SimRunFiles implements RunStorage {
+public final class SimRunFiles implements RunStorage {
     private static final Reason NO_SPACE = Reason.plain("no space left");
 
     private record Waiter(long step, CompletableFuture<Outcome> done) {}
@@ -77,12 +77,12 @@ final class SimRunFiles implements RunStorage {
         job.files = this;
     }
 
-    boolean isOpen() {
+    public boolean isOpen() {
         return open && !closing;
     }
 
     /** Whether the coordinator's actor has ended. */
-    boolean isAbandoned() {
+    public boolean isAbandoned() {
         return abandoned;
     }
 
@@ -172,7 +172,7 @@ final class SimRunFiles implements RunStorage {
         CompletableFuture<Outcome> done = new CompletableFuture<>();
         job.lastAcceptedStep = steps.get(steps.size() - 1).step();
         inOrder(0, () -> {
-            steps.forEach(job.checks::onStep);
+            steps.forEach(step -> world.observe(each -> each.onStep(job, step)));
             steps.forEach(step -> queued.add(step.decision()));
             waiters.add(new Waiter(steps.get(steps.size() - 1).step(), done));
             writeQueued();
@@ -258,7 +258,9 @@ final class SimRunFiles implements RunStorage {
     @Override
     public void recordValidation(long step, double loss) {
         inOrder(0, () -> {
-            job.checks.onLateValidation(step, loss, queued.stream().anyMatch(decision -> decision.step() == step));
+            boolean isQueued = queued.stream().anyMatch(decision -> decision.step() == step);
+            world.observe(each -> each.onLateValidation(job, step, loss, isQueued));
+            world.count(Situation.LATE_VALIDATION);
             List<Decision> decisions = List.copyOf(queued);
             queued.clear();
             decisions.forEach(
@@ -316,7 +318,7 @@ final class SimRunFiles implements RunStorage {
 
     @Override
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
-        job.checks.onFallback();
+        world.observe(each -> each.onFallback(job));
         CompletableFuture<FoundBase> done = new CompletableFuture<>();
         later(
                 world.durations.of(Operation.FIND_BASE),
@@ -361,8 +363,7 @@ final class SimRunFiles implements RunStorage {
         if (save == null) {
             save = new PendingSave(part.step(), timed, new HashMap<>());
         }
-        world.check(
-                save.step == part.step(), "a part of step " + part.step() + " comes while " + save.step + " is saved");
+        world.observe(each -> each.onCheckpointPart(job, part.step(), save.step));
         if (part instanceof WorkerProtocol.SaveFailed failed) {
             laterInSave(MS, () -> failSave(Reason.plain(failed.reason())));
             return;

@@ -20,10 +20,10 @@ import org.steelworks.core.reason.Reason;
 import org.steelworks.core.run.SlotClaim;
 
 /** A slot and its worker process. The production {@link SlotClaim} decides which run it serves. */
-final class SimSlot {
+public final class SimSlot {
     private static final long LIVENESS_TIMEOUT_NS = 2_000 * MS;
 
-    final WorkerId id;
+    public final WorkerId id;
     private final SimWorld world;
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     /** The coordinators' addresses as this slot sees them, across the network. */
@@ -72,16 +72,24 @@ final class SimSlot {
         return inCluster;
     }
 
-    boolean isExcluded() {
+    public boolean isExcluded() {
         return exclusion != null;
     }
 
-    boolean isInService() {
+    public boolean isInService() {
         return inCluster && !drained && !isExcluded();
     }
 
-    boolean isClaimedBy(SimRunFiles coordinator) {
+    public boolean isClaimedBy(SimRunFiles coordinator) {
         return claim.coordinator() != null && claim.coordinator().equals(coordinators.get(coordinator));
+    }
+
+    /** Whether the process is in the newest generation of an open run. */
+    public boolean isMember() {
+        return worker != null
+                && worker.job.files.isOpen()
+                && worker.job.plan != null
+                && worker.job.plan.generation().indexOf(worker.member) >= 0;
     }
 
     boolean isPaused() {
@@ -89,7 +97,7 @@ final class SimSlot {
     }
 
     /** Whether the process has been running, reachable and not paused for this long. */
-    boolean isResponsiveFor(long ns) {
+    public boolean isResponsiveFor(long ns) {
         return member != null && world.now() - responsiveSinceNs > ns && world.network.isReachableFor(id.slot(), ns);
     }
 
@@ -243,6 +251,7 @@ final class SimSlot {
             exclusion = recorded.next();
             world.disturbFor(0);
             if (isExcluded()) {
+                world.observe(each -> each.onExcluded(world, this));
                 world.user.onExcluded(this);
             }
             applyServiceState();
@@ -264,7 +273,7 @@ final class SimSlot {
         claim.clear();
         runWhenUnpaused(() -> {
             if (worker != null && releaseReason != null) {
-                worker.job.checks.onReleased(worker, releaseReason);
+                world.observe(each -> each.onReleased(worker, releaseReason));
             }
             closeRun();
         });

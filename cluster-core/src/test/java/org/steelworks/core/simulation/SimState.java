@@ -3,7 +3,7 @@ package org.steelworks.core.simulation;
 import org.steelworks.core.generation.Decision;
 
 /** Simulated training state, with one weight and one moment per bucket. */
-final class SimState {
+public final class SimState {
     private final long[] weights;
     private final long[] moments;
 
@@ -21,7 +21,7 @@ final class SimState {
     }
 
     /** Returns the backing array without copying it. */
-    long[] weights() {
+    public long[] weights() {
         return weights;
     }
 
@@ -53,7 +53,7 @@ final class SimState {
         }
     }
 
-    boolean equals(SimState other, int bucket) {
+    public boolean equals(SimState other, int bucket) {
         return weights[bucket] == other.weights[bucket] && moments[bucket] == other.moments[bucket];
     }
 }

@@ -16,13 +16,12 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
-import org.steelworks.core.reason.ReasonCode;
 
 /**
- * Sends requests to the scheduler, and checks that none is lost once it is acknowledged. Like the command line, it repeats
- * a request until it gets an answer. A job has one request at a time, so its acknowledged state is exact.
+ * Sends requests to the scheduler. Like the command line, it repeats a request until it gets an answer.
+ * A job has one request at a time, so its acknowledged state is exact.
  */
-final class SimUser {
+public final class SimUser {
     private static final long POLL_NS = 500 * MS;
     private static final long REPAIR_NS = 20_000 * MS;
 
@@ -30,14 +29,16 @@ final class SimUser {
     private static final long PATIENCE_NS = 900_000 * MS;
 
     /** What the scheduler has acknowledged about a job. */
-    private static final class Acknowledged {
+    public static final class Acknowledged {
+        public boolean exists;
+        public boolean stopped;
+        /** Whether the job has ended, and the user will not resume it. */
+        public boolean finished;
+
+        public int priority;
         private final Deque<Runnable> requests = new ArrayDeque<>();
         private boolean asking;
-        private boolean exists;
-        private boolean stopped;
-        private boolean finished;
         private int repairs;
-        private int priority;
         private int maxWorkers;
         private JobView view;
     }
@@ -59,12 +60,17 @@ final class SimUser {
     }
 
     /** The job's latest view, or null. */
-    JobView view(SimJob job) {
+    public JobView view(SimJob job) {
         return jobs.containsKey(job) ? jobs.get(job).view : null;
     }
 
-    int maxWorkers(SimJob job) {
+    public int maxWorkers(SimJob job) {
         return jobs.get(job).maxWorkers;
+    }
+
+    /** False once the deletion of the job is acknowledged. */
+    public boolean mayExist(SimJob job) {
+        return jobs.get(job).asking || jobs.get(job).exists;
     }
 
     // ---- requests
@@ -89,7 +95,7 @@ final class SimUser {
                         null,
                         replyTo),
                 answer -> {
-                    world.check(answer instanceof JobAnswer.Accepted, "a submission is answered with " + answer);
+                    world.observe(each -> each.onSubmissionAnswered(job, answer));
                     job.id = ((JobAnswer.Accepted) answer).job().id();
                     known.exists = true;
                 });
@@ -198,9 +204,6 @@ final class SimUser {
 
     /** An operator repairs the device, and readmits it. */
     void onExcluded(SimSlot slot) {
-        world.check(
-                world.jobs.stream().anyMatch(job -> job.devices.isFaulty(slot.id.slot())),
-                "the healthy " + slot.id + " is excluded");
         world.note(() -> slot.id + " is excluded");
         world.count(Situation.EXCLUSION);
         if (slot.id.slot() != world.sharedDevice.slot) {
@@ -208,12 +211,7 @@ final class SimUser {
         }
     }
 
-    // ---- checks
-
-    void onLaunched(SimJob job, int workers) {
-        Acknowledged known = jobs.get(job);
-        world.check(known.asking || known.exists, job.id + " runs after its deletion");
-    }
+    // ---- the list of jobs
 
     void poll() {
         long process = world.control.process();
@@ -237,23 +235,14 @@ final class SimUser {
         if (known.asking) {
             return;
         }
-        world.check(
-                known.exists == (view != null),
-                job.id + (known.exists ? " was accepted, and is gone" : " was deleted, and is back"));
+        world.observe(each -> each.onListed(job, known, view));
         if (view == null) {
             return;
         }
         if (before == null || before.state() != view.state()) {
             world.note(() -> job.id + " is " + view.state() + " " + view.reason());
         }
-        world.check(view.id().equals(job.id), job.id + " has become " + view.id());
-        world.check(view.priority() == known.priority, job.id + " has lost its priority");
-        world.check(!known.finished || view.state().ended(), job.id + " had ended, and is " + view.state());
-        world.check(
-                !known.stopped || view.state().ended() || view.state() == JobState.STOPPING,
-                job.id + " was stopped, and is " + view.state());
-        world.check(known.stopped || view.state() != JobState.STOPPED, job.id + " has stopped without a request");
-        world.sharedDevice.check(job, view);
+        world.observe(each -> each.onView(job, view));
         world.kinds.onView(view);
         if (view.state() == JobState.QUEUED
                 && world.now() > PATIENCE_NS
@@ -265,7 +254,7 @@ final class SimUser {
         if (view.state().ended() && !known.finished) {
             onEnded(job, known, view);
         }
-        if (known.finished && view.isDoubtful() && world.sharedDevice.slot >= 0) {
+        if (known.finished && view.isDoubtful() && world.sharedDevice.exists()) {
             onMarked(job, known, view.trust());
         }
     }
@@ -284,33 +273,19 @@ final class SimUser {
     }
 
     private void onEnded(SimJob job, Acknowledged known, JobView view) {
+        world.observe(each -> each.onEnded(job, view));
+        boolean failed = view.state() == JobState.FAILED;
         if (view.state() == JobState.SUCCEEDED) {
-            job.checks.onSucceeded();
             known.finished = true;
-        } else if (view.state() == JobState.FAILED && isPermanent(job, view)) {
+        } else if (failed && job.failedAtBadData(view)) {
+            world.count(Situation.FAILURE_AT_A_NON_FINITE_STEP);
+            known.finished = true;
+        } else if (failed && job.failedInReplay(view)) {
+            job.devices.replayFailed = true;
             known.finished = true;
         } else if (world.random.nextInt(world.faultsEnded() ? 1 : 3) == 0) {
             resume(job);
         }
-    }
-
-    /** Checks that a failure has a cause in the schedule, and returns whether resuming the job is pointless. */
-    private boolean isPermanent(SimJob job, JobView view) {
-        if (job.reference.nonFiniteStep > 0
-                && !job.skipNonFinite
-                && view.reason().contains("not finite")) {
-            world.check(job.ledger.size() < job.reference.nonFiniteStep, "a step that is not finite was recorded");
-            world.count(Situation.FAILURE_AT_A_NON_FINITE_STEP);
-            return true;
-        } else if (view.reason().contains("a replayed step differs") && job.devices.hasWrongDevice()) {
-            job.devices.replayFailed = true;
-            return true;
-        }
-        world.check(
-                view.cause().is(ReasonCode.STARTS_INTERRUPTED)
-                        || (view.cause().is(ReasonCode.RESTARTS_EXHAUSTED) && job.crashes > 1),
-                job.id + " has failed: " + view.reason());
-        return false;
     }
 
     void readmit(SimSlot slot) {

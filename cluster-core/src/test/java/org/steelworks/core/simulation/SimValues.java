@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.steelworks.core.bucket.UpdateUnits;
 import org.steelworks.core.digest.Digest128;
 import org.steelworks.core.generation.Decision;
@@ -24,17 +25,17 @@ import org.steelworks.core.tensor.Bfloat16;
  *
  * <p>With bf16 reduction, a gradient is four bf16 numbers instead, and every sum and the mean are rounded.
  */
-final class SimValues {
+public final class SimValues {
     private static final int VALIDATE_EVERY = 3;
     private static final int VALIDATION_BATCHES = 5;
 
-    final int leaves;
-    final int buckets;
-    final long steps;
+    public final int leaves;
+    public final int buckets;
+    public final long steps;
     final LeafTree tree;
-    final StepSpec spec;
+    public final StepSpec spec;
     /** The step whose first leaf has a non-finite loss on every worker, or 0 for none. */
-    final long nonFiniteStep;
+    public final long nonFiniteStep;
 
     final boolean bf16;
 
@@ -200,17 +201,25 @@ final class SimValues {
         return combineDigests(parts);
     }
 
-    long weight(long step, int bucket) {
+    public long weight(long step, int bucket) {
         return states.get((int) step).weight(bucket);
     }
 
     /** Returns the reference run's state after a step. */
-    SimState state(long step) {
+    public SimState state(long step) {
         return states.get((int) step);
     }
 
-    Decision decision(long step) {
+    public Decision decision(long step) {
         return decisions.get((int) step);
+    }
+
+    public boolean hasState(long step, SimState state) {
+        return IntStream.range(0, buckets).allMatch(bucket -> state.equals(state(step), bucket));
+    }
+
+    public boolean hasGradient(Decision recorded) {
+        return recorded.gradientDigest().equals(decision(recorded.step()).gradientDigest());
     }
 
     long reduceMean(Map<LeafTree.Node, Long> values) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.steelworks.core.aeron.Endpoint;
 import org.steelworks.core.digest.Digest128;
@@ -51,7 +52,7 @@ import org.steelworks.core.step.StepPort;
  * A worker process's part in one run, with the production {@link StepMachine}. Its memory is overwritten in place as in a
  * real worker, so reusing a buffer too early produces a wrong value.
  */
-final class SimWorker implements StepPort {
+public final class SimWorker implements StepPort {
     /** A node of one bucket's gradient reduction tree. */
     private record BucketNode(int bucket, LeafTree.Node node) {}
 
@@ -84,10 +85,10 @@ final class SimWorker implements StepPort {
     private SimMachineWeights machineWeights;
 
     final InflowMeter inflows = new InflowMeter();
-    final SimJob job;
-    final SimSlot slot;
-    final WorkerId id;
-    final Member member;
+    public final SimJob job;
+    public final SimSlot slot;
+    public final WorkerId id;
+    public final Member member;
     private final SimWorld world;
     private final RunId run;
     private final Fingerprint fingerprint;
@@ -127,7 +128,6 @@ final class SimWorker implements StepPort {
 
     private long received;
     private Runnable snapshotCanceller;
-    private final Set<String> workDone = new HashSet<>();
     private final Set<String> activeStateTransfers = new HashSet<>();
     private long currentComputeId;
     /** A computation that is blocked until the awaited weights arrive. */
@@ -162,15 +162,15 @@ final class SimWorker implements StepPort {
         return id.node();
     }
 
-    boolean isAlive() {
+    public boolean isAlive() {
         return alive;
     }
 
-    long closedNs() {
+    public long closedNs() {
         return closedNs;
     }
 
-    StepMachine machine() {
+    public StepMachine machine() {
         return machine;
     }
 
@@ -217,7 +217,7 @@ final class SimWorker implements StepPort {
         closedNs = world.now();
     }
 
-    boolean hasHungDevice() {
+    public boolean hasHungDevice() {
         return device.isHung();
     }
 
@@ -297,7 +297,7 @@ final class SimWorker implements StepPort {
         StopReport report = machine.onStop(number);
         if (report.prepared() > report.decided()) {
             // A prepared member has the reduced gradients and needs only the decision, so its copies count.
-            report.held().stream().forEach(b -> job.copies.recordWrite(member, b, report.prepared()));
+            report.held().stream().forEach(b -> observeCopy(b, report.prepared()));
         }
         slot.onFromProcess(new WorkerProtocol.Stopped(run, member, number, report));
     }
@@ -369,10 +369,16 @@ final class SimWorker implements StepPort {
         return inflows.take();
     }
 
-    private void checkNotRepeated(String work) {
-        if (world.failOnRepeatedWork && !workDone.add(work)) {
-            world.check(false, id + " does this again: " + work);
-        }
+    private void observeCopy(int bucket, long step) {
+        world.observe(each -> each.onCopy(this, bucket, step));
+    }
+
+    private void observeState(String action, long generation, long step, int bucket) {
+        world.observe(each -> each.onState(this, action, generation, step, bucket, state));
+    }
+
+    private void observeWork(Supplier<String> work) {
+        world.observe(each -> each.onWork(this, work));
     }
 
     private void submitToDevice(Activity activity, long durationNs, Runnable work) {
@@ -420,7 +426,7 @@ final class SimWorker implements StepPort {
     private void computeNow(
             long generation, long step, LeafRange leaves, AuditTask audit, long computeId, long[] weights) {
         SimValues values = job.referenceFor(generation);
-        checkWeights(values, step - 1, weights);
+        world.observe(each -> each.onWeightsUsed(this, generation, step - 1, weights));
         BitSet held = machine.heldBuckets();
         world.countIf(
                 held.stream().anyMatch(b -> state.weight(b) != weights[b]), Situation.STEP_BEFORE_A_REPLICA_UPDATE);
@@ -463,8 +469,7 @@ final class SimWorker implements StepPort {
         for (int b = job.reference.buckets - 1; b >= 0; b--) {
             int bucket = b;
             submitCancellable(Activity.COMPUTING, computeId, 50 * MS / job.reference.buckets, () -> {
-                job.checks.unlessCorrupted(
-                        Arrays.equals(initialWeights, weights), () -> "weights changed under a computation of " + id);
+                world.observe(each -> each.onWeightsReread(this, initialWeights, weights));
                 inBackwardPass = true;
                 Map<LeafTree.Node, Long> leafValues = new HashMap<>();
                 for (int leaf = leaves.from(); leaf < leaves.to(); leaf++) {
@@ -548,14 +553,6 @@ final class SimWorker implements StepPort {
         return right.first() >= job.reference.leaves
                 ? leftValue
                 : job.reference.add(leftValue, sumSubtree(right, leafValues));
-    }
-
-    private void checkWeights(SimValues values, long version, long[] weights) {
-        for (int b = 0; b < job.reference.buckets; b++) {
-            job.checks.unlessCorrupted(
-                    weights[b] == values.weight(version, b),
-                    () -> id + " starts step " + (version + 1) + " with other weights than those of step " + version);
-        }
     }
 
     @Override
@@ -670,15 +667,15 @@ final class SimWorker implements StepPort {
     public void apply(Decision decision, int[] buckets) {
         world.trace(() -> member + " gen " + machine.generation() + " apply " + decision.step() + " to "
                 + java.util.Arrays.toString(buckets));
-        SimValues values = job.referenceFor(machine.generation());
+        long generation = machine.generation();
         long perBucketNs = (world.durations.of(Operation.APPLY) + world.random.nextInt(20) * MS) / (buckets.length + 1);
         BitSet lost = new BitSet();
         int[] awaitedFirst = IntStream.concat(
                         IntStream.of(buckets).filter(machine::isUpdateAwaited),
                         IntStream.of(buckets).filter(b -> !machine.isUpdateAwaited(b)))
                 .toArray();
-        for (int[] unit : values.spec.units().split(awaitedFirst)) {
-            IntStream.of(unit).forEach(b -> job.copies.recordWrite(member, b, decision.step()));
+        for (int[] unit : job.reference.spec.units().split(awaitedFirst)) {
+            IntStream.of(unit).forEach(b -> observeCopy(b, decision.step()));
             submitToDevice(Activity.UPDATING, perBucketNs * unit.length, () -> {
                 boolean intact = true;
                 for (int b : unit) {
@@ -701,9 +698,9 @@ final class SimWorker implements StepPort {
         submitToDevice(Activity.UPDATING, perBucketNs, () -> {
             machine.onApplied(decision.step(), buckets, lost, world.now());
             for (int b : buckets) {
-                job.checks.unlessCorrupted(
-                        machine.weightVersion(b) != decision.step() || state.equals(values.state(decision.step()), b),
-                        () -> id + " applied step " + decision.step() + " to bucket " + b + " with another result");
+                if (machine.weightVersion(b) == decision.step()) {
+                    observeState("computed", generation, decision.step(), b);
+                }
             }
         });
     }
@@ -731,8 +728,8 @@ final class SimWorker implements StepPort {
         for (int batch = batches.from(); batch < batches.to(); batch++) {
             int number = batch;
             submitCancellable(Activity.VALIDATING, computeId, world.durations.of(Operation.VALIDATE), () -> {
-                checkWeights(job.referenceFor(generation), step, weights);
-                checkNotRepeated("validation batch " + number + " after step " + step);
+                world.observe(each -> each.onWeightsUsed(this, generation, step, weights));
+                observeWork(() -> "validation batch " + number + " after step " + step);
                 machine.onValidated(generation, step, number, SimValues.validationLoss(number, weights), world.now());
             });
         }
@@ -745,7 +742,7 @@ final class SimWorker implements StepPort {
                 : job.reference.state(0);
         world.trace(() ->
                 member + " gen " + generation + " load " + base + " " + fullStateBuckets + " " + weightOnlyBuckets);
-        fullStateBuckets.forEach(b -> job.copies.recordWrite(member, b, base.step()));
+        fullStateBuckets.forEach(b -> observeCopy(b, base.step()));
         if (source == null) {
             // The checkpoint was lost with the coordinator's disk before the plan arrived.
             world.schedule(world.random.nextInt(5) * MS, () -> {
@@ -759,11 +756,11 @@ final class SimWorker implements StepPort {
         all.addAll(weightOnlyBuckets);
         if (base.source() == Base.Source.CHECKPOINT) {
             BitSet fetched = machine.plan().generation().heldOn(host());
-            world.check(all.stream().allMatch(fetched::get), id + " loads a bucket that its machine did not fetch");
+            world.observe(each -> each.onCheckpointLoad(this, all));
             world.countIf(fetched.cardinality() < job.reference.buckets, Situation.PARTIAL_LOAD);
         }
         for (int b : all) {
-            checkNotRepeated(
+            observeWork(() ->
                     "load of bucket " + b + " from " + base + (fullStateBuckets.contains(b) ? "" : ", weights alone"));
             submitToDevice(Activity.LOADING, world.durations.of(Operation.LOAD), () -> {
                 if (fullStateBuckets.contains(b)) {
@@ -778,7 +775,8 @@ final class SimWorker implements StepPort {
 
     @Override
     public void retainState(BitSet kept) {
-        job.copies.recordRetained(member, machine.plan().generation(), machine.decided(), heldAtBase, kept);
+        world.observe(each -> each.onRetained(this, heldAtBase, kept));
+        heldAtBase.stream().forEach(b -> world.countIf(!kept.get(b), Situation.COPY_FREED_AFTER_A_MOVE));
         for (int b = kept.nextClearBit(0); b < job.reference.buckets; b = kept.nextClearBit(b + 1)) {
             state.set(b, state.weight(b), SimValues.mix(state.moment(b) + 1));
         }
@@ -957,9 +955,8 @@ final class SimWorker implements StepPort {
         int b = item.bucket();
         if (item.kind() == ItemKind.WEIGHTS) {
             partialTransfers.values().removeIf(other -> other.generation != generation || other.item.equals(item));
-            job.checks.unlessCorrupted(
-                    partialTransfers.values().stream().noneMatch(other -> other.item.bucket() == b),
-                    () -> id + " receives weights of two steps into bucket " + b);
+            boolean otherTransfer = partialTransfers.values().stream().anyMatch(other -> other.item.bucket() == b);
+            world.observe(each -> each.onWeightsReceived(this, generation, item, payload[0], otherTransfer));
         }
         switch (item.kind()) {
             case GRADIENT -> {
@@ -970,20 +967,13 @@ final class SimWorker implements StepPort {
                 remoteReduced.remove(b);
                 storeReduced(b, payload[0]);
             }
-            case WEIGHTS -> {
-                state.setWeight(b, payload[0]);
-                job.checks.unlessCorrupted(
-                        payload[0] == job.referenceFor(generation).weight(item.step(), b),
-                        () -> id + " received other weights than those of step " + item.step());
-            }
+            case WEIGHTS -> state.setWeight(b, payload[0]);
             case SHARED -> {}
             case STATE -> {
                 world.countIf(machine.phase() == StepMachine.Phase.STEPPING, Situation.STATE_COPIED_DURING_TRAINING);
                 state.set(b, payload[0], payload[1]);
-                job.copies.recordWrite(member, b, item.step());
-                job.checks.unlessCorrupted(
-                        state.equals(job.referenceFor(generation).state(item.step()), b),
-                        () -> id + " received other state than that of step " + item.step());
+                observeCopy(b, item.step());
+                observeState("received", generation, item.step(), b);
             }
             case PREPARED -> throw new IllegalArgumentException("not an item with memory");
         }
@@ -1041,13 +1031,11 @@ final class SimWorker implements StepPort {
     public void snapshot(long generation, long step, long appliedSteps, int[] buckets) {
         Map<Integer, long[]> saved = new HashMap<>();
         for (int b : buckets) {
-            job.checks.unlessCorrupted(
-                    state.equals(job.referenceFor(generation).state(step), b),
-                    () -> id + " saves other state than that of " + step);
+            observeState("saves", generation, step, b);
             saved.put(b, new long[] {state.weight(b), state.moment(b)});
         }
-        world.check(snapshotCanceller == null, id + " starts a snapshot while it writes another");
-        checkNotRepeated("snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
+        world.observe(each -> each.onSnapshot(this, snapshotCanceller != null));
+        observeWork(() -> "snapshot of step " + step + ", buckets " + Arrays.toString(buckets));
         boolean[] ended = {false};
         Consumer<WorkerProtocol.PartReport> end = part -> {
             if (alive && !ended[0]) {

@@ -11,21 +11,23 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.steelworks.core.id.WorkerId;
+import org.steelworks.core.simulation.invariant.Invariant;
 import org.steelworks.core.step.StepMachine;
 
 /**
  * A deterministic simulation of a cluster, which runs one seeded schedule in virtual time. The scheduler, the decisions
  * of launchers and slots, the coordinators and the step machines are production code. Devices, the network, the clock,
- * disks and the object store are models. Every result is compared with an undisturbed run.
+ * disks and the object store are models. Every {@link Invariant} observes them.
  */
-final class SimWorld {
-    static final long MS = 1_000_000L;
+public final class SimWorld {
+    public static final long MS = 1_000_000L;
     /** Whether a single schedule is replayed with a trace. */
     static final boolean REPLAY = Long.getLong("steel.seed") != null && Integer.getInteger("steel.schedules") == null;
     /** The duration of a long leaf, as a multiple of a normal step. */
@@ -34,6 +36,7 @@ final class SimWorld {
     static final int LONG_LEAF_INTERVAL = 7;
 
     private static final int HISTORY_LINES = 30;
+    private static final long TIME_CHECK_NS = 1000 * MS;
 
     private record Event(long atNs, long order, Runnable action) implements Comparable<Event> {
         @Override
@@ -46,20 +49,20 @@ final class SimWorld {
 
     final long seed;
     final SplittableRandom random;
-    final SimDurations durations;
+    public final SimDurations durations;
     final SimNetwork network = new SimNetwork(this);
-    final SimLinks links = new SimLinks(this);
+    public final SimLinks links = new SimLinks(this);
     final SimJournal journal = new SimJournal(this);
-    final SimControlNode control = new SimControlNode(this);
-    final SimUser user = new SimUser(this);
+    public final SimControlNode control = new SimControlNode(this);
+    public final SimUser user = new SimUser(this);
     final SimFaults faults = new SimFaults(this);
-    final SimSharedDevice sharedDevice = new SimSharedDevice(this);
-    final SimKinds kinds = new SimKinds(this);
-    final List<SimSlot> slots = new ArrayList<>();
-    final List<SimJob> jobs = new ArrayList<>();
+    public final SimSharedDevice sharedDevice = new SimSharedDevice(this);
+    public final SimKinds kinds = new SimKinds(this);
+    public final List<SimSlot> slots = new ArrayList<>();
+    public final List<SimJob> jobs = new ArrayList<>();
 
     // The settings of the schedule
-    long faultsEndNs;
+    public long faultsEndNs;
     /** The factor on the rates of {@link #chance}. */
     double chanceFactor = 1;
 
@@ -71,15 +74,17 @@ final class SimWorld {
     /** Whether some leaves take fifty times as long as others. */
     boolean longLeaves;
     /** If positive, the time of each leaf, which then dominates a step. */
-    long leafNs;
+    public long leafNs;
     /** The factor on the first worker's {@link #leafNs}. */
     double slowdown = 1;
     /** Whether it is an error when a worker does the same load, validation batch or snapshot twice. */
-    boolean failOnRepeatedWork;
+    public boolean failOnRepeatedWork;
+    /** Whether it is an error when a worker idles for long while a job could use it. */
+    public boolean failOnIdleWorkers;
 
     // The state of the machines
     /** Whether the runs' folders cannot be written. The journal has its reserve. */
-    boolean diskFull;
+    public boolean diskFull;
 
     long mirrorHangsUntilNs;
     /** How many times all machines were replaced by ones with different numerics. */
@@ -89,6 +94,7 @@ final class SimWorld {
     /** By host, the buckets of weights that other hosts sent to its workers while those were catching up. */
     final Map<String, Integer> catchUpWeightsByHost = new HashMap<>();
 
+    private final List<Invariant> invariants = Invariant.all();
     private final PriorityQueue<Event> queue = new PriorityQueue<>();
     private final Deque<Note> history = new ArrayDeque<>();
     private final long[] situations = new long[Situation.values().length];
@@ -111,11 +117,11 @@ final class SimWorld {
     }
 
     /** The first job. */
-    SimJob job() {
+    public SimJob job() {
         return jobs.get(0);
     }
 
-    SimJob job(String id) {
+    public SimJob job(String id) {
         return jobs.stream()
                 .filter(job -> job.id != null && job.id.value().equals(id))
                 .findFirst()
@@ -146,15 +152,16 @@ final class SimWorld {
     }
 
     private void simulate() {
-        long limitNs = faultsEndNs
-                + 900_000 * MS * (1 + durations.faultIntervalScale())
-                + leafNs * job().reference.leaves * job().reference.steps;
+        long nextCheckNs = 0;
         control.start();
         user.poll();
         for (long events = 1; events % 64 != 0 || !user.isDone(); events++) {
             Event event = queue.remove();
-            check(event.atNs <= limitNs, "the faults have stopped, but not every job ends");
             nowNs = event.atNs;
+            if (nowNs >= nextCheckNs) {
+                nextCheckNs = nowNs + TIME_CHECK_NS;
+                observe(each -> each.onTime(this));
+            }
             event.action.run();
             control.runActors();
             if (failure != null) {
@@ -163,7 +170,7 @@ final class SimWorld {
         }
     }
 
-    long now() {
+    public long now() {
         return nowNs;
     }
 
@@ -211,7 +218,7 @@ final class SimWorld {
         disturbedUntilNs = Math.max(disturbedUntilNs, nowNs + durationNs);
     }
 
-    long disturbedUntilNs() {
+    public long disturbedUntilNs() {
         return disturbedUntilNs;
     }
 
@@ -232,15 +239,25 @@ final class SimWorld {
 
     // ---- observations
 
-    /** @param situation null counts nothing */
-    void count(Situation situation) {
-        if (situation != null) {
-            situations[situation.ordinal()]++;
+    /** Reports something to every invariant. Throws if it violates one. */
+    public void observe(Consumer<Invariant> observation) {
+        try {
+            for (Invariant invariant : invariants) {
+                observation.accept(invariant);
+            }
+        } catch (AssertionError violation) {
+            throw fail(violation.getMessage(), violation);
         }
     }
 
+    void count(Situation situation) {
+        situations[situation.ordinal()]++;
+    }
+
     void countIf(boolean condition, Situation situation) {
-        count(condition ? situation : null);
+        if (condition) {
+            count(situation);
+        }
     }
 
     long times(Situation situation) {
@@ -260,12 +277,6 @@ final class SimWorld {
     void trace(Supplier<String> line) {
         if (REPLAY) {
             System.out.println(nowNs / MS + " ms " + line.get());
-        }
-    }
-
-    void check(boolean condition, String message) {
-        if (!condition) {
-            throw fail(message, null);
         }
     }
 

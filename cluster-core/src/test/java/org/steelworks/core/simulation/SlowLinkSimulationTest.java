@@ -90,7 +90,7 @@ class SlowLinkSimulationTest {
         assertThat(hosts(world)).containsExactly("host-0", "host-1");
         assertThat((double) (afterNs[1] - afterNs[0]) / (aloneNs[1] - aloneNs[0]))
                 .isLessThan(1.2);
-        assertThat(world.job().checks.reportedSlow).as("slow devices").isEmpty();
+        assertThat(world.job().events.reportedSlow).as("slow devices").isEmpty();
     }
 
     @ParameterizedTest
@@ -102,7 +102,7 @@ class SlowLinkSimulationTest {
         world.run();
 
         assertThat(world.links.reported).isEmpty();
-        assertThat(world.job().checks.reportedSlow).containsOnlyKeys("host-0/w0");
+        assertThat(world.job().events.reportedSlow).containsOnlyKeys("host-0/w0");
     }
 
     @ParameterizedTest
@@ -136,8 +136,9 @@ class SlowLinkSimulationTest {
         atStep(world, 10, () -> world.links.limit("host-2", SLOW));
         world.when(
                 () -> !world.links.removalsNs.isEmpty() && hosts(world).size() == 2,
-                () -> world.when(
-                        () -> hosts(world).size() == 3, () -> world.check(false, "the machine returns at once")));
+                () -> world.when(() -> hosts(world).size() == 3, () -> {
+                    throw new AssertionError("the machine returns at once");
+                }));
         world.run();
 
         assertThat(world.links.removalsNs).hasSize(1);
@@ -169,7 +170,7 @@ class SlowLinkSimulationTest {
             assertThat(removalsNs.get(i) - removalsNs.get(i - 1))
                     .isGreaterThan((removalsNs.get(i - 1) - removalsNs.get(i - 2)) * 3 / 2);
         }
-        assertThat(world.job().checks.expelledSlots).hasSizeLessThanOrEqualTo(bits == SLOW ? 0 : 1);
+        assertThat(world.job().events.expelledSlots).hasSizeLessThanOrEqualTo(bits == SLOW ? 0 : 1);
     }
 
     private static void flap(SimWorld world, double bits) {

@@ -35,7 +35,7 @@ class StepProtocolSimulationTest {
             assertThat(world.times(Situation.OVERDUE_STEP))
                     .as("overdue reports with -Dsteel.seed=%s", seed)
                     .isZero();
-            assertThat(world.job().checks.reportedSlow)
+            assertThat(world.job().events.reportedSlow)
                     .as("workers reported as slow with -Dsteel.seed=%s", seed)
                     .isEmpty();
         }
@@ -87,7 +87,7 @@ class StepProtocolSimulationTest {
             hangAfterSecondStep(world, seed % 2 == 0 && world.slots.size() > 1, hangStartNs);
             world.run();
             if (hangStartNs[0] >= 0) {
-                assertThat(Duration.ofNanos(world.job().checks.firstExpelledNs - hangStartNs[0]))
+                assertThat(Duration.ofNanos(world.job().events.firstExpelledNs - hangStartNs[0]))
                         .as("-Dsteel.seed=%s", seed)
                         .isBetween(Duration.ofSeconds(3), Duration.ofSeconds(6));
                 detectedHangs++;
@@ -131,7 +131,9 @@ class StepProtocolSimulationTest {
                 world.when(() -> job.lastAcceptedStep >= 7, world.control::kill);
             }
             world.when(() -> job.lastAcceptedStep == world.job().reference.steps, () -> {
-                world.check(!lost.equals("nothing") || world.job().generations == 1, "a retry interrupted training");
+                assertThat(!lost.equals("nothing") || world.job().generations == 1)
+                        .as("no retry interrupted training")
+                        .isTrue();
                 world.diskFull = false;
             });
             world.run();

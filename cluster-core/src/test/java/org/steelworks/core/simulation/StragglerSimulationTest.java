@@ -31,9 +31,9 @@ class StragglerSimulationTest {
         useTimedLeaves(world, 4, 40);
         atStep(world, 9, () -> world.slowdown = 1.5);
         world.run();
-        assertThat(world.job().checks.reportedSlow)
+        assertThat(world.job().events.reportedSlow)
                 .containsOnlyKeys(world.slots.get(0).id.toString());
-        assertThat(world.job().checks.reportedSlow.values()).allMatch(step -> step <= 9 + 20);
+        assertThat(world.job().events.reportedSlow.values()).allMatch(step -> step <= 9 + 20);
         assertThat(world.job().generations)
                 .as("with one leaf each, no other plan is faster")
                 .isOne();
