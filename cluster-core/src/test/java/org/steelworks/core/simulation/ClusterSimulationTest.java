@@ -33,45 +33,6 @@ class ClusterSimulationTest {
         coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
     }
 
-    /**
-     * In this schedule, the first job forms three generations on a full disk, and then its coordinator restarts. A wrong
-     * device took part in step 1, in the second generation. Another job finds that device much later.
-     */
-    @Test
-    void shouldRepairAStepOfAGenerationThatNeverReachedTheDisk() {
-        SimWorld world = new ClusterSchedule(17_851_610).world;
-        world.run();
-
-        assertThat(world.times(Situation.EXCLUSION)).isPositive();
-        assertThat(world.jobs).noneMatch(job -> job.devices.isSpoiled());
-    }
-
-    /**
-     * In this schedule, the second job's steps wait for a full disk. The job fails as soon as they are written, because a
-     * replayed step differs. Another job then finds its only device faulty, and its owner asks for a repair.
-     */
-    @Test
-    void shouldMarkStepsThatReachTheLedgerAsTheRunFails() {
-        SimWorld world = new ClusterSchedule(17_858_393).world;
-        world.run();
-
-        SimJob failed = world.job("pretrain-0002");
-        assertThat(failed.rollbacks).isOne();
-        assertThat(failed.devices.isSpoiled()).isFalse();
-    }
-
-    /**
-     * In this schedule, a slot is drained while its worker restarts. The drain ends before the first job's release arrives,
-     * so the slot never leaves the cluster's list. {@code NoWorkerIdles} fails if the job does not claim it again.
-     */
-    @Test
-    void shouldClaimASlotAgainWhoseDrainEndedBeforeItsRelease() {
-        SimWorld world = new ClusterSchedule(17_858_531).world;
-        world.run();
-
-        assertThat(world.job().events.hasCompleted()).isTrue();
-    }
-
     @Test
     void shouldRepeatAScheduleExactly() {
         for (long seed : SimCoverage.seeds(10)) {

@@ -22,7 +22,7 @@ public final class SimDeviceFaults {
         NOT_REPEATABLE
     }
 
-    final AuditSettings settings;
+    AuditSettings settings;
     public AuditRecord record = AuditRecord.EMPTY;
     Fault fault = Fault.NONE;
     int slot = -1;

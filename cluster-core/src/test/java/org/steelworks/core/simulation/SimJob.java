@@ -67,6 +67,8 @@ public final class SimJob {
 
     boolean skipNonFinite;
     boolean mirrored;
+    /** Whether the owner resumes the job when it has ended with doubtful steps. */
+    boolean ownerRepairs;
 
     // The folder
     public final List<Decision> ledger = new ArrayList<>();
@@ -120,6 +122,7 @@ public final class SimJob {
         this.dir = SimControlNode.JOBS_DIR.resolve("folder-" + world.jobs.size());
         this.events = new SimJobEvents(world);
         this.devices = new SimDeviceFaults(world, this, world.seed + world.jobs.size());
+        this.ownerRepairs = (world.seed + world.jobs.size()) % 4 != 0;
         world.jobs.add(this);
     }
 

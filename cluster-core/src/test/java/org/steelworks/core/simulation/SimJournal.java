@@ -36,6 +36,16 @@ final class SimJournal {
         world.disturbFor(durationNs);
     }
 
+    /** Returns the stored events of a type, oldest first. */
+    <T> List<T> events(Class<T> type) {
+        return commits.stream()
+                .flatMap(List::stream)
+                .map(PersistentRepr::payload)
+                .filter(type::isInstance)
+                .map(type::cast)
+                .toList();
+    }
+
     private boolean isDown() {
         return world.now() < downUntilNs || !world.control.isUp();
     }

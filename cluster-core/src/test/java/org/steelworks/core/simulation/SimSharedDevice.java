@@ -20,7 +20,9 @@ public final class SimSharedDevice {
     private final SimWorld world;
     private long wrongSinceNs;
     private long excludedNs = -1;
-    private boolean found;
+    /** The first finding in the journal, or null. */
+    private Finding finding;
+
     private boolean repaired;
 
     SimSharedDevice(SimWorld world) {
@@ -33,7 +35,15 @@ public final class SimSharedDevice {
         excludesFaulty = world.random.nextInt(5) > 0;
     }
 
-    public boolean exists() {
+    public
+    /** Makes a slot's device wrong from now on. */
+    void turnWrong(SimSlot wrong) {
+        slot = wrong.id.slot();
+        wrongSinceNs = world.now();
+        world.jobs.stream().filter(job -> isMemberOf(job.plan)).forEach(job -> onMember(job, job.plan));
+    }
+
+    boolean exists() {
         return slot >= 0;
     }
 
@@ -43,6 +53,10 @@ public final class SimSharedDevice {
 
     public boolean isRepaired() {
         return repaired;
+    }
+
+    Finding finding() {
+        return finding;
     }
 
     public boolean isExcludedFor(long ns) {
@@ -62,10 +76,14 @@ public final class SimSharedDevice {
 
     void onRunEvent(SimJob job, RunEvent event) {
         if (event instanceof RunEvent.GenerationFormed formed && isMemberOf(formed.plan())) {
-            job.devices.firstSharedStep =
-                    Math.min(job.devices.firstSharedStep, formed.plan().base().step() + 1);
-            job.corrupted = true;
+            onMember(job, formed.plan());
         }
+    }
+
+    private static void onMember(SimJob job, GenerationPlan plan) {
+        job.devices.firstSharedStep =
+                Math.min(job.devices.firstSharedStep, plan.base().step() + 1);
+        job.corrupted = true;
     }
 
     void onJobEvent(JobEvent event) {
@@ -77,8 +95,8 @@ public final class SimSharedDevice {
     private void onChange(DeviceEvent change) {
         if (change instanceof DeviceEvent.Found verdict) {
             world.note(() -> "the record has " + verdict.finding());
-            if (!found) {
-                found = true;
+            if (finding == null) {
+                finding = verdict.finding();
                 world.schedule((5_000 + world.random.nextInt(40_000)) * MS, this::repair);
             }
         } else if (change instanceof DeviceEvent.Excluded) {
@@ -99,7 +117,7 @@ public final class SimSharedDevice {
 
     /** Whether a verdict has yet to mark a spoiled job or its folder. A fork has no folder until its first launch. */
     public boolean awaitsMark(SimJob job, JobView view) {
-        return found
+        return finding != null
                 && job.files != null
                 && job.devices.isSpoiled()
                 && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful());
@@ -107,7 +125,7 @@ public final class SimSharedDevice {
 
     /** Whether a verdict has yet to lift the doubt about a job in which the device took no part. */
     public boolean awaitsClearance(SimJob job, JobView view) {
-        return found && job.files != null && isMarkedUntouched(job, view);
+        return finding != null && job.files != null && isMarkedUntouched(job, view);
     }
 
     boolean awaitsVerdict(SimJob job, JobView view) {

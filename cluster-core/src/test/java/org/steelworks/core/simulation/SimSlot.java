@@ -24,6 +24,9 @@ public final class SimSlot {
     private static final long LIVENESS_TIMEOUT_NS = 2_000 * MS;
 
     public final WorkerId id;
+    /** Receives a copy of everything that the process sends to its coordinator. */
+    Consumer<WorkerProtocol.FromWorker> tap = message -> {};
+
     private final SimWorld world;
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
     /** The coordinators' addresses as this slot sees them, across the network. */
@@ -320,6 +323,7 @@ public final class SimSlot {
 
     void onFromProcess(WorkerProtocol.FromWorker message) {
         lastHeardNs = world.now();
+        tap.accept(message);
         claim.forwardToCoordinator(message);
     }
 
@@ -333,9 +337,13 @@ public final class SimSlot {
     }
 
     void kill() {
-        if (member == null) {
-            return;
+        if (member != null) {
+            killFor(300 * MS + world.random.nextInt(3000) * MS);
         }
+    }
+
+    /** Kills the running process, and starts the next one after this time. */
+    void killFor(long downNs) {
         world.trace(() -> member + " ends");
         long dead = incarnation;
         member = null;
@@ -344,7 +352,7 @@ public final class SimSlot {
         world.disturbFor(0);
         world.schedule(
                 5 * MS + world.random.nextInt(50) * MS, () -> claim.reportExit(dead, Reason.plain("killed"), false));
-        world.schedule(300 * MS + world.random.nextInt(3000) * MS, this::startProcess);
+        world.schedule(downNs, this::startProcess);
     }
 
     /** Pauses the process, as SIGSTOP and SIGCONT would. */

@@ -263,7 +263,7 @@ public final class SimUser {
     private void onMarked(SimJob job, Acknowledged known, Trust trust) {
         world.count(trust.inherited() ? Situation.DOUBTFUL_START : Situation.MARK);
         if (trust.isRepairable()
-                && (world.seed + world.jobs.indexOf(job)) % 4 != 0
+                && job.ownerRepairs
                 && (known.repairs == 0 || !trust.devices().isEmpty())) {
             world.count(Situation.REPAIR);
             known.repairs++;

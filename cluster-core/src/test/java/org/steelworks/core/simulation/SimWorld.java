@@ -101,6 +101,8 @@ public final class SimWorld {
     private AssertionError failure;
     private long disturbedUntilNs;
     private long nowNs;
+    private long nextTimeCheckNs;
+    private long events;
     private long order;
 
     /** @param slow see {@link SimDurations} */
@@ -136,13 +138,20 @@ public final class SimWorld {
 
     /** Simulates until every job has ended. Throws if an invariant is violated. */
     void run() {
+        drive(this::runToEnd);
+    }
+
+    /** Starts the cluster, and runs a script that advances it with {@link #runUntil}. */
+    void drive(Runnable script) {
         ch.qos.logback.classic.Logger log =
                 (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = log.getLevel();
         log.setLevel(Level.OFF);
         SimActors.SYSTEM.enter(this);
         try {
-            simulate();
+            control.start();
+            user.poll();
+            script.run();
         } catch (RuntimeException | AssertionError e) {
             throw fail(e.toString(), e);
         } finally {
@@ -151,15 +160,18 @@ public final class SimWorld {
         }
     }
 
-    private void simulate() {
-        long nextCheckNs = 0;
-        control.start();
-        user.poll();
-        for (long events = 1; events % 64 != 0 || !user.isDone(); events++) {
+    void runToEnd() {
+        runUntil(() -> events % 64 == 63 && user.isDone());
+    }
+
+    /** Tests the condition before each event. */
+    void runUntil(BooleanSupplier condition) {
+        while (!condition.getAsBoolean()) {
             Event event = queue.remove();
+            events++;
             nowNs = event.atNs;
-            if (nowNs >= nextCheckNs) {
-                nextCheckNs = nowNs + TIME_CHECK_NS;
+            if (nowNs >= nextTimeCheckNs) {
+                nextTimeCheckNs = nowNs + TIME_CHECK_NS;
                 observe(each -> each.onTime(this));
             }
             event.action.run();

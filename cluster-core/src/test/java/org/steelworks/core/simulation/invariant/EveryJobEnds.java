@@ -8,6 +8,9 @@ import org.steelworks.core.simulation.SimWorld;
 final class EveryJobEnds implements Invariant {
     @Override
     public void onTime(SimWorld world) {
+        if (world.jobs.isEmpty()) {
+            return;
+        }
         long limitNs = world.faultsEndNs
                 + 900_000 * MS * (1 + world.durations.faultIntervalScale())
                 + world.leafNs * world.job().reference.leaves * world.job().reference.steps;

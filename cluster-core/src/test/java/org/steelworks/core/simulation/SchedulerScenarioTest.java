@@ -1,0 +1,91 @@
+package org.steelworks.core.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.steelworks.core.id.JobId;
+import org.steelworks.core.job.JobEvent;
+import org.steelworks.core.job.JobState;
+import org.steelworks.core.schedule.Policy;
+
+/** Scenarios in which users share the cluster and change their jobs. */
+class SchedulerScenarioTest {
+    @ParameterizedTest
+    @EnumSource(Policy.class)
+    void shouldStayWithinALoweredMaximumAlthoughWorkersIdle(Policy policy) {
+        Scenario.run(3, world -> world.control.policy = policy, scenario -> {
+            SimJob job = scenario.submit(3, 100);
+            scenario.awaitMembers(job, 0, 1, 2);
+
+            scenario.world.user.scale(job, 1);
+            scenario.await("the shrink", () -> scenario.members(job).size() == 1);
+            // A run that has shrunk may grow again after 5 s.
+            scenario.passSeconds(10);
+
+            assertThat(scenario.view(job).state()).isEqualTo(JobState.RUNNING);
+            assertThat(scenario.members(job)).hasSize(1);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Policy.class)
+    void shouldStartTheHigherPriorityFirstAlthoughItCameLater(Policy policy) {
+        Scenario.run(1, world -> world.control.policy = policy, scenario -> {
+            SimJob first = scenario.submit(1, 8, job -> job.priority = 3);
+            scenario.awaitSteps(first, 1);
+            SimJob low = scenario.submit(1, 2, job -> job.priority = 1);
+            scenario.awaitState(low, JobState.QUEUED);
+            SimJob high = scenario.submit(1, 2, job -> job.priority = 2);
+            scenario.awaitState(high, JobState.QUEUED);
+            assertThat(first.events.hasCompleted()).isFalse();
+
+            scenario.finish();
+
+            assertThat(launches(scenario)).containsExactly(first.id, high.id, low.id);
+        });
+    }
+
+    @Test
+    void shouldPauseOnlyTheLowestPriorityForAHigherOne() {
+        Scenario.run(2, scenario -> {
+            SimJob low = scenario.submit(1, 20, job -> job.priority = 1);
+            scenario.awaitSteps(low, 1);
+            SimJob middle = scenario.submit(1, 20, job -> job.priority = 2);
+            scenario.awaitSteps(middle, 1);
+
+            SimJob high = scenario.submit(1, 2, job -> job.priority = 3);
+            scenario.finish();
+
+            assertThat(launches(scenario)).containsExactly(low.id, middle.id, high.id, low.id);
+            assertThat(scenario.view(low).lostSteps()).isZero();
+        });
+    }
+
+    @Test
+    void shouldKeepAStopWhoseRunCrashesBeforeItHasSaved() {
+        Scenario.run(2, scenario -> {
+            SimJob job = scenario.submit(2, 30);
+            scenario.awaitSteps(job, 2);
+            scenario.world.user.stop(job);
+            scenario.await("the stop in the journal", () -> !scenario.world
+                    .journal
+                    .events(JobEvent.StopAsked.class)
+                    .isEmpty());
+
+            job.launch.crash();
+            scenario.awaitState(job, JobState.STOPPED);
+
+            assertThat(launches(scenario)).containsExactly(job.id, job.id);
+            assertThat(job.events.hasCompleted()).isFalse();
+        });
+    }
+
+    private static List<JobId> launches(Scenario scenario) {
+        return scenario.world.journal.events(JobEvent.Launched.class).stream()
+                .map(launched -> new JobId(launched.job()))
+                .toList();
+    }
+}

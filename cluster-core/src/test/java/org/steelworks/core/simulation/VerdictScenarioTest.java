@@ -1,0 +1,105 @@
+package org.steelworks.core.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.steelworks.core.device.Trust;
+import org.steelworks.core.device.Work;
+import org.steelworks.core.job.JobState;
+
+/** Scenarios in which one job finds a device wrong that has spoiled another job. */
+class VerdictScenarioTest {
+    @Test
+    void shouldMarkAStepOfAGenerationThatNeverReachedTheDisk() {
+        Scenario.run(3, scenario -> {
+            scenario.serveOnly(0);
+            SimJob spoiled = scenario.submit(1, 20);
+            scenario.awaitSteps(spoiled, 2);
+
+            spoilOnAFullDisk(scenario, spoiled);
+            findTheDevice(scenario);
+
+            assertThat(scenario.view(spoiled).trust().devices()).containsExactly("host-1/w1");
+        });
+    }
+
+    /** The restarted coordinator does not know when the device joined. That may have been before its clean audit. */
+    @Test
+    void shouldMarkWorkThatMayHaveBegunBeforeTheLastCleanAudit() {
+        Scenario.run(3, scenario -> {
+            scenario.serveOnly(0);
+            SimJob spoiled = scenario.submit(1, 35);
+            scenario.awaitSteps(spoiled, 1);
+            scenario.serveOnly(0, 1, 2);
+            SimJob audited = scenario.submitAudited(2, 2);
+            scenario.awaitState(audited, JobState.SUCCEEDED);
+            assertThat(scenario.members(audited)).containsExactly(1, 2);
+            assertThat(scenario.view(audited).trust().state()).isEqualTo(Trust.State.AUDITED);
+
+            spoilOnAFullDisk(scenario, spoiled);
+            findTheDevice(scenario);
+
+            assertThat(scenario.world.sharedDevice.finding().cleanMs()).isPositive();
+            assertThat(scenario.view(spoiled).trust().devices()).containsExactly("host-1/w1");
+            assertThat(scenario.view(audited).trust().state()).isEqualTo(Trust.State.AUDITED);
+        });
+    }
+
+    /** The device of slot 1 joins the job and leaves it again. The coordinator restarts before the folder learns of that. */
+    private static void spoilOnAFullDisk(Scenario scenario, SimJob job) {
+        SimWorld world = scenario.world;
+        world.diskFull = true;
+        world.sharedDevice.turnWrong(scenario.slot(1));
+        scenario.serveOnly(0, 1);
+        world.user.scale(job, 2);
+        scenario.awaitMembers(job, 0, 1);
+        scenario.awaitSteps(job, 3);
+        scenario.serveOnly(0);
+        scenario.awaitMembers(job, 0);
+        scenario.awaitSteps(job, 1);
+
+        SimRunFiles files = job.files;
+        job.launch.crash();
+        scenario.await("the end of the coordinator", () -> !files.holdsFolder());
+        assertThat(job.audits.devices().work()).map(Work::worker).containsOnly("host-0/w0");
+        world.diskFull = false;
+        scenario.awaitState(job, JobState.SUCCEEDED);
+        assertThat(job.devices.isSpoiled()).isTrue();
+        assertThat(scenario.view(job).isDoubtful()).isFalse();
+    }
+
+    /** The steps wait for a full disk. They are written together with their replay, which differs. */
+    @Test
+    void shouldRepairStepsThatReachTheLedgerAsTheRunFails() {
+        Scenario.run(3, scenario -> {
+            SimWorld world = scenario.world;
+            scenario.serveOnly(1);
+            world.diskFull = true;
+            SimJob failed = scenario.submit(1, 10, job -> job.ownerRepairs = true);
+            scenario.awaitSteps(failed, 1);
+            world.sharedDevice.turnWrong(scenario.slot(1));
+            scenario.awaitSteps(failed, 4);
+            scenario.slot(1).kill();
+            scenario.await("the replay of step 1", () -> failed.lastAcceptedStep == 1);
+            assertThat(failed.ledger).isEmpty();
+            world.diskFull = false;
+            scenario.awaitState(failed, JobState.FAILED);
+            assertThat(scenario.view(failed).reason()).contains("replayed step differs");
+            assertThat(failed.devices.isSpoiled()).isTrue();
+
+            findTheDevice(scenario);
+
+            assertThat(scenario.view(failed).state()).isEqualTo(JobState.SUCCEEDED);
+            assertThat(failed.rollbacks).isOne();
+            assertThat(failed.devices.isSpoiled()).isFalse();
+        });
+    }
+
+    /** Runs a job with enough workers for a vote, and then lets all jobs end. */
+    private static void findTheDevice(Scenario scenario) {
+        scenario.serveOnly(0, 1, 2);
+        scenario.submitAudited(3, 4);
+        scenario.await("the exclusion of the device", scenario.slot(1)::isExcluded);
+        scenario.finish();
+    }
+}
