@@ -47,6 +47,8 @@ final class ClusterSchedule {
         int spanMs = 20_000 + random.nextInt(40_000);
         if (Math.floorMod(seed, 3) == 0) {
             world.kinds.mix(spanMs);
+        } else if (Math.floorMod(seed, 3) == 1) {
+            addGpus(spanMs);
         }
         world.faultsEndNs = spanMs * MS;
         for (int i = 0; i < MIN_JOBS; i++) {
@@ -91,6 +93,14 @@ final class ClusterSchedule {
         job.mirrored = random.nextBoolean();
         world.kinds.onNewJob(job);
         return job;
+    }
+
+    /** All workers have GPUs of one model. Cards change their slots, or are replaced. */
+    private void addGpus(int spanMs) {
+        world.kinds.useGpus();
+        for (int i = random.nextInt(4); i > 0; i--) {
+            world.schedule(random.nextInt(spanMs) * MS, world.cards::changeAny);
+        }
     }
 
     /** The first and the last job may have enough workers for a vote. The disk may fill before the audit that finds the device. */

@@ -28,8 +28,10 @@ class ClusterSimulationTest {
                 SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
         coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR, Situation.ITEM_ON_A_SLOW_LINK);
         coverage.assertMoreThan(SCHEDULES / 40, Situation.TWO_KINDS_IN_USE, Situation.WAIT_FOR_A_KIND);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.CARD_MOVED, Situation.CARD_REPLACED);
         // Only the long form reaches these often enough.
         coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.MOVE_TO_ANOTHER_KIND, Situation.RETURN_FOR_ITS_KIND);
+        coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.EXCLUSION_FOLLOWS_A_CARD);
         coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
     }
 

@@ -35,6 +35,11 @@ final class Scenario {
         run(workers, world -> {}, script);
     }
 
+    /** Like {@link #run}, with a GPU for each worker. */
+    static void runOnGpus(int workers, Consumer<Scenario> script) {
+        run(workers, world -> world.kinds.useGpus(), script);
+    }
+
     /** @param setup changes the cluster before it starts */
     static void run(int workers, Consumer<SimWorld> setup, Consumer<Scenario> script) {
         for (long seed : SimCoverage.seeds(SEEDS)) {
@@ -66,6 +71,15 @@ final class Scenario {
     /** Submits a job that is audited in every second step. */
     SimJob submitAudited(int workers, int steps) {
         return submit(workers, steps, job -> job.devices.settings = new AuditSettings(2, true, true));
+    }
+
+    /** Runs a short job to its end, while only this slot is in service. */
+    SimJob completeAlone(int slot) {
+        serveOnly(slot);
+        SimJob job = submit(1, 2);
+        awaitState(job, JobState.SUCCEEDED);
+        assertThat(members(job)).containsExactly(slot);
+        return job;
     }
 
     SimSlot slot(int number) {

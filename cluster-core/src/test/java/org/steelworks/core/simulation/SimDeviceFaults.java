@@ -42,6 +42,11 @@ public final class SimDeviceFaults {
     /** Whether the {@link SimSharedDevice} has computed a wrong result for the job or its start. */
     public boolean miscalculated;
 
+    /** Whether a coordinator of the job or its start has had to take a generation's members from the journal. */
+    boolean recoveredFromJournal;
+
+    long journalledGeneration;
+
     private final SimWorld world;
     private final SimJob job;
     private boolean repaired;
@@ -60,7 +65,7 @@ public final class SimDeviceFaults {
     }
 
     public boolean isFaulty(int device) {
-        return device == slot || device == nanSlot || device == world.sharedDevice.slot;
+        return device == slot || device == nanSlot || world.sharedDevice.wasIn(device);
     }
 
     void repair(int device) {
@@ -94,6 +99,21 @@ public final class SimDeviceFaults {
                 Collections.nCopies(
                         settings.coversOwnStep() ? 0 : task.probes(),
                         SimValues.digest(error(Fault.UPDATES, device, task.step()))));
+    }
+
+    void onFolderOpened() {
+        recoveredFromJournal |= journalledGeneration > job.audits.supersededGeneration()
+                && job.audits.devices().lacks(journalledGeneration);
+    }
+
+    /** Takes over what the wrong device did to the run from whose checkpoint this one starts. */
+    void onForked(SimDeviceFaults parent, long step) {
+        recoveredFromJournal = parent.recoveredFromJournal;
+        if (parent.firstSharedStep <= step) {
+            firstSharedStep = parent.firstSharedStep;
+            miscalculated = parent.miscalculated;
+            job.corrupted = true;
+        }
     }
 
     void onRecord(AuditRecord next) {

@@ -117,7 +117,7 @@ final class SimFaults {
     }
 
     private boolean isPossible(Fault fault) {
-        boolean allSound = world.sharedDevice.slot < 0
+        boolean allSound = !world.sharedDevice.exists()
                 && world.jobs.stream().noneMatch(job -> job.corrupted || job.devices.nanSlot >= 0);
         int earlier = counts.getOrDefault(fault, 0);
         return switch (fault) {

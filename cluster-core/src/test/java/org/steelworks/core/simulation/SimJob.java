@@ -151,11 +151,7 @@ public final class SimJob {
         fork.chapterEnds.add(step);
         fork.maxStepAtFileLoss = Math.min(step, maxStepAtFileLoss);
         fork.audits = audits.asStartOf(dir.toString(), step, world.control.clock.millis());
-        if (devices.firstSharedStep <= step) {
-            fork.devices.firstSharedStep = devices.firstSharedStep;
-            fork.devices.miscalculated = devices.miscalculated;
-            fork.corrupted = true;
-        }
+        fork.devices.onForked(devices, step);
         return fork;
     }
 

@@ -26,14 +26,14 @@ public final class SimKinds {
     /** @param keys the items of its fingerprint that name hardware */
     private record Wish(List<String> keys, String model, boolean moves) {}
 
-    private static final Wish USUAL = new Wish(CPU, "", false);
-
     private final SimWorld world;
     private final Map<SimSlot, Map<String, String>> hardware = new HashMap<>();
     private final Map<SimJob, Wish> wishes = new HashMap<>();
     /** The kind in each coordinator's fingerprint, which may be newer than the folder's. */
     private final Map<SimJob, DeviceKind> reported = new HashMap<>();
 
+    private Wish usual = new Wish(CPU, "", false);
+    private boolean mixed;
     private SplittableRandom random;
 
     SimKinds(SimWorld world) {
@@ -41,11 +41,21 @@ public final class SimKinds {
     }
 
     public boolean areMixed() {
-        return !hardware.isEmpty();
+        return mixed;
+    }
+
+    /** Gives every slot its own GPU of one model, and lets every job train on GPUs. */
+    void useGpus() {
+        usual = new Wish(GPU, "", false);
+        for (SimSlot slot : world.slots) {
+            hardware.put(slot, Map.of("cpu.model", "x", "cuda.device", "A100"));
+            slot.restartWith(world.cards.newGpu());
+        }
     }
 
     /** Gives each host one of two CPUs, and most slots one of two GPUs. One model may be away for longer than a run waits. */
     void mix(int spanMs) {
+        mixed = true;
         random = new SplittableRandom(~world.seed);
         Map<String, String> cpus = new HashMap<>();
         for (SimSlot slot : world.slots) {
@@ -53,6 +63,7 @@ public final class SimKinds {
             items.put("cpu.model", cpus.computeIfAbsent(slot.id.node(), host -> random.nextBoolean() ? "x" : "y"));
             if (random.nextInt(5) > 0) {
                 items.put("cuda.device", random.nextBoolean() ? "A10" : "A100");
+                slot.restartWith(world.cards.newGpu());
             }
             hardware.put(slot, items);
         }
@@ -99,7 +110,7 @@ public final class SimKinds {
     }
 
     private Wish wish(SimJob job) {
-        return wishes.getOrDefault(job, USUAL);
+        return wishes.getOrDefault(job, usual);
     }
 
     public boolean mayMove(SimJob job) {

@@ -132,6 +132,7 @@ public final class SimRunFiles implements RunStorage {
                 MS,
                 () -> when(() -> previous == null || !previous.holdsFolder(), 20 * MS, () -> {
                     open = true;
+                    job.devices.onFolderOpened();
                     rewindTo(job.ledger.size());
                     done.complete(job.history());
                 }));

@@ -2,6 +2,7 @@ package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
 
+import java.util.Optional;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.GenerationPlan;
@@ -12,43 +13,58 @@ import org.steelworks.core.run.RunEvent;
 
 /** A device that turns wrong for every job, and an operator who repairs it some time after a verdict. */
 public final class SimSharedDevice {
-    /** The wrong device, or -1. */
-    int slot = -1;
+    private static final long READMISSION_RETRY_NS = 10_000 * MS;
+
     /** Whether the settings allow an automatic exclusion. */
     public boolean excludesFaulty = true;
+    /** Whether an operator repairs and readmits the device. */
+    boolean isAttended = true;
 
     private final SimWorld world;
+    /** Null unless the schedule has a wrong device. */
+    private SimCard card;
+
     private long wrongSinceNs;
-    private long excludedNs = -1;
+    private boolean repaired;
     /** The first finding in the journal, or null. */
     private Finding finding;
+    /** The worker that the record of devices names, or null while the record has nothing to lift. */
+    private WorkerId namedWorker;
 
-    private boolean repaired;
+    private long excludedNs = -1;
 
     SimSharedDevice(SimWorld world) {
         this.world = world;
     }
 
     void turnWrongAt(long atNs) {
-        slot = world.random.nextInt(world.slots.size());
+        card = world.slots.get(world.random.nextInt(world.slots.size())).card();
         wrongSinceNs = atNs;
         excludesFaulty = world.random.nextInt(5) > 0;
     }
 
-    public
     /** Makes a slot's device wrong from now on. */
-    void turnWrong(SimSlot wrong) {
-        slot = wrong.id.slot();
+    void turnWrong(SimSlot slot) {
+        card = slot.card();
         wrongSinceNs = world.now();
         world.jobs.stream().filter(job -> isMemberOf(job.plan)).forEach(job -> onMember(job, job.plan));
     }
 
-    boolean exists() {
-        return slot >= 0;
+    public boolean exists() {
+        return card != null;
     }
 
-    boolean isWrong(int device) {
-        return device == slot && world.now() >= wrongSinceNs && !repaired;
+    /** Empty if the device has left the cluster. */
+    public Optional<SimSlot> slot() {
+        return world.slots.stream().filter(slot -> slot.card().equals(card)).findFirst();
+    }
+
+    boolean wasIn(int slot) {
+        return exists() && world.slots.get(slot).hasUsed(card);
+    }
+
+    boolean isWrong(int slot) {
+        return world.slots.get(slot).card().equals(card) && world.now() >= wrongSinceNs && !repaired;
     }
 
     public boolean isRepaired() {
@@ -59,24 +75,32 @@ public final class SimSharedDevice {
         return finding;
     }
 
+    /** Whether the journal has had the device's exclusion for so long. */
     public boolean isExcludedFor(long ns) {
         return excludedNs >= 0 && world.now() - excludedNs >= ns;
     }
 
-    /** Whether the finding names this device, after it has turned wrong. */
-    public boolean explains(Finding finding) {
-        return WorkerId.parse(finding.worker()).slot() == slot && world.now() >= wrongSinceNs;
+    /** Whether the finding names this device and a worker that had it, after the device has turned wrong. */
+    public boolean explains(Finding verdict) {
+        return verdict.device().equals(card.name())
+                && wasIn(WorkerId.parse(verdict.worker()).slot())
+                && world.now() >= wrongSinceNs;
     }
 
     public boolean isMemberOf(GenerationPlan plan) {
-        return plan != null
+        return exists()
+                && plan != null
                 && plan.generation().members().stream()
-                        .anyMatch(member -> member.worker().slot() == slot);
+                        .anyMatch(member -> card.equals(
+                                world.slots.get(member.worker().slot()).cardOf(member)));
     }
 
     void onRunEvent(SimJob job, RunEvent event) {
-        if (event instanceof RunEvent.GenerationFormed formed && isMemberOf(formed.plan())) {
-            onMember(job, formed.plan());
+        if (event instanceof RunEvent.GenerationFormed formed) {
+            job.devices.journalledGeneration = formed.plan().generation().number();
+            if (isMemberOf(formed.plan())) {
+                onMember(job, formed.plan());
+            }
         }
     }
 
@@ -95,24 +119,43 @@ public final class SimSharedDevice {
     private void onChange(DeviceEvent change) {
         if (change instanceof DeviceEvent.Found verdict) {
             world.note(() -> "the record has " + verdict.finding());
-            if (finding == null) {
-                finding = verdict.finding();
+            finding = finding == null ? verdict.finding() : finding;
+            if (namedWorker == null && isAttended) {
                 world.schedule((5_000 + world.random.nextInt(40_000)) * MS, this::repair);
             }
-        } else if (change instanceof DeviceEvent.Excluded) {
-            excludedNs = world.now();
+            namedWorker = WorkerId.parse(verdict.finding().worker());
+        } else if (change instanceof DeviceEvent.Excluded excluded) {
+            WorkerId worker = WorkerId.parse(excluded.exclusion().worker());
+            world.countIf(!worker.equals(namedWorker), Situation.EXCLUSION_FOLLOWS_A_CARD);
+            namedWorker = worker;
+            excludedNs = excludedNs < 0 ? world.now() : excludedNs;
         } else if (change instanceof DeviceEvent.Readmitted) {
+            namedWorker = null;
             excludedNs = -1;
         }
     }
 
-    private void repair() {
-        repaired = true;
-        world.user.readmit(world.slots.get(slot));
+    /** The operator uses the worker's name from the alert. The card may move before the request arrives. */
+    void repair() {
+        if (namedWorker != null) {
+            repaired = true;
+            world.user.readmit(world.slots.get(namedWorker.slot()));
+            world.schedule(READMISSION_RETRY_NS, this::repair);
+        }
+    }
+
+    /**
+     * Whether the record may mistake this device for another in the job. The run's journal has only the names of workers, so
+     * it cannot tell which card computed a step that the folder never recorded.
+     */
+    public boolean isUntraceableIn(SimJob job) {
+        return job.devices.recoveredFromJournal
+                && exists()
+                && world.slots.stream().anyMatch(slot -> slot.hasUsed(card) && !slot.hasUsedOnly(card));
     }
 
     public boolean isMarkedUntouched(SimJob job, JobView view) {
-        return exists() && view.isDoubtful() && !job.devices.wasTouched();
+        return exists() && view.isDoubtful() && !job.devices.wasTouched() && !isUntraceableIn(job);
     }
 
     /** Whether a verdict has yet to mark a spoiled job or its folder. A fork has no folder until its first launch. */
@@ -120,6 +163,7 @@ public final class SimSharedDevice {
         return finding != null
                 && job.files != null
                 && job.devices.isSpoiled()
+                && !isUntraceableIn(job)
                 && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful());
     }
 

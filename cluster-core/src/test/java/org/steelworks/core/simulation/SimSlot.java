@@ -32,6 +32,10 @@ public final class SimSlot {
     /** The coordinators' addresses as this slot sees them, across the network. */
     private final Map<SimRunFiles, ActorRef<SlotProtocol.FromSlot>> coordinators = new HashMap<>();
 
+    /** The device of each process, by its incarnation. */
+    private final Map<Long, SimCard> cardsOfProcesses = new HashMap<>();
+
+    private SimCard card;
     private ActorRef<SlotProtocol.ToSlot> ref;
     private SlotClaim claim;
     private SlotProtocol.Deliver plan;
@@ -56,6 +60,7 @@ public final class SimSlot {
     SimSlot(SimWorld world, WorkerId id) {
         this.world = world;
         this.id = id;
+        this.card = new SimCard(id.toString(), false);
         renewActor();
     }
 
@@ -65,6 +70,22 @@ public final class SimSlot {
 
     SimWorker worker() {
         return worker;
+    }
+
+    SimCard card() {
+        return card;
+    }
+
+    SimCard cardOf(Member process) {
+        return cardsOfProcesses.get(process.incarnation());
+    }
+
+    boolean hasUsed(SimCard used) {
+        return card.equals(used) || cardsOfProcesses.containsValue(used);
+    }
+
+    boolean hasUsedOnly(SimCard used) {
+        return card.equals(used) && cardsOfProcesses.values().stream().allMatch(used::equals);
     }
 
     boolean isListed() {
@@ -139,7 +160,7 @@ public final class SimSlot {
         ref = SimRef.on(
                 id.node(), "slot-" + (10_000 + id.slot()) + "-" + membership, message -> onSent(message, membership));
         RunSetup setup = claim == null ? null : claim.setup();
-        claim = new SlotClaim(id, "", ref, false);
+        claim = new SlotClaim(id, card.uuid(), ref, false);
         claim.resume(setup, false);
         coordinators.clear();
         plan = null;
@@ -155,6 +176,17 @@ public final class SimSlot {
         exclusion = null;
         kill();
         leaveClusterFor(world.random.nextInt(3000) * MS);
+    }
+
+    /** Changes the device. A node that has started is stopped for that. Its copy of an exclusion stays. */
+    void restartWith(SimCard next) {
+        card = next;
+        if (incarnation == 0) {
+            renewActor();
+        } else {
+            kill();
+            leaveClusterFor(world.random.nextInt(3000) * MS);
+        }
     }
 
     private void applyServiceState() {
@@ -247,7 +279,7 @@ public final class SimSlot {
             leaveRun(release.reason());
         } else if (message instanceof SlotProtocol.Inspect inspect) {
             SlotProtocol.Inspected answer = new SlotProtocol.Inspected(
-                    ref, new DeviceRecord.Present(id.toString(), "", exclusion), world.kinds.of(this));
+                    ref, new DeviceRecord.Present(id.toString(), card.uuid(), exclusion), world.kinds.of(this));
             world.network.message(
                     id.slot(), SimNetwork.CONTROL, () -> inspect.replyTo().tell(answer));
         } else if (message instanceof SlotProtocol.Exclude recorded && Objects.equals(exclusion, recorded.expected())) {
@@ -286,6 +318,7 @@ public final class SimSlot {
 
     private void startProcess() {
         member = new Member(id, ++incarnation);
+        cardsOfProcesses.put(incarnation, card);
         hardwareVersion = world.hardwareVersion;
         pausedUntilNs = 0;
         responsiveSinceNs = world.now();

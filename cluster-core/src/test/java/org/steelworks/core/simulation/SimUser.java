@@ -206,7 +206,7 @@ public final class SimUser {
     void onExcluded(SimSlot slot) {
         world.note(() -> slot.id + " is excluded");
         world.count(Situation.EXCLUSION);
-        if (slot.id.slot() != world.sharedDevice.slot) {
+        if (!world.sharedDevice.exists()) {
             world.schedule(REPAIR_NS, () -> readmit(slot));
         }
     }

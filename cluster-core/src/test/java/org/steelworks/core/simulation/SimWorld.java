@@ -55,6 +55,7 @@ public final class SimWorld {
     final SimJournal journal = new SimJournal(this);
     public final SimControlNode control = new SimControlNode(this);
     public final SimUser user = new SimUser(this);
+    final SimCards cards = new SimCards(this);
     final SimFaults faults = new SimFaults(this);
     public final SimSharedDevice sharedDevice = new SimSharedDevice(this);
     public final SimKinds kinds = new SimKinds(this);

@@ -36,6 +36,10 @@ enum Situation {
     FAILURE_AT_A_NON_FINITE_STEP,
     OVERDUE_STEP,
     ITEM_ON_A_SLOW_LINK,
+    CARD_MOVED,
+    CARD_REPLACED,
+    /** The exclusion of a card was stored under another worker than that of its finding. */
+    EXCLUSION_FOLLOWS_A_CARD,
     EXCLUSION,
     /** An ended job has doubtful steps. */
     MARK,

@@ -12,7 +12,8 @@ final class AuditedJobsAreRight implements Invariant {
         require(
                 view.state() != JobState.SUCCEEDED
                         || view.trust().state() != Trust.State.AUDITED
-                        || !job.devices.isSpoiled(),
+                        || !job.devices.isSpoiled()
+                        || job.world.sharedDevice.isUntraceableIn(job),
                 () -> job.id + " is audited although it is wrong");
     }
 }

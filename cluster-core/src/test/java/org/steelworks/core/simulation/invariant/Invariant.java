@@ -47,6 +47,7 @@ public interface Invariant {
                 new JobsGetTheirKind(),
                 new OnlyFaultsAreBlamed(),
                 new WrongDeviceIsExcluded(),
+                new ExclusionFollowsTheCard(),
                 new SpoiledJobsAreMarked(),
                 new UntouchedJobsAreNotMarked(),
                 new AuditedJobsAreRight());
