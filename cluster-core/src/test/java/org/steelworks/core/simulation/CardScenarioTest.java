@@ -1,9 +1,12 @@
 package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.steelworks.core.simulation.SimWorld.MS;
 
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Trust;
+import org.steelworks.core.job.JobEvent;
+import org.steelworks.core.run.machine.AuditSettings;
 
 /** Scenarios in which a wrong GPU moves to another worker, or is replaced. */
 class CardScenarioTest {
@@ -25,6 +28,40 @@ class CardScenarioTest {
             assertThat(scenario.view(spoiled).trust().devices()).containsExactly(wrong.uuid());
             assertThat(scenario.view(healthy).trust().state()).isEqualTo(Trust.State.UNCHECKED);
         });
+    }
+
+    @Test
+    void shouldExcludeACardThatPassesAnAuditBeforeItsFindingIsStored() {
+        Scenario.runOnGpus(3, scenario -> {
+            scenario.world.sharedDevice.turnWrong(scenario.slot(0));
+
+            overtakeTheFinding(scenario);
+
+            scenario.await("the exclusion of the card", scenario.slot(1)::isExcluded);
+        });
+    }
+
+    /**
+     * A run finds the card of slot 0 wrong, but the scheduler cannot store that. The fault ends, and the card passes an audit
+     * in slot 1. That audit reaches the journal first.
+     */
+    private static void overtakeTheFinding(Scenario scenario) {
+        SimWorld world = scenario.world;
+        world.sharedDevice.isAttended = false;
+        scenario.serveOnly(0, 1, 2);
+        SimJob job = scenario.submit(2, 30, recipe -> {
+            recipe.maxWorkers = 3;
+            recipe.devices.settings = new AuditSettings(2, true, true);
+        });
+        world.journal.refuses = event -> event instanceof JobEvent.DevicesChanged;
+        scenario.await("the rollback", () -> job.rollbacks == 1);
+        // The test, and not the scheduler, delays the exclusion.
+        world.disturbFor(60_000 * MS);
+        world.sharedDevice.recover();
+        world.cards.swap(scenario.slot(0), scenario.slot(1));
+        scenario.await("a clean audit of the card", () -> job.devices.escapedOwnAudit);
+        assertThat(world.sharedDevice.finding()).isNull();
+        world.journal.refuses = event -> false;
     }
 
     @Test

@@ -108,11 +108,24 @@ final class ClusterSchedule {
         SimJob job = world.job();
         job.maxWorkers = world.slots.size();
         world.jobs.get(MIN_JOBS - 1).maxWorkers = world.slots.size();
-        world.sharedDevice.turnWrongAt(random.nextInt(spanMs / (random.nextBoolean() ? 1 : 10)) * MS);
+        int wrongMs = random.nextInt(spanMs / (random.nextBoolean() ? 1 : 10));
+        world.sharedDevice.turnWrongAt(wrongMs * MS);
+        if (random.nextBoolean()) {
+            addRecoveries(wrongMs, spanMs);
+        }
         if (random.nextBoolean()) {
             world.when(
                     () -> !job.devices.record.disputed().isEmpty(),
                     () -> world.faults.inject(SimFaults.Fault.DISK_FULL));
+        }
+    }
+
+    /** The device's fault comes and goes. It has returned by the time that the last job arrives. */
+    private void addRecoveries(int wrongMs, int spanMs) {
+        for (int atMs = wrongMs + 1 + random.nextInt(8000); atMs < spanMs; atMs += 1 + random.nextInt(8000)) {
+            world.schedule(atMs * MS, world.sharedDevice::recover);
+            atMs = Math.min(spanMs, atMs + 1 + random.nextInt(15_000));
+            world.schedule(atMs * MS, world.sharedDevice::relapse);
         }
     }
 

@@ -31,7 +31,8 @@ class ClusterSimulationTest {
         coverage.assertMoreThan(SCHEDULES / 40, Situation.CARD_MOVED, Situation.CARD_REPLACED);
         // Only the long form reaches these often enough.
         coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.MOVE_TO_ANOTHER_KIND, Situation.RETURN_FOR_ITS_KIND);
-        coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.EXCLUSION_FOLLOWS_A_CARD);
+        coverage.assertMoreThan(
+                SCHEDULES / 1000 - 1, Situation.EXCLUSION_FOLLOWS_A_CARD, Situation.AUDIT_PASSED_AFTER_A_FAULT);
         coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
     }
 

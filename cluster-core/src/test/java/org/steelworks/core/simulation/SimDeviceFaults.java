@@ -39,8 +39,10 @@ public final class SimDeviceFaults {
 
     /** The first step in which the {@link SimSharedDevice} may have taken part, whether or not it was wrong then. */
     long firstSharedStep = Long.MAX_VALUE;
-    /** Whether the {@link SimSharedDevice} has computed a wrong result for the job or its start. */
-    public boolean miscalculated;
+    /** When the {@link SimSharedDevice} first computed a wrong result for the job or its start. */
+    long firstErrorNs = Long.MAX_VALUE;
+    /** Whether the fault ended after that, and the device then passed an audit of the same run. */
+    public boolean escapedOwnAudit;
 
     /** Whether a coordinator of the job or its start has had to take a generation's members from the journal. */
     boolean recoveredFromJournal;
@@ -82,7 +84,7 @@ public final class SimDeviceFaults {
             return world.random.nextLong() & 0x007f_007f_007f_007fL;
         }
         if (kind == Fault.GRADIENTS && world.sharedDevice.isWrong(device)) {
-            miscalculated = true;
+            firstErrorNs = Math.min(firstErrorNs, world.now());
             return 0x40;
         }
         return fault == kind && !repaired && device == slot && step >= fromStep ? 0x40 : 0;
@@ -111,7 +113,8 @@ public final class SimDeviceFaults {
         recoveredFromJournal = parent.recoveredFromJournal;
         if (parent.firstSharedStep <= step) {
             firstSharedStep = parent.firstSharedStep;
-            miscalculated = parent.miscalculated;
+            firstErrorNs = parent.firstErrorNs;
+            escapedOwnAudit = parent.escapedOwnAudit;
             job.corrupted = true;
         }
     }
@@ -134,9 +137,13 @@ public final class SimDeviceFaults {
         return firstSharedStep < Long.MAX_VALUE;
     }
 
+    public boolean hasMiscalculated() {
+        return firstErrorNs < Long.MAX_VALUE;
+    }
+
     /** Whether the {@link SimSharedDevice} has made the ledger or a checkpoint differ from the undisturbed run. */
     public boolean isSpoiled() {
-        return miscalculated
+        return hasMiscalculated()
                 && !(job.ledger.stream().allMatch(job.reference::hasGradient)
                         && job.checkpoints.entrySet().stream()
                                 .allMatch(saved -> job.reference.hasState(saved.getKey(), saved.getValue())));

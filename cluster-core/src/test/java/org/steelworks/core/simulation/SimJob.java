@@ -325,6 +325,7 @@ public final class SimJob {
         world.observe(each -> each.onNotice(this, notice));
         events.onNotice(notice);
         world.links.onEvent(notice);
+        world.sharedDevice.onNotice(this, notice);
         world.kinds.onEvent(this, notice);
         world.note(() -> id + " " + notice.type() + " generation " + notice.generation() + " step " + notice.step()
                 + " " + notice.worker() + ": " + notice.reason());

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
 import org.steelworks.core.job.JobEvent;
@@ -20,6 +21,9 @@ import org.steelworks.core.run.RunEvent;
  */
 final class SimJournal {
     private static final String RUN_PREFIX = "run-";
+
+    /** The database refuses a write that has such an event. */
+    Predicate<Object> refuses = event -> false;
 
     private final SimWorld world;
     private final List<List<PersistentRepr>> commits = new ArrayList<>();
@@ -61,7 +65,7 @@ final class SimJournal {
 
     /** A write that fails may have been committed. */
     CompletableFuture<Void> write(List<PersistentRepr> events) {
-        if (isDown()) {
+        if (isDown() || events.stream().map(PersistentRepr::payload).anyMatch(refuses)) {
             return CompletableFuture.failedFuture(new IOException("the database is away"));
         }
         CompletableFuture<Void> done = new CompletableFuture<>();

@@ -2,7 +2,10 @@ package org.steelworks.core.simulation;
 
 import static org.steelworks.core.simulation.SimWorld.MS;
 
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.steelworks.core.device.DeviceEvent;
 import org.steelworks.core.device.Finding;
 import org.steelworks.core.generation.GenerationPlan;
@@ -10,8 +13,12 @@ import org.steelworks.core.id.WorkerId;
 import org.steelworks.core.job.JobEvent;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.run.RunEvent;
+import org.steelworks.core.run.machine.RunNotice;
 
-/** A device that turns wrong for every job, and an operator who repairs it some time after a verdict. */
+/**
+ * A device that turns wrong for every job, and an operator who repairs it some time after a verdict. Its fault may also end
+ * by itself and return, so that the device passes an audit after it has spoiled a job.
+ */
 public final class SimSharedDevice {
     private static final long READMISSION_RETRY_NS = 10_000 * MS;
 
@@ -24,8 +31,14 @@ public final class SimSharedDevice {
     /** Null unless the schedule has a wrong device. */
     private SimCard card;
 
-    private long wrongSinceNs;
+    private boolean wrong;
+    private boolean wasWrong;
     private boolean repaired;
+    /** When the fault last ended by itself, or -1. */
+    private long recoveredNs = -1;
+    /** For the time of each clean audit of the device in milliseconds, the end of its last fault before that. */
+    private final NavigableMap<Long, Long> recoveredNsByAuditMs = new TreeMap<>();
+
     /** The first finding in the journal, or null. */
     private Finding finding;
     /** The worker that the record of devices names, or null while the record has nothing to lift. */
@@ -39,14 +52,29 @@ public final class SimSharedDevice {
 
     void turnWrongAt(long atNs) {
         card = world.slots.get(world.random.nextInt(world.slots.size())).card();
-        wrongSinceNs = atNs;
+        world.schedule(atNs - world.now(), this::relapse);
         excludesFaulty = world.random.nextInt(5) > 0;
+    }
+
+    /** Ends the fault without a repair. */
+    void recover() {
+        world.note(() -> "the fault of " + card.name() + " goes away");
+        wrong = false;
+        recoveredNs = world.now();
+    }
+
+    void relapse() {
+        if (!repaired) {
+            world.note(() -> card.name() + " turns wrong");
+            wrong = true;
+            wasWrong = true;
+        }
     }
 
     /** Makes a slot's device wrong from now on. */
     void turnWrong(SimSlot slot) {
         card = slot.card();
-        wrongSinceNs = world.now();
+        relapse();
         world.jobs.stream().filter(job -> isMemberOf(job.plan)).forEach(job -> onMember(job, job.plan));
     }
 
@@ -64,7 +92,7 @@ public final class SimSharedDevice {
     }
 
     boolean isWrong(int slot) {
-        return world.slots.get(slot).card().equals(card) && world.now() >= wrongSinceNs && !repaired;
+        return wrong && world.slots.get(slot).card().equals(card);
     }
 
     public boolean isRepaired() {
@@ -84,7 +112,7 @@ public final class SimSharedDevice {
     public boolean explains(Finding verdict) {
         return verdict.device().equals(card.name())
                 && wasIn(WorkerId.parse(verdict.worker()).slot())
-                && world.now() >= wrongSinceNs;
+                && wasWrong;
     }
 
     public boolean isMemberOf(GenerationPlan plan) {
@@ -108,6 +136,25 @@ public final class SimSharedDevice {
         job.devices.firstSharedStep =
                 Math.min(job.devices.firstSharedStep, plan.base().step() + 1);
         job.corrupted = true;
+    }
+
+    void onNotice(SimJob job, RunNotice notice) {
+        if (notice.type() == RunNotice.Type.AUDITED && recoveredNs >= 0 && isMemberOf(job.plan)) {
+            recoveredNsByAuditMs.put(world.now() / MS, recoveredNs);
+            job.devices.escapedOwnAudit |= job.devices.firstErrorNs <= recoveredNs;
+            world.countIf(
+                    world.jobs.stream().anyMatch(each -> each.devices.isSpoiled()),
+                    Situation.AUDIT_PASSED_AFTER_A_FAULT);
+        }
+    }
+
+    /**
+     * Whether the manual lets an error of the job stay unnoticed. Audits miss a fault that ends before them. A finding reaches
+     * only the work after the device's last clean audit before it, and no step that a clean audit of its own run covers.
+     */
+    private boolean hasEscaped(SimJob job) {
+        Map.Entry<Long, Long> lastAudit = recoveredNsByAuditMs.floorEntry(finding.foundMs());
+        return job.devices.escapedOwnAudit || (lastAudit != null && job.devices.firstErrorNs <= lastAudit.getValue());
     }
 
     void onJobEvent(JobEvent event) {
@@ -139,6 +186,7 @@ public final class SimSharedDevice {
     void repair() {
         if (namedWorker != null) {
             repaired = true;
+            wrong = false;
             world.user.readmit(world.slots.get(namedWorker.slot()));
             world.schedule(READMISSION_RETRY_NS, this::repair);
         }
@@ -163,6 +211,7 @@ public final class SimSharedDevice {
         return finding != null
                 && job.files != null
                 && job.devices.isSpoiled()
+                && !hasEscaped(job)
                 && !isUntraceableIn(job)
                 && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful());
     }

@@ -40,6 +40,8 @@ enum Situation {
     CARD_REPLACED,
     /** The exclusion of a card was stored under another worker than that of its finding. */
     EXCLUSION_FOLLOWS_A_CARD,
+    /** A device passed an audit while a job had its wrong results, because its fault had ended. */
+    AUDIT_PASSED_AFTER_A_FAULT,
     EXCLUSION,
     /** An ended job has doubtful steps. */
     MARK,

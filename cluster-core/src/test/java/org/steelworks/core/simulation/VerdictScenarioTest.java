@@ -2,6 +2,8 @@ package org.steelworks.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.device.Trust;
 import org.steelworks.core.device.Work;
@@ -92,6 +94,28 @@ class VerdictScenarioTest {
             assertThat(scenario.view(failed).state()).isEqualTo(JobState.SUCCEEDED);
             assertThat(failed.rollbacks).isOne();
             assertThat(failed.devices.isSpoiled()).isFalse();
+        });
+    }
+
+    @Test
+    void shouldMarkOnlyTheWorkAfterTheLastCleanAuditOfAFaultThatReturns() {
+        Scenario.run(3, scenario -> {
+            SimSharedDevice device = scenario.world.sharedDevice;
+            device.turnWrong(scenario.slot(1));
+            SimJob before = scenario.completeAlone(1);
+            device.recover();
+            scenario.serveOnly(0, 1, 2);
+            SimJob audited = scenario.submitAudited(3, 2);
+            scenario.awaitState(audited, JobState.SUCCEEDED);
+            device.relapse();
+            SimJob after = scenario.completeAlone(1);
+            assertThat(List.of(before, after)).allMatch(job -> job.devices.isSpoiled());
+
+            findTheDevice(scenario);
+
+            assertThat(Stream.of(before, audited, after)
+                            .map(job -> scenario.view(job).trust().state()))
+                    .containsExactly(Trust.State.UNCHECKED, Trust.State.AUDITED, Trust.State.DOUBTFUL);
         });
     }
 

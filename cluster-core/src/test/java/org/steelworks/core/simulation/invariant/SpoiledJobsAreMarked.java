@@ -5,7 +5,10 @@ import static org.steelworks.core.simulation.SimWorld.MS;
 import org.steelworks.core.job.JobView;
 import org.steelworks.core.simulation.SimJob;
 
-/** After a verdict, every job that the device spoiled is repaired or marked, also in its folder. */
+/**
+ * After a verdict, every job that the device spoiled since its last clean audit is repaired or marked, also in its folder.
+ * Nothing is promised about the errors of a fault that ended before that audit.
+ */
 final class SpoiledJobsAreMarked implements Invariant {
     /** A review that meets a folder in use is repeated after 30 s. */
     static final long REVIEW_NS = 45_000 * MS;
