@@ -29,6 +29,7 @@ class ClusterSimulationTest {
         coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR, Situation.ITEM_ON_A_SLOW_LINK);
         coverage.assertMoreThan(SCHEDULES / 40, Situation.TWO_KINDS_IN_USE, Situation.WAIT_FOR_A_KIND);
         coverage.assertMoreThan(SCHEDULES / 40, Situation.CARD_MOVED, Situation.CARD_REPLACED);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.TAKEOVER, Situation.WRITE_OF_A_SUPERSEDED_NODE);
         // Only the long form reaches these often enough.
         coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.MOVE_TO_ANOTHER_KIND, Situation.RETURN_FOR_ITS_KIND);
         coverage.assertMoreThan(

@@ -36,12 +36,14 @@ import scala.jdk.javaapi.FutureConverters;
 
 /**
  * A Pekko actor system without threads, in which the production actors run unchanged. Its dispatcher is a queue that the
- * simulation empties, and its timers, journal and receptionist belong to the current {@link SimWorld}. One system serves
- * all schedules in turn, because starting it takes longer than a schedule. Pekko instantiates the public classes.
+ * simulation empties, and its timers, journal and receptionist belong to the current {@link SimWorld}. Each of the two
+ * control nodes has one system, with its own address. It serves all schedules in turn, because starting it takes longer than
+ * a schedule. Pekko instantiates the public classes.
  */
 public final class SimActors {
     private static final String CONFIG =
             """
+            simulated-node = %2$d
             pekko {
               loggers = ["org.apache.pekko.event.Logging$StandardOutLogger"]
               use-slf4j = off
@@ -72,14 +74,36 @@ public final class SimActors {
             }
             """;
 
-    static final SimActors SYSTEM = new SimActors();
+    private static final List<SimActors> NODES = List.of(new SimActors(0), new SimActors(1));
+
+    private final int node;
 
     private final Deque<Runnable> ready = new ArrayDeque<>();
     private ActorSystem<Consumer<ActorContext<?>>> guardian;
     private SimWorld world;
     private boolean running;
 
-    private SimActors() {}
+    private SimActors(int node) {
+        this.node = node;
+    }
+
+    static SimActors first() {
+        return NODES.get(0);
+    }
+
+    /** The system of the other control node. */
+    SimActors other() {
+        return NODES.get(1 - node);
+    }
+
+    private static SimActors of(Config config) {
+        return NODES.get(config.getInt("simulated-node"));
+    }
+
+    /** Whether an actor of this system is the caller. */
+    boolean isRunning() {
+        return running;
+    }
 
     /** Gives the system to a world. The previous world must have stopped its actors. */
     void enter(SimWorld next) {
@@ -92,10 +116,11 @@ public final class SimActors {
                         action.accept(context);
                         return Behaviors.same();
                     }),
-                    "simulation",
+                    "control-" + node,
                     ActorSystemSetup.create(
-                            BootstrapSetup.create(ConfigFactory.parseString(CONFIG.formatted(SimActors.class.getName()))
-                                    .withFallback(ConfigFactory.load())),
+                            BootstrapSetup.create(
+                                    ConfigFactory.parseString(CONFIG.formatted(SimActors.class.getName(), node))
+                                            .withFallback(ConfigFactory.load())),
                             new ReceptionistSetup(system -> new Receptionist() {
                                 @Override
                                 public ActorRef<Receptionist.Command> ref() {
@@ -108,10 +133,6 @@ public final class SimActors {
 
     void inGuardian(Consumer<ActorContext<?>> action) {
         guardian.tell(action);
-    }
-
-    void submit(Runnable task) {
-        ready.add(task);
     }
 
     /** Runs the actors until all mailboxes are empty. */
@@ -130,20 +151,23 @@ public final class SimActors {
     }
 
     public static final class Dispatcher extends ExecutorServiceConfigurator {
+        private final SimActors system;
+
         public Dispatcher(Config config, DispatcherPrerequisites prerequisites) {
             super(config, prerequisites);
+            system = of(prerequisites.settings().config());
         }
 
         @Override
         public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
-            return QueueExecutor::new;
+            return () -> system.new QueueExecutor();
         }
     }
 
-    private static final class QueueExecutor extends AbstractExecutorService {
+    private final class QueueExecutor extends AbstractExecutorService {
         @Override
         public void execute(Runnable task) {
-            SYSTEM.submit(task);
+            ready.add(task);
         }
 
         @Override
@@ -171,17 +195,21 @@ public final class SimActors {
     }
 
     public static final class Timers extends AbstractScheduler {
-        public Timers(Config config, LoggingAdapter log, ThreadFactory threads) {}
+        private final SimActors system;
+
+        public Timers(Config config, LoggingAdapter log, ThreadFactory threads) {
+            system = of(config);
+        }
 
         @Override
         public Cancellable scheduleOnce(FiniteDuration delay, Runnable action, ExecutionContext context) {
-            return new Timer(action, -1).start(delay.toNanos());
+            return system.new Timer(action, -1).start(delay.toNanos());
         }
 
         @Override
         public Cancellable schedule(
                 FiniteDuration first, FiniteDuration interval, Runnable action, ExecutionContext context) {
-            return new Timer(action, interval.toNanos()).start(first.toNanos());
+            return system.new Timer(action, interval.toNanos()).start(first.toNanos());
         }
 
         @Override
@@ -197,8 +225,8 @@ public final class SimActors {
     }
 
     /** A timer that is due while the control node is paused fires once when it resumes. */
-    private static final class Timer implements Cancellable {
-        private final SimWorld world = SYSTEM.world;
+    private final class Timer implements Cancellable {
+        private final SimWorld world = SimActors.this.world;
         private final Runnable action;
         private final long intervalNs;
         private boolean cancelled;
@@ -209,7 +237,7 @@ public final class SimActors {
         }
 
         Timer start(long delayNs) {
-            world.schedule(delayNs, () -> SYSTEM.submit(this::fire));
+            world.schedule(delayNs, () -> ready.add(this::fire));
             return this;
         }
 
@@ -236,6 +264,8 @@ public final class SimActors {
     }
 
     public static final class Journal extends AsyncWriteJournal {
+        private final SimActors system = of(context().system().settings().config());
+
         @Override
         public Future<Iterable<Optional<Exception>>> doAsyncWriteMessages(Iterable<AtomicWrite> writes) {
             List<PersistentRepr> events = new ArrayList<>();
@@ -244,21 +274,23 @@ public final class SimActors {
                 events.addAll(CollectionConverters.asJava(write.payload()));
                 results.add(Optional.empty());
             }
-            return FutureConverters.asScala(
-                    SYSTEM.world.journal.write(events).<Iterable<Optional<Exception>>>thenApply(done -> results));
+            return FutureConverters.asScala(system.world
+                    .journal
+                    .write(events, system)
+                    .<Iterable<Optional<Exception>>>thenApply(done -> results));
         }
 
         @Override
         public Future<Void> doAsyncReplayMessages(
                 String id, long from, long to, long max, Consumer<PersistentRepr> replay) {
-            return FutureConverters.asScala(SYSTEM.world.journal.read(id).thenAccept(events -> events.stream()
+            return FutureConverters.asScala(system.world.journal.read(id).thenAccept(events -> events.stream()
                     .filter(event -> event.sequenceNr() >= from && event.sequenceNr() <= to)
                     .forEach(replay)));
         }
 
         @Override
         public Future<Long> doAsyncReadHighestSequenceNr(String id, long from) {
-            return FutureConverters.asScala(SYSTEM.world.journal.read(id).thenApply(events -> (long) events.size()));
+            return FutureConverters.asScala(system.world.journal.read(id).thenApply(events -> (long) events.size()));
         }
 
         @Override

@@ -27,13 +27,22 @@ import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobSettings;
 import org.steelworks.core.protocol.SlotProtocol;
 import org.steelworks.core.schedule.Policy;
+import org.steelworks.core.simulation.invariant.Invariant;
 
-/** The process of the control node. It runs the production scheduler, and through it the launchers and coordinators. */
+/**
+ * The process of the control node. It runs the production scheduler, and through it the launchers and coordinators.
+ *
+ * <p>A second control node can take over from a frozen process. That process is then <em>superseded</em>: when it wakes, its
+ * actors run beside the new ones. The cluster has removed it, and the successor has its own copies of the folders. The
+ * journal is therefore all that it can still reach.
+ */
 public final class SimControlNode {
     static final int MAX_RUN_RESTARTS = 3;
     static final Path JOBS_DIR = Path.of("/simulated/jobs");
 
     private record Subscription(ServiceKey<?> key, ActorRef<Receptionist.Listing> subscriber) {}
+
+    private record Superseded(SimActors actors, ActorRef<JobScheduler.Command> scheduler, long wakesNs) {}
 
     Policy policy = Policy.SHARE;
     /** The longest time that nodes need to rejoin a restarted control node. */
@@ -43,7 +52,15 @@ public final class SimControlNode {
     private final SimWorld world;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private ActorRef<JobScheduler.Command> scheduler;
+    private SimActors actors = SimActors.first();
+    /** Null unless two processes are alive. */
+    private Superseded superseded;
+
     private boolean up;
+    /** Whether the scheduler has read the journal and taken its fencing number. */
+    private boolean serving;
+
+    private boolean takeoverDue;
     private boolean shuttingDown;
     private boolean listingDue;
     private List<Set<ActorRef<SlotProtocol.ToSlot>>> listings = List.of();
@@ -63,12 +80,31 @@ public final class SimControlNode {
         return shuttingDown;
     }
 
+    /** Whether the node is up, and the caller is no actor of a superseded process. */
+    boolean isHeard() {
+        return up && (superseded == null || !superseded.actors.isRunning());
+    }
+
+    boolean isSuperseded(SimActors system) {
+        return !system.equals(actors);
+    }
+
+    boolean hasTwoProcesses() {
+        return superseded != null;
+    }
+
+    /** Called when the scheduler has listed the jobs. */
+    void onServing() {
+        serving = true;
+    }
+
     /** Counts the processes, so that a model can drop what an earlier one began. */
     long process() {
         return process;
     }
 
     void start() {
+        actors.enter(world);
         up = true;
         world.note(() -> "the control node starts");
         JobSettings settings = new JobSettings(
@@ -80,9 +116,9 @@ public final class SimControlNode {
                 16,
                 MAX_RUN_RESTARTS,
                 Duration.ofSeconds(1));
-        SimActors.SYSTEM.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
+        actors.inGuardian(context -> scheduler = context.spawnAnonymous(JobScheduler.create(
                 settings, SimLauncher.RECIPES, new SimLauncher(world), clock, () -> false, this::failingOnException)));
-        SimActors.SYSTEM.run();
+        actors.run();
         listings = List.of();
         onListingChanged();
     }
@@ -108,7 +144,10 @@ public final class SimControlNode {
 
     void runActors() {
         if (world.now() >= pausedUntilNs) {
-            SimActors.SYSTEM.run();
+            actors.run();
+        }
+        if (superseded != null && world.now() >= superseded.wakesNs) {
+            superseded.actors.run();
         }
     }
 
@@ -122,7 +161,8 @@ public final class SimControlNode {
     // ---- the receptionist
 
     void onSubscription(Receptionist.Command command) {
-        if (command instanceof ReceptionistMessages.Subscribe<?> subscribe
+        if (isHeard()
+                && command instanceof ReceptionistMessages.Subscribe<?> subscribe
                 && List.of(SlotProtocol.KEY, SlotProtocol.ALL_KEY).contains(subscribe.key())) {
             Subscription subscription = new Subscription(subscribe.key(), subscribe.subscriber());
             subscriptions.add(subscription);
@@ -168,6 +208,52 @@ public final class SimControlNode {
         world.disturbFor(durationNs);
     }
 
+    boolean canBeSuperseded() {
+        return serving && !shuttingDown && !takeoverDue && superseded == null;
+    }
+
+    /**
+     * Freezes the process until the other control node has taken over.
+     *
+     * @param takeoverNs the time until the other node starts its scheduler
+     * @param frozenNs the further time until the superseded process wakes
+     * @param awakeNs the time after which it learns of its removal and ends. It must be below the 10 s after which a scheduler
+     *     takes the journal back, because the lease that prevents this needs PostgreSQL
+     */
+    void supersede(long takeoverNs, long frozenNs, long awakeNs) {
+        pause(takeoverNs + 1);
+        takeoverDue = true;
+        long frozen = process;
+        world.schedule(takeoverNs, () -> {
+            takeoverDue = false;
+            if (process == frozen && !shuttingDown) {
+                takeOver(frozenNs, awakeNs);
+            }
+        });
+    }
+
+    private void takeOver(long frozenNs, long awakeNs) {
+        world.note(() -> "another control node takes over");
+        world.observe(Invariant::onTakeover);
+        world.count(Situation.TAKEOVER);
+        superseded = new Superseded(actors, scheduler, world.now() + frozenNs);
+        actors = actors.other();
+        endProcess();
+        world.jobs.forEach(job -> job.ifLaunched(SimLauncher.Launch::detach));
+        world.user.onConnectionLost();
+        world.disturbFor(frozenNs + awakeNs);
+        world.schedule(frozenNs, () -> world.note(() -> "the superseded control node wakes"));
+        world.schedule(frozenNs + awakeNs, this::stopSuperseded);
+        start();
+    }
+
+    private void stopSuperseded() {
+        if (superseded != null) {
+            stopActors(superseded.actors, superseded.scheduler);
+            superseded = null;
+        }
+    }
+
     /** Ends the process in order, as SIGTERM does. The node's own workers end with it. */
     void shutDown() {
         if (!up || shuttingDown) {
@@ -204,19 +290,33 @@ public final class SimControlNode {
     }
 
     /** Stops all actors. Whatever they do from now on has no effect. */
-    void stop() {
-        if (!up) {
-            return;
+    private void stop() {
+        if (up) {
+            endProcess();
+            stopActors(actors, scheduler);
+            world.user.onConnectionLost();
         }
+    }
+
+    private void endProcess() {
         up = false;
+        serving = false;
         shuttingDown = false;
         process++;
         pausedUntilNs = 0;
         subscriptions.clear();
-        SimActors.SYSTEM.inGuardian(context -> context.stop(scheduler));
-        world.journal.onProcessEnded();
-        SimActors.SYSTEM.run();
-        world.user.onConnectionLost();
+    }
+
+    private void stopActors(SimActors system, ActorRef<JobScheduler.Command> root) {
+        system.inGuardian(context -> context.stop(root));
+        world.journal.onProcessEnded(system);
+        system.run();
+    }
+
+    /** Leaves both actor systems empty for the next schedule. */
+    void close() {
+        stop();
+        stopSuperseded();
     }
 
     void cutPower() {

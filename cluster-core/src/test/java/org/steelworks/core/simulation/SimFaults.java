@@ -30,6 +30,8 @@ final class SimFaults {
         NODE_FOLDER_LOST,
         CONTROL_KILLED,
         CONTROL_PAUSED,
+        /** The process is frozen until another control node has taken over, and then runs beside it. */
+        CONTROL_SUPERSEDED,
         CONTROL_LOST_WITH_ITS_DISK,
         CONTROL_SHUT_DOWN,
         POWER_CUT,
@@ -101,6 +103,7 @@ final class SimFaults {
                 host.forEach(number -> world.slots.get(number).loseNodeFolder());
             case CONTROL_KILLED -> world.control.kill();
             case CONTROL_PAUSED -> world.control.pause(world.random.nextInt(4000) * MS);
+            case CONTROL_SUPERSEDED -> supersede(cutNs);
             case CONTROL_LOST_WITH_ITS_DISK -> world.control.killAndLoseDisk();
             case CONTROL_SHUT_DOWN -> world.control.shutDown();
             case POWER_CUT -> world.control.cutPower();
@@ -128,8 +131,15 @@ final class SimFaults {
             case DEVICE_HANGS -> earlier == 0 && world.random.nextInt(3) == 0;
             // A faulty device stays alive, so its machine is not replaced.
             case MACHINES_REPLACED -> earlier < 2 && allSound && world.random.nextInt(3) == 0;
+            case CONTROL_SUPERSEDED -> world.control.canBeSuperseded();
             default -> true;
         };
+    }
+
+    /** Every second process wakes while its successor opens the journal. */
+    private void supersede(long takeoverNs) {
+        long frozenNs = world.random.nextInt(world.random.nextBoolean() ? 5 : 4000) * MS;
+        world.control.supersede(takeoverNs, frozenNs, world.random.nextInt(8000) * MS);
     }
 
     void fillDisk(long durationNs) {

@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.apache.pekko.persistence.PersistentRepr;
 import org.h2.store.fs.FileBaseDefault;
 import org.steelworks.core.job.JobEvent;
@@ -17,17 +20,23 @@ import org.steelworks.core.run.RunEvent;
 
 /**
  * The journal's database. It writes one byte for each commit through the production code of the journal's file, and a
- * power cut drops the commits whose bytes were not flushed.
+ * power cut drops the commits whose bytes were not flushed. Its primary key refuses the second write of a sequence number.
  */
 final class SimJournal {
     private static final String RUN_PREFIX = "run-";
 
+    private record Write(SimActors writer, CompletableFuture<Void> done) {}
+
     /** The database refuses a write that has such an event. */
     Predicate<Object> refuses = event -> false;
 
+    /** Whether a write that has lost its sequence number is stored under the next one. Its writer is still told that it failed. */
+    boolean appendsLateWrites;
+
     private final SimWorld world;
     private final List<List<PersistentRepr>> commits = new ArrayList<>();
-    private final List<CompletableFuture<Void>> writing = new ArrayList<>();
+    private final Map<String, List<PersistentRepr>> eventsById = new HashMap<>();
+    private final List<Write> writing = new ArrayList<>();
     private final CachedFile file = new CachedFile();
     private long downUntilNs;
 
@@ -57,43 +66,61 @@ final class SimJournal {
     CompletableFuture<List<PersistentRepr>> read(String id) {
         return isDown()
                 ? CompletableFuture.failedFuture(new IOException("the database is away"))
-                : CompletableFuture.completedFuture(commits.stream()
-                        .flatMap(List::stream)
-                        .filter(event -> event.persistenceId().equals(id))
-                        .toList());
+                : CompletableFuture.completedFuture(List.copyOf(eventsOf(id)));
+    }
+
+    private List<PersistentRepr> eventsOf(String id) {
+        return eventsById.computeIfAbsent(id, key -> new ArrayList<>());
     }
 
     /** A write that fails may have been committed. */
-    CompletableFuture<Void> write(List<PersistentRepr> events) {
+    CompletableFuture<Void> write(List<PersistentRepr> events, SimActors writer) {
         if (isDown() || events.stream().map(PersistentRepr::payload).anyMatch(refuses)) {
             return CompletableFuture.failedFuture(new IOException("the database is away"));
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
-        writing.removeIf(CompletableFuture::isDone);
-        writing.add(done);
-        boolean early = world.random.nextBoolean();
-        if (early) {
-            commit(events);
-        }
+        writing.removeIf(write -> write.done.isDone());
+        writing.add(new Write(writer, done));
+        boolean committed = world.random.nextBoolean() && tryCommit(events, writer, done);
         world.schedule(1 + world.random.nextInt(5) * MS, () -> {
             if (done.isDone()) {
                 return;
             }
             if (isDown()) {
                 done.completeExceptionally(new IOException("the database is away"));
-                return;
+            } else if (committed || tryCommit(events, writer, done)) {
+                done.complete(null);
             }
-            if (!early) {
-                commit(events);
-            }
-            done.complete(null);
         });
         return done;
     }
 
+    /** Fails the write if another writer has used its first sequence number. */
+    private boolean tryCommit(List<PersistentRepr> events, SimActors writer, CompletableFuture<Void> done) {
+        int stored = eventsOf(events.get(0).persistenceId()).size();
+        if (events.get(0).sequenceNr() > stored) {
+            commit(events);
+            report(events, world.control.isSuperseded(writer));
+            return true;
+        }
+        world.note(() -> "the journal refuses " + events.get(0).payload());
+        world.countIf(world.control.isSuperseded(writer), Situation.WRITE_OF_A_SUPERSEDED_NODE);
+        if (appendsLateWrites && world.control.isSuperseded(writer)) {
+            commit(IntStream.range(0, events.size())
+                    .mapToObj(i -> renumbered(events.get(i), stored + 1L + i))
+                    .toList());
+        }
+        done.completeExceptionally(new IOException("the primary key is violated"));
+        return false;
+    }
+
+    private static PersistentRepr renumbered(PersistentRepr event, long number) {
+        return event.update(number, event.persistenceId(), event.deleted(), event.sender(), event.writerUuid());
+    }
+
     private void commit(List<PersistentRepr> events) {
         commits.add(events);
-        report(events);
+        eventsOf(events.get(0).persistenceId()).addAll(events);
         try {
             JournalReserve.writeDurably(file, () -> file.write(ByteBuffer.allocate(1), file.size()));
         } catch (IOException e) {
@@ -101,7 +128,7 @@ final class SimJournal {
         }
     }
 
-    private void report(List<PersistentRepr> events) {
+    private void report(List<PersistentRepr> events, boolean bySuperseded) {
         List<JobEvent> jobEvents = new ArrayList<>();
         for (PersistentRepr stored : events) {
             world.trace(() -> "journal " + stored.persistenceId() + " " + stored.payload());
@@ -114,19 +141,23 @@ final class SimJournal {
             }
         }
         if (!jobEvents.isEmpty()) {
+            world.observe(each -> each.onJobWrite(jobEvents.get(0), bySuperseded));
             world.observe(each -> each.onJobEvents(world, jobEvents));
             jobEvents.forEach(world.sharedDevice::onJobEvent);
         }
     }
 
-    void onProcessEnded() {
-        writing.forEach(write -> write.completeExceptionally(new IOException("the process has ended")));
-        writing.clear();
+    void onProcessEnded(SimActors writer) {
+        writing.stream()
+                .filter(write -> write.writer.equals(writer))
+                .forEach(write -> write.done.completeExceptionally(new IOException("the process has ended")));
     }
 
     void onPowerCut() {
         file.implTruncate(world.random.nextLong(file.flushed, file.size() + 1));
         commits.subList((int) file.size(), commits.size()).clear();
+        eventsById.clear();
+        commits.forEach(events -> eventsOf(events.get(0).persistenceId()).addAll(events));
     }
 
     /** Only the length of the file is modelled. */

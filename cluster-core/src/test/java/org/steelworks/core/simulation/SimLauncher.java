@@ -55,9 +55,14 @@ final class SimLauncher implements RunLauncher {
         this.process = world.control.process();
     }
 
+    /** False once the process has ended or is superseded. Its actors then change nothing in the models. */
+    private boolean isCurrent() {
+        return world.control.process() == process;
+    }
+
     private void later(int withinMs, Runnable action) {
         world.schedule(world.random.nextInt(withinMs) * MS, () -> {
-            if (world.control.process() == process) {
+            if (isCurrent()) {
                 action.run();
             }
         });
@@ -75,7 +80,8 @@ final class SimLauncher implements RunLauncher {
 
     @Override
     public Behavior<RunCommand> launch(RunRequest request) {
-        return Behaviors.<Object>setup(context -> new Launch(context, request)).narrow();
+        return Behaviors.<Object>setup(context -> isCurrent() ? new Launch(context, request) : Behaviors.ignore())
+                .narrow();
     }
 
     @Override
@@ -90,7 +96,9 @@ final class SimLauncher implements RunLauncher {
 
     @Override
     public Behavior<Void> changeData(DataRequest request) {
-        storeDataChange(world.jobIn(request.dir()), request.change());
+        if (isCurrent()) {
+            storeDataChange(world.jobIn(request.dir()), request.change());
+        }
         return Behaviors.stopped();
     }
 
@@ -173,6 +181,9 @@ final class SimLauncher implements RunLauncher {
         }
 
         private void storeDataChanges() {
+            if (!isCurrent()) {
+                return;
+            }
             if (files != null && files.isOpen()) {
                 dataChanges.forEach(change -> {
                     if (storeDataChange(job, change)) {
@@ -212,7 +223,9 @@ final class SimLauncher implements RunLauncher {
         private Behavior<Object> onMessage(Object message) {
             try {
                 if (message instanceof Runnable task) {
-                    task.run();
+                    if (isCurrent()) {
+                        task.run();
+                    }
                 } else if (message instanceof RunCommand.ChangeData change) {
                     dataChanges.add(change);
                     storeDataChanges();
@@ -239,12 +252,19 @@ final class SimLauncher implements RunLauncher {
             return Behaviors.stopped();
         }
 
-        private Behavior<Object> onStopped() {
+        /** The run has ended for the rest of the cluster. The actors of a superseded process outlive that. */
+        void detach() {
             job.launch = null;
             if (files != null) {
                 files.abandon();
             }
-            if (world.control.isUp()) {
+        }
+
+        private Behavior<Object> onStopped() {
+            if (equals(job.launch)) {
+                detach();
+            }
+            if (isCurrent()) {
                 dataChanges.forEach(SimLauncher::refuse);
             }
             return this;
@@ -262,7 +282,7 @@ final class SimLauncher implements RunLauncher {
 
         @Override
         public void report(RunUpdate update) {
-            if (world.control.process() == process) {
+            if (isCurrent()) {
                 world.kinds.onUpdate(job, update);
                 world.observe(each -> each.onUpdate(job, update));
                 request.replyTo().tell(update);

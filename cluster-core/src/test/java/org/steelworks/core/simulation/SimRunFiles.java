@@ -87,7 +87,11 @@ public final class SimRunFiles implements RunStorage {
     }
 
     boolean holdsFolder() {
-        return world.control.process() == process && !closed.isDone();
+        return isCurrent() && !closed.isDone();
+    }
+
+    private boolean isCurrent() {
+        return world.control.process() == process;
     }
 
     private void later(long delayNs, Runnable work) {
@@ -151,6 +155,9 @@ public final class SimRunFiles implements RunStorage {
 
     @Override
     public void onNewGeneration(GenerationPlan next, Fingerprint nextFingerprint, double peakFlops) {
+        if (!isCurrent()) {
+            return;
+        }
         if (plan != null && plan.savesSince() != next.savesSince()) {
             save = null;
         }
@@ -171,7 +178,9 @@ public final class SimRunFiles implements RunStorage {
     @Override
     public CompletionStage<Outcome> record(List<StableStep> steps) {
         CompletableFuture<Outcome> done = new CompletableFuture<>();
-        job.lastAcceptedStep = steps.get(steps.size() - 1).step();
+        if (isCurrent()) {
+            job.lastAcceptedStep = steps.get(steps.size() - 1).step();
+        }
         inOrder(0, () -> {
             steps.forEach(step -> world.observe(each -> each.onStep(job, step)));
             steps.forEach(step -> queued.add(step.decision()));
@@ -319,7 +328,9 @@ public final class SimRunFiles implements RunStorage {
 
     @Override
     public CompletionStage<FoundBase> findBase(Chapter chapter) {
-        world.observe(each -> each.onFallback(job));
+        if (isCurrent()) {
+            world.observe(each -> each.onFallback(job));
+        }
         CompletableFuture<FoundBase> done = new CompletableFuture<>();
         later(
                 world.durations.of(Operation.FIND_BASE),
@@ -361,6 +372,9 @@ public final class SimRunFiles implements RunStorage {
 
     @Override
     public void part(WorkerProtocol.PartReport part, boolean timed) {
+        if (!isCurrent()) {
+            return;
+        }
         if (save == null) {
             save = new PendingSave(part.step(), timed, new HashMap<>());
         }

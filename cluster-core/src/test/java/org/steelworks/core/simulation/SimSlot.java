@@ -205,7 +205,7 @@ public final class SimSlot {
 
     /** Runs on the control node. */
     private void onSent(SlotProtocol.ToSlot message, int membership) {
-        if (!world.control.isUp()) {
+        if (!world.control.isHeard()) {
             return;
         }
         SimRunFiles sender = message instanceof SlotProtocol.Claim request

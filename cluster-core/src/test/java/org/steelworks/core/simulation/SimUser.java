@@ -166,7 +166,7 @@ public final class SimUser {
                 int current = ++attempt;
                 unanswered.add(this);
                 world.control.tell(request.apply(SimRef.on("user", "answers", answer -> {
-                    if (attempt == current && world.control.isUp() && unanswered.remove(this)) {
+                    if (attempt == current && world.control.isHeard() && unanswered.remove(this)) {
                         onAnswer(answer);
                     }
                 })));
@@ -217,6 +217,7 @@ public final class SimUser {
         long process = world.control.process();
         world.control.tell(new JobScheduler.ListJobs(null, 200, SimRef.on("user", "list", answer -> {
             if (answer instanceof JobAnswer.Listed listed && world.control.process() == process) {
+                world.control.onServing();
                 jobs.forEach((job, known) -> onView(
                         job,
                         known,
@@ -301,7 +302,8 @@ public final class SimUser {
                 }
                 unanswered.add(this);
                 world.control.tell(new JobScheduler.Readmit(slot.id.toString(), SimRef.on("user", "answers", answer -> {
-                    if (unanswered.remove(this)
+                    if (world.control.isHeard()
+                            && unanswered.remove(this)
                             && answer instanceof JobAnswer.Refused refused
                             && refused.cause() == JobAnswer.Cause.UNAVAILABLE) {
                         world.schedule(POLL_NS, this);

@@ -148,7 +148,6 @@ public final class SimWorld {
                 (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = log.getLevel();
         log.setLevel(Level.OFF);
-        SimActors.SYSTEM.enter(this);
         try {
             control.start();
             user.poll();
@@ -156,7 +155,7 @@ public final class SimWorld {
         } catch (RuntimeException | AssertionError e) {
             throw fail(e.toString(), e);
         } finally {
-            control.stop();
+            control.close();
             log.setLevel(level);
         }
     }

@@ -24,6 +24,10 @@ enum Situation {
     STOP,
     SHUTDOWN,
     PAUSE,
+    /** A scheduler started while the previous one was still alive. */
+    TAKEOVER,
+    /** The journal refused a write of the previous scheduler, or of one of its coordinators. */
+    WRITE_OF_A_SUPERSEDED_NODE,
     NEW_HARDWARE,
     /** Two jobs had workers of different kinds at once. */
     TWO_KINDS_IN_USE,

@@ -41,6 +41,7 @@ public interface Invariant {
                 new FailuresHaveACause(),
                 new RollbacksHaveACause(),
                 new RequestsAreKept(),
+                new OneSchedulerHasTheJournal(),
                 new NoWorkerIdles(),
                 new JobStaysWithinItsMaximum(),
                 new HigherPriorityStartsFirst(),
@@ -71,6 +72,12 @@ public interface Invariant {
     default void onTime(SimWorld world) {}
 
     // ---- the journal
+
+    /** Another control node starts a scheduler, while the previous one is still alive. */
+    default void onTakeover() {}
+
+    /** A scheduler's write is stored, which begins with this event. Its control node may have been superseded. */
+    default void onJobWrite(JobEvent first, boolean bySuperseded) {}
 
     /** The scheduler's events of one atomic write are stored. */
     default void onJobEvents(SimWorld world, List<JobEvent> events) {}
