@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsteel.seed} repeats one with a trace. With both properties, the series starts at that seed.
  */
 class ClusterSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 200);
+    private static final int USUAL_SCHEDULES = 200;
+    private static final int SCHEDULES = SimCoverage.schedules(USUAL_SCHEDULES);
 
     @Test
     void shouldLoseNoRequestAndNoStepAndEndEveryJob() {
@@ -39,7 +40,7 @@ class ClusterSimulationTest {
 
     @Test
     void shouldRepeatAScheduleExactly() {
-        for (long seed : SimCoverage.seeds(10)) {
+        for (long seed : SimCoverage.seeds(SimCoverage.share(10))) {
             SimWorld first = new ClusterSchedule(seed).world;
             SimWorld second = new ClusterSchedule(seed).world;
             first.run();

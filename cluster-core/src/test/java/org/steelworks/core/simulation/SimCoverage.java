@@ -11,7 +11,20 @@ final class SimCoverage {
     /** Slices of the long tests share one seed, so each skips the schedules of the slices before it. */
     private static final long FIRST_SEED = Long.getLong("steel.seed", 0) + Long.getLong("steel.schedules.skip", 0);
 
+    /** The quick tier runs only a share of the usual schedules. */
+    private static final int PERCENT = Integer.getInteger("steel.schedules.percent", 100);
+
     private final Map<Enum<?>, Long> counts = new HashMap<>();
+
+    /** Returns the length of a test's main series: {@code steel.schedules}, or else the share of its usual length. */
+    static int schedules(int usual) {
+        return Integer.getInteger("steel.schedules", share(usual));
+    }
+
+    /** Returns {@code steel.schedules.percent} of a series' length, rounded up. */
+    static int share(int usual) {
+        return (usual * PERCENT + 99) / 100;
+    }
 
     static long[] seeds(int count) {
         return LongStream.range(FIRST_SEED, FIRST_SEED + (SimWorld.REPLAY ? 1 : count))

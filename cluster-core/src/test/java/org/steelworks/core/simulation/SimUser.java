@@ -227,7 +227,8 @@ public final class SimUser {
                                 .orElse(null)));
             }
         })));
-        world.schedule(world.now() > 60_000 * MS ? 4 * POLL_NS : POLL_NS, this::poll);
+        // Listing the jobs is expensive, so the user of a long schedule looks less often.
+        world.schedule(world.now() > 60_000 * MS ? Math.max(4 * POLL_NS, world.now() / 100) : POLL_NS, this::poll);
     }
 
     private void onView(SimJob job, Acknowledged known, JobView view) {

@@ -37,6 +37,8 @@ public final class SimWorld {
 
     private static final int HISTORY_LINES = 30;
     private static final long TIME_CHECK_NS = 1000 * MS;
+    /** A coordinator takes a gap of 500 ms between its ticks for a pause of its process. */
+    private static final long MAX_TICK_NS = 490 * MS;
 
     private record Event(long atNs, long order, Runnable action) implements Comparable<Event> {
         @Override
@@ -206,9 +208,10 @@ public final class SimWorld {
         return random.nextInt(withinMs) * MS * durations.faultIntervalScale();
     }
 
-    /** Returns the interval of a timer. It grows after 30 s, which keeps hours of virtual time cheap to simulate. */
+    /** Returns the interval of a timer. It grows with the time, which keeps hours of virtual time cheap to simulate. */
     long tickNs(long usualNs) {
-        return Math.max(usualNs, nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : minTickNs);
+        long minNs = nowNs > 30_000 * MS ? StepMachine.HEARTBEAT_NS : minTickNs;
+        return Math.max(usualNs, nowNs > 300_000 * MS ? MAX_TICK_NS : minNs);
     }
 
     // ---- faults

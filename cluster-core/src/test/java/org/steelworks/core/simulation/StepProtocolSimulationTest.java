@@ -20,15 +20,19 @@ import org.steelworks.core.testkit.Faults;
  * {@code -Dsteel.schedules=M} sets the number of schedules. With both properties, every series starts at seed N.
  */
 class StepProtocolSimulationTest {
-    private static final int SCHEDULES = Integer.getInteger("steel.schedules", 400);
+    private static final int USUAL_SCHEDULES = 400;
+    private static final int SCHEDULES = SimCoverage.schedules(USUAL_SCHEDULES);
     /** The number of schedules whose operations take up to 30 minutes of virtual time. */
-    private static final int SLOW_SCHEDULES = Math.max(3, SCHEDULES / 400);
+    private static final int SLOW_SCHEDULES = Math.max(SimCoverage.share(3), SCHEDULES / 400);
+
+    /** The length of the series without random faults. */
+    private static final int FAULT_FREE_SCHEDULES = SimCoverage.share(100);
 
     /** Models a prompt whose completions are very long. */
     @Test
     void shouldNotReportAWorkerAsSlowForOccasionalLongLeaves() {
         int multiWorkerSchedules = 0;
-        for (long seed : seeds(100)) {
+        for (long seed : seeds(FAULT_FREE_SCHEDULES)) {
             SimWorld world = SimSchedules.faultFree(seed);
             world.run();
             multiWorkerSchedules += world.slots.size() > 1 ? 1 : 0;
@@ -39,7 +43,7 @@ class StepProtocolSimulationTest {
                     .as("workers reported as slow with -Dsteel.seed=%s", seed)
                     .isEmpty();
         }
-        assertCoverage("schedules with several workers", multiWorkerSchedules, 50);
+        assertCoverage("schedules with several workers", multiWorkerSchedules, FAULT_FREE_SCHEDULES / 2);
     }
 
     @Test
@@ -62,7 +66,7 @@ class StepProtocolSimulationTest {
             timedCheckpoints += world.job().timedCheckpoints.size();
             longestNs = Math.max(longestNs, world.now());
         }
-        assertCoverage("timed checkpoints", timedCheckpoints, 30);
+        assertCoverage("timed checkpoints", timedCheckpoints, SimCoverage.share(30));
         assertCoverage("minutes of the longest run", Duration.ofNanos(longestNs).toMinutes(), 120);
     }
 
@@ -81,7 +85,7 @@ class StepProtocolSimulationTest {
     @Faults(18)
     void shouldDetectAHungWorkerWithinSixSecondsWhenStepsAreShort() {
         int detectedHangs = 0;
-        for (long seed : seeds(100)) {
+        for (long seed : seeds(FAULT_FREE_SCHEDULES)) {
             SimWorld world = SimSchedules.withFixedWorkers(seed, false);
             long[] hangStartNs = {-1};
             hangAfterSecondStep(world, seed % 2 == 0 && world.slots.size() > 1, hangStartNs);
@@ -93,7 +97,7 @@ class StepProtocolSimulationTest {
                 detectedHangs++;
             }
         }
-        assertCoverage("detected hangs", detectedHangs, 75);
+        assertCoverage("detected hangs", detectedHangs, FAULT_FREE_SCHEDULES * 3L / 4);
     }
 
     private static void hangAfterSecondStep(SimWorld world, boolean wholeProcess, long[] hangStartNs) {
@@ -116,7 +120,7 @@ class StepProtocolSimulationTest {
     @ValueSource(strings = {"nothing", "worker", "coordinator"})
     void shouldTrainToTheLastStepOnAFullDisk(String lost) {
         int schedules = 0;
-        for (long seed : seeds(60)) {
+        for (long seed : seeds(SimCoverage.share(60))) {
             SimWorld world = SimSchedules.withFixedWorkers(seed, false);
             if (lost.equals("worker") && world.job().replicas < 2) {
                 continue;
@@ -139,7 +143,7 @@ class StepProtocolSimulationTest {
             world.run();
             schedules++;
         }
-        assertCoverage("schedules with a full disk", schedules, 15);
+        assertCoverage("schedules with a full disk", schedules, SimCoverage.share(60) / 4);
     }
 
     @Test
