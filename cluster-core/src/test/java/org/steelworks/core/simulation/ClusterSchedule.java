@@ -101,6 +101,11 @@ final class ClusterSchedule {
         for (int i = random.nextInt(4); i > 0; i--) {
             world.schedule(random.nextInt(spanMs) * MS, world.cards::changeAny);
         }
+        if (random.nextBoolean()) {
+            world.when(
+                    () -> world.sharedDevice.finding() != null,
+                    () -> world.schedule(random.nextInt(5000) * MS, world.cards::changeAny));
+        }
     }
 
     /** The first and the last job may have enough workers for a vote. The disk may fill before the audit that finds the device. */

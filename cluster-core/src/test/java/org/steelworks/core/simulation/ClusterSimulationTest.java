@@ -23,19 +23,34 @@ class ClusterSimulationTest {
             coverage.add(schedule.world);
             schedule.requests.forEach(coverage::add);
         }
-        coverage.assertMoreThan(SCHEDULES / 40, SimFaults.Fault.values());
         coverage.assertMoreThan(SCHEDULES / 2, ClusterSchedule.Request.values());
         coverage.assertMoreThan(
-                SCHEDULES / 40, Situation.PAUSE, Situation.STOP, Situation.SHUTDOWN, Situation.EXCLUSION);
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.MARK, Situation.REPAIR, Situation.ITEM_ON_A_SLOW_LINK);
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.TWO_KINDS_IN_USE, Situation.WAIT_FOR_A_KIND);
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.CARD_MOVED, Situation.CARD_REPLACED);
-        coverage.assertMoreThan(SCHEDULES / 40, Situation.TAKEOVER, Situation.WRITE_OF_A_SUPERSEDED_NODE);
-        // Only the long form reaches these often enough.
-        coverage.assertMoreThan(SCHEDULES / 1000 - 1, Situation.MOVE_TO_ANOTHER_KIND, Situation.RETURN_FOR_ITS_KIND);
+                SCHEDULES / 40,
+                Situation.PAUSE,
+                Situation.STOP,
+                Situation.SHUTDOWN,
+                Situation.EXCLUSION,
+                Situation.MARK);
         coverage.assertMoreThan(
-                SCHEDULES / 1000 - 1, Situation.EXCLUSION_FOLLOWS_A_CARD, Situation.AUDIT_PASSED_AFTER_A_FAULT);
-        coverage.assertMoreThan(0, Situation.STALE_READ, Situation.DOUBTFUL_START);
+                SCHEDULES / 40, Situation.TWO_KINDS_IN_USE, Situation.WAIT_FOR_A_KIND, Situation.CARD_MOVED);
+        coverage.assertMoreThan(SCHEDULES / 40, Situation.TAKEOVER, Situation.WRITE_OF_A_SUPERSEDED_NODE);
+        if (SCHEDULES >= USUAL_SCHEDULES) {
+            assertRareCoverage(coverage);
+        }
+    }
+
+    private static void assertRareCoverage(SimCoverage coverage) {
+        coverage.assertMoreThan(SCHEDULES / 40, SimFaults.Fault.values());
+        coverage.assertMoreThan(
+                SCHEDULES / 40, Situation.REPAIR, Situation.ITEM_ON_A_SLOW_LINK, Situation.CARD_REPLACED);
+        // Only the long form reaches these often enough.
+        coverage.assertMoreThan(
+                SCHEDULES / 1000 - 1,
+                Situation.MOVE_TO_ANOTHER_KIND,
+                Situation.RETURN_FOR_ITS_KIND,
+                Situation.EXCLUSION_FOLLOWS_A_CARD);
+        coverage.assertMoreThan(
+                0, Situation.STALE_READ, Situation.DOUBTFUL_START, Situation.AUDIT_PASSED_AFTER_A_FAULT);
     }
 
     @Test

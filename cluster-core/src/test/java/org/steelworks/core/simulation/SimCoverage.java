@@ -53,7 +53,7 @@ final class SimCoverage {
 
     void assertMoreThan(long times, Enum<?>... occurrences) {
         for (Enum<?> occurrence : occurrences) {
-            assertCoverage(occurrence.name(), counts.getOrDefault(occurrence, 0L), times);
+            assertCoverage(occurrence.name() + " of " + counts, counts.getOrDefault(occurrence, 0L), times);
         }
     }
 }

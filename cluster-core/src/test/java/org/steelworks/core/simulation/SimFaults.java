@@ -103,7 +103,7 @@ final class SimFaults {
                 host.forEach(number -> world.slots.get(number).loseNodeFolder());
             case CONTROL_KILLED -> world.control.kill();
             case CONTROL_PAUSED -> world.control.pause(world.random.nextInt(4000) * MS);
-            case CONTROL_SUPERSEDED -> supersede(cutNs);
+            case CONTROL_SUPERSEDED -> supersede(job, cutNs / 2);
             case CONTROL_LOST_WITH_ITS_DISK -> world.control.killAndLoseDisk();
             case CONTROL_SHUT_DOWN -> world.control.shutDown();
             case POWER_CUT -> world.control.cutPower();
@@ -136,10 +136,11 @@ final class SimFaults {
         };
     }
 
-    /** Every second process wakes while its successor opens the journal. */
-    private void supersede(long takeoverNs) {
+    /** Every second process wakes while its successor opens the journal. A request waits in its mailbox, so it tries to write. */
+    private void supersede(SimJob job, long takeoverNs) {
         long frozenNs = world.random.nextInt(world.random.nextBoolean() ? 5 : 4000) * MS;
         world.control.supersede(takeoverNs, frozenNs, world.random.nextInt(8000) * MS);
+        world.user.setPriority(job, world.random.nextInt(4));
     }
 
     void fillDisk(long durationNs) {

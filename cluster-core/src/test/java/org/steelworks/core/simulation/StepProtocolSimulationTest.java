@@ -200,23 +200,30 @@ class StepProtocolSimulationTest {
             coverage.add(world);
             bf16Sums += world.job().reference.bf16 ? world.times(Situation.SUM_WITHIN_A_MACHINE) : 0;
         }
-        assertCoverage("bf16 sums within a machine", bf16Sums, 0);
         coverage.assertMoreThan(SCHEDULES / 20, SimFaults.Fault.values());
         coverage.assertMoreThan(SCHEDULES, Situation.STEP_DURING_AN_UPDATE, Situation.READ_OF_SHARED_WEIGHTS);
-        coverage.assertMoreThan(
-                SCHEDULES / 2, Situation.STATE_COPIED_DURING_TRAINING, Situation.COPY_FREED_AFTER_A_MOVE);
-        coverage.assertMoreThan(SCHEDULES / 50, Situation.STEP_BEFORE_A_REPLICA_UPDATE);
-        coverage.assertMoreThan(SCHEDULES / 100, Situation.SHARING_REFUSED);
-        coverage.assertMoreThan(SCHEDULES / 500, Situation.PARTIAL_LOAD);
+        coverage.assertMoreThan(SCHEDULES / 2, Situation.STATE_COPIED_DURING_TRAINING);
         coverage.assertMoreThan(
                 0,
                 Situation.CHECKPOINT_FALLBACK,
+                Situation.COPY_FREED_AFTER_A_MOVE,
                 Situation.FRAME_OF_ANOTHER_GENERATION,
                 Situation.SUM_DURING_THE_BACKWARD_PASS,
-                Situation.LATE_VALIDATION,
                 Situation.STOP,
                 Situation.SHUTDOWN,
-                Situation.NEW_HARDWARE,
-                Situation.FAILURE_AT_A_NON_FINITE_STEP);
+                Situation.TAKEOVER,
+                Situation.NEW_HARDWARE);
+        if (SCHEDULES >= USUAL_SCHEDULES) {
+            assertCoverage("bf16 sums within a machine", bf16Sums, 0);
+            assertRareCoverage(coverage);
+        }
+    }
+
+    private static void assertRareCoverage(SimCoverage coverage) {
+        coverage.assertMoreThan(SCHEDULES / 2, Situation.COPY_FREED_AFTER_A_MOVE);
+        coverage.assertMoreThan(SCHEDULES / 50, Situation.STEP_BEFORE_A_REPLICA_UPDATE);
+        coverage.assertMoreThan(SCHEDULES / 100, Situation.SHARING_REFUSED);
+        coverage.assertMoreThan(SCHEDULES / 500, Situation.PARTIAL_LOAD);
+        coverage.assertMoreThan(0, Situation.LATE_VALIDATION, Situation.FAILURE_AT_A_NON_FINITE_STEP);
     }
 }
