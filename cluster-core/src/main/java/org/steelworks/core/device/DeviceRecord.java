@@ -2,12 +2,15 @@ package org.steelworks.core.device;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.steelworks.core.reason.Reason;
@@ -22,6 +25,8 @@ public final class DeviceRecord {
     private static final int WORKERS_PER_EXCLUSION = 10;
     /** Bounds the report, which travels in one message. */
     private static final int MAX_DISPUTES = 200;
+    /** A finding that this many clean audits have overtaken concerns all work since the last readmission. */
+    private static final int KEPT_AUDITS = 16;
 
     /**
      * A worker that is in the cluster.
@@ -34,7 +39,9 @@ public final class DeviceRecord {
     private final List<Finding> findings = new ArrayList<>();
     private final Map<String, Exclusion> exclusions = new LinkedHashMap<>();
     private final Map<String, Dispute> disputesByJob = new LinkedHashMap<>();
-    private final Map<String, Long> cleanMs = new HashMap<>();
+    /** The times of each device's latest clean audits. */
+    private final Map<String, NavigableSet<Long>> cleanMs = new HashMap<>();
+
     private final Map<String, Long> readmittedMs = new HashMap<>();
     /** The start of each device's last lifted exclusion. A late report of that exclusion must not renew it. */
     private final Map<String, Long> liftedSinceMs = new HashMap<>();
@@ -47,7 +54,7 @@ public final class DeviceRecord {
 
     public void apply(DeviceEvent event) {
         if (event instanceof DeviceEvent.Audited audited) {
-            audited.cleanMs().forEach((device, atMs) -> cleanMs.merge(device, atMs, Math::max));
+            audited.cleanMs().forEach(this::addCleanAudit);
             return;
         } else if (event instanceof DeviceEvent.Found found) {
             findings.add(found.finding());
@@ -62,12 +69,26 @@ public final class DeviceRecord {
         updateReport();
     }
 
+    private void addCleanAudit(String device, long atMs) {
+        NavigableSet<Long> times = cleanMs.computeIfAbsent(device, key -> new TreeSet<>());
+        times.add(atMs);
+        if (times.size() > KEPT_AUDITS) {
+            times.pollFirst();
+        }
+    }
+
+    /** Returns the time of the device's last clean audit or readmission before the finding, or 0. */
+    private long cleanMsBefore(Finding finding) {
+        Long auditMs = cleanMs.getOrDefault(finding.device(), Collections.emptyNavigableSet())
+                .floor(finding.foundMs());
+        return Math.max(auditMs == null ? 0 : auditMs, readmittedMs.getOrDefault(finding.device(), 0L));
+    }
+
     private void readmit(String device, long atMs) {
         Optional.ofNullable(exclusions.remove(device)).ifPresent(lifted -> liftedSinceMs.put(device, lifted.sinceMs()));
         findings.replaceAll(finding -> finding.isOpen() && finding.device().equals(device)
                 ? finding.withTimes(finding.cleanMs(), atMs)
                 : finding);
-        cleanMs.merge(device, atMs, Math::max);
         readmittedMs.put(device, atMs);
     }
 
@@ -104,8 +125,7 @@ public final class DeviceRecord {
                 .noneMatch(known ->
                         known.isOpen() && known.device().equals(device) && (known.proven() || !finding.proven()))) {
             // An audit that the device passed after the finding does not vouch for its work before it.
-            events.add(new DeviceEvent.Found(
-                    finding.withTimes(Math.min(cleanMs.getOrDefault(device, 0L), finding.foundMs()), 0)));
+            events.add(new DeviceEvent.Found(finding.withTimes(cleanMsBefore(finding), 0)));
         }
         long excluded = present.stream()
                 .filter(worker -> report.exclusionOf(worker.worker(), worker.gpu())

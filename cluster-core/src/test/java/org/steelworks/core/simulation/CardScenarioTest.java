@@ -41,6 +41,19 @@ class CardScenarioTest {
         });
     }
 
+    @Test
+    void shouldMarkTheWorkBeforeAFindingThatALaterAuditOvertook() {
+        Scenario.runOnGpus(3, scenario -> {
+            scenario.world.sharedDevice.turnWrong(scenario.slot(0));
+            SimJob spoiled = scenario.completeAlone(0);
+            assertThat(spoiled.devices.isSpoiled()).isTrue();
+
+            overtakeTheFinding(scenario);
+
+            scenario.await("the mark", () -> scenario.view(spoiled).isDoubtful());
+        });
+    }
+
     /**
      * A run finds the card of slot 0 wrong, but the scheduler cannot store that. The fault ends, and the card passes an audit
      * in slot 1. That audit reaches the journal first.
