@@ -91,6 +91,15 @@ final class RunDevices {
         devices.onClaimed(worker, gpu);
     }
 
+    /** Notes that the worker's answer to a claim was lost. Only that message names its GPU. */
+    void onAnswerLost(WorkerId worker) {
+        devices.forget(worker);
+    }
+
+    boolean knowsDeviceOf(WorkerId worker) {
+        return devices.participant(worker).hasKnownDevice();
+    }
+
     /** See {@link Finding#device}. */
     private String identify(WorkerId worker) {
         return devices.participant(worker).device();

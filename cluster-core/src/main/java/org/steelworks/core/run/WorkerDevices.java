@@ -25,6 +25,11 @@ final class WorkerDevices {
         gpus.put(worker, gpu);
     }
 
+    /** The worker's card may have changed since its last answer to a claim. */
+    void forget(WorkerId worker) {
+        gpus.remove(worker);
+    }
+
     Participant participant(WorkerId worker) {
         String name = worker.toString();
         if (!trainsOnGpus) {

@@ -179,8 +179,8 @@ final class WorkerRoster {
     void onOfferWithoutClaim(ActorRef<ToSlot> slot, Member member) {
         if (slots.isReleased(slot)) {
             slot.tell(new SlotProtocol.Release(run, "the run has released this worker"));
-        } else {
-            slots.markClaimed(slot, member.worker(), nowNs());
+        } else if (slots.markClaimed(slot, member.worker(), nowNs())) {
+            devices.onAnswerLost(member.worker());
         }
     }
 
@@ -247,6 +247,11 @@ final class WorkerRoster {
 
     void onOffered(ActorRef<ToSlot> slot, WorkerProtocol.Offered offered, boolean hasRecordedSteps) {
         if (life.is(RunLife.State.ROLLING_BACK)) {
+            return;
+        }
+        if (!devices.knowsDeviceOf(offered.member().worker())) {
+            // The slot answers with its GPU, and the worker repeats its offer.
+            slot.tell(new SlotProtocol.Claim(chapters.setup(), environment.inbox()));
             return;
         }
         Optional<Reason> exclusion = machine.isRegistered(offered.member())

@@ -77,6 +77,28 @@ class CardScenarioTest {
         world.journal.refuses = event -> false;
     }
 
+    /** The slot's answer to the claim is the only message that names the card. */
+    @Test
+    void shouldKnowTheCardOfAWorkerWhoseAnswerToTheClaimWasLost() {
+        Scenario.runOnGpus(3, scenario -> {
+            SimSlot slot = scenario.slot(0);
+            scenario.world.sharedDevice.turnWrong(slot);
+            SimJob spoiled = scenario.completeAlone(0);
+            scenario.serveOnly(0, 1, 2);
+
+            slot.losesAnswerToClaim = true;
+            scenario.submitAudited(3, 4);
+            scenario.await("the exclusion of the card", slot::isExcluded);
+            assertThat(slot.losesAnswerToClaim)
+                    .as("an answer has yet to be lost")
+                    .isFalse();
+            scenario.finish();
+
+            assertThat(scenario.view(spoiled).trust().devices())
+                    .containsExactly(slot.card().uuid());
+        });
+    }
+
     @Test
     void shouldMoveAnExclusionWithItsCardAndAdmitAReplacement() {
         Scenario.runOnGpus(3, scenario -> {

@@ -26,6 +26,8 @@ public final class SimSlot {
     public final WorkerId id;
     /** Receives a copy of everything that the process sends to its coordinator. */
     Consumer<WorkerProtocol.FromWorker> tap = message -> {};
+    /** Whether the network drops the next answer to a claim. */
+    boolean losesAnswerToClaim;
 
     private final SimWorld world;
     private final Deque<Runnable> queuedInputs = new ArrayDeque<>();
@@ -225,12 +227,7 @@ public final class SimSlot {
             return;
         }
         ActorRef<SlotProtocol.FromSlot> coordinator = coordinators.computeIfAbsent(
-                sender,
-                key -> SimRef.on(
-                        "control",
-                        "coordinator",
-                        reply -> world.network.message(id.slot(), SimNetwork.CONTROL, () -> sent.coordinator()
-                                .tell(reply))));
+                sender, key -> SimRef.on("control", "coordinator", reply -> send(sent.coordinator(), reply)));
         SlotProtocol.Claim request = new SlotProtocol.Claim(sent.setup(), coordinator);
         SlotClaim.Decision decision = claim.decide(request, world.now());
         if (decision == SlotClaim.Decision.BUSY) {
@@ -245,6 +242,14 @@ public final class SimSlot {
             onCoordinatorGone(sender);
         }
         enterRun();
+    }
+
+    private void send(ActorRef<SlotProtocol.FromSlot> coordinator, SlotProtocol.FromSlot message) {
+        if (losesAnswerToClaim && message instanceof SlotProtocol.Claimed) {
+            losesAnswerToClaim = false;
+        } else {
+            world.network.message(id.slot(), SimNetwork.CONTROL, () -> coordinator.tell(message));
+        }
     }
 
     void onCoordinatorGone(SimRunFiles gone) {
