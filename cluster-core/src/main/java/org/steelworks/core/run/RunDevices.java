@@ -239,14 +239,16 @@ final class RunDevices {
 
     /** Whether the cluster has all of this run's findings about a worker, and has excluded or readmitted its devices. */
     private boolean isSettled(String worker) {
+        List<Finding> reportedHere =
+                ownFindings.stream().filter(own -> own.worker().equals(worker)).toList();
+        // The cluster keeps one finding for a card, under the worker that had it first.
         List<Finding> findings = cluster.findings().stream()
-                .filter(finding -> finding.worker().equals(worker))
+                .filter(finding -> finding.worker().equals(worker)
+                        || reportedHere.stream().anyMatch(own -> own.device().equals(finding.device())))
                 .toList();
-        boolean allArrived = ownFindings.stream()
-                .filter(own -> own.worker().equals(worker))
-                .allMatch(own -> cluster.findings().stream()
-                        .anyMatch(known -> known.device().equals(own.device())
-                                && (known.isOpen() || known.liftedMs() >= own.foundMs())));
+        boolean allArrived = reportedHere.stream().allMatch(own -> cluster.findings().stream()
+                .anyMatch(known ->
+                        known.device().equals(own.device()) && (known.isOpen() || known.liftedMs() >= own.foundMs())));
         return allArrived
                 && (findings.isEmpty()
                         ? cluster.excludes(worker)

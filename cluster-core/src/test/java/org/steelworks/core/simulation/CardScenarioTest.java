@@ -99,6 +99,28 @@ class CardScenarioTest {
         });
     }
 
+    /** The record has one finding for the card, under the name of its first worker. */
+    @Test
+    void shouldReadmitBothWorkersUnderWhichARunFoundACardWrong() {
+        Scenario.runOnGpus(4, scenario -> {
+            SimSharedDevice device = scenario.world.sharedDevice;
+            device.excludesFaulty = false;
+            device.isAttended = false;
+            device.turnWrong(scenario.slot(0));
+            SimJob job = scenario.submitAudited(3, 60);
+            scenario.await("the first verdict", () -> job.rollbacks == 1);
+            scenario.world.cards.swap(scenario.slot(0), scenario.slot(1));
+            scenario.await(
+                    "the second verdict", () -> job.devices.record.faulty().size() == 2);
+            assertThat(device.finding().worker()).isEqualTo("host-0/w0");
+
+            device.repair();
+            scenario.serveOnly(0, 1, 2);
+
+            scenario.awaitMembers(job, 0, 1, 2);
+        });
+    }
+
     @Test
     void shouldMoveAnExclusionWithItsCardAndAdmitAReplacement() {
         Scenario.runOnGpus(3, scenario -> {
