@@ -104,7 +104,7 @@ public final class SimJob {
     int generations;
     int rollbacks;
     /** The last stable step, whether or not it is on the disk. */
-    long lastAcceptedStep;
+    public long lastAcceptedStep;
     /** The highest step that the ledger had reached when files were lost. */
     public long maxStepAtFileLoss;
     /** Whether the schedule spares a worker, so that losing the coordinator's queued records must cost no step. */

@@ -95,8 +95,9 @@ public final class SimSharedDevice {
         return wrong && world.slots.get(slot).card().equals(card);
     }
 
-    public boolean isRepaired() {
-        return repaired;
+    /** Whether the device was repaired, or has left the cluster. */
+    public boolean isHarmless() {
+        return repaired || (exists() && slot().isEmpty());
     }
 
     Finding finding() {
@@ -197,9 +198,11 @@ public final class SimSharedDevice {
      * it cannot tell which card computed a step that the folder never recorded.
      */
     public boolean isUntraceableIn(SimJob job) {
-        return job.devices.recoveredFromJournal
-                && exists()
-                && world.slots.stream().anyMatch(slot -> slot.hasUsed(card) && !slot.hasUsedOnly(card));
+        return job.devices.recoveredFromJournal && hasMoved();
+    }
+
+    private boolean hasMoved() {
+        return exists() && world.slots.stream().anyMatch(slot -> slot.hasUsed(card) && !slot.hasUsedOnly(card));
     }
 
     public boolean isMarkedUntouched(SimJob job, JobView view) {
@@ -216,9 +219,16 @@ public final class SimSharedDevice {
                 && !(view.isDoubtful() && job.audits.trustAt(Long.MAX_VALUE).isDoubtful());
     }
 
-    /** Whether a verdict has yet to lift the doubt about a job in which the device took no part. */
+    /**
+     * Whether a verdict has yet to lift the inherited dispute of a job in which the device took no part. A finding explains no
+     * dispute before the device's last clean audit. A dispute names workers, so it may also outlast a move of the card.
+     */
     public boolean awaitsClearance(SimJob job, JobView view) {
-        return finding != null && job.files != null && isMarkedUntouched(job, view);
+        return finding != null
+                && job.files != null
+                && isMarkedUntouched(job, view)
+                && recoveredNsByAuditMs.floorKey(finding.foundMs()) == null
+                && !hasMoved();
     }
 
     boolean awaitsVerdict(SimJob job, JobView view) {

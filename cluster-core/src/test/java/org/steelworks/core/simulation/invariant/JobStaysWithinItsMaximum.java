@@ -6,8 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.job.JobEvent;
-import org.steelworks.core.job.JobView;
-import org.steelworks.core.reason.ReasonCode;
 import org.steelworks.core.simulation.SimJob;
 import org.steelworks.core.simulation.SimWorld;
 
@@ -18,11 +16,14 @@ import org.steelworks.core.simulation.SimWorld;
 final class JobStaysWithinItsMaximum implements Invariant {
     /** A shrink takes an audit and perhaps a checkpoint, whose write may have to be repeated. */
     private static final long SHRINK_NS = 60_000 * MS;
+    /** A run that waits, for example for missing state, cannot shrink meanwhile. */
+    private static final long SHRINK_STEPS = 10;
 
     /** Each job's maximum, in the order of the journal. That order decides whether a grant follows a request. */
     private final Map<String, Integer> maximums = new HashMap<>();
 
     private final Delays<SimJob> oversized = new Delays<>();
+    private final Map<SimJob, Long> oversizedSinceStep = new HashMap<>();
 
     @Override
     public void onJobEvents(SimWorld world, List<JobEvent> events) {
@@ -51,18 +52,19 @@ final class JobStaysWithinItsMaximum implements Invariant {
     @Override
     public void onTime(SimWorld world) {
         for (SimJob job : world.jobs) {
+            long ns = oversized.measure(world, job, !world.diskFull && isOversized(job));
+            if (ns <= 0) {
+                oversizedSinceStep.put(job, job.lastAcceptedStep);
+            }
             require(
-                    oversized.measure(world, job, !world.diskFull && isOversized(job)) < SHRINK_NS,
+                    ns < SHRINK_NS || job.lastAcceptedStep < oversizedSinceStep.getOrDefault(job, 0L) + SHRINK_STEPS,
                     () -> job.id + " keeps " + job.countMembers() + " workers, but its maximum is "
                             + world.user.maxWorkers(job));
         }
     }
 
     private static boolean isOversized(SimJob job) {
-        JobView view = job.world.user.view(job);
         int voters = job.devices.record.disputed().isEmpty() ? 0 : 1;
-        return view != null
-                && !view.cause().is(ReasonCode.AWAITS_HOLDERS)
-                && job.countMembers() > job.world.user.maxWorkers(job) + voters;
+        return job.plan != null && job.countMembers() > job.world.user.maxWorkers(job) + voters;
     }
 }

@@ -29,7 +29,7 @@ final class WrongDeviceIsExcluded implements Invariant {
                         || world.slots.stream()
                                 .anyMatch(slot -> job.devices.isFaulty(slot.id.slot()) && slot.isExcluded())
                         || !world.sharedDevice.excludesFaulty
-                        || world.sharedDevice.isRepaired()
+                        || world.sharedDevice.isHarmless()
                         || world.disturbedUntilNs() > verdictNs - EXCLUSION_NS,
                 () -> "the device that " + job.id + " blames is not excluded"));
         verdictsNs.values().removeIf(verdictNs -> world.now() - verdictNs >= EXCLUSION_NS);
