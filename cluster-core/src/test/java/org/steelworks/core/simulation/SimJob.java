@@ -77,6 +77,9 @@ public final class SimJob {
     /** The simulated file of each reported checkpoint part. */
     final Map<WorkerProtocol.PartReport, Map<Integer, long[]>> partContents = new IdentityHashMap<>();
 
+    /** Whether the record of audits cannot be replaced. On a nearly full disk, appends to the ledger may still fit. */
+    boolean auditsUnwritable;
+
     long syncedSteps;
     public AuditRecord audits = AuditRecord.EMPTY;
     public Chapter chapter = Chapter.first(null);

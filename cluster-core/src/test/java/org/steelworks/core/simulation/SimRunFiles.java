@@ -201,7 +201,7 @@ public final class SimRunFiles implements RunStorage {
             hasWritten |= !replayDiffers && queuedBeforeReplay == 0;
             queuedBeforeReplay = Math.max(0, queuedBeforeReplay - 1);
         }
-        if (unwrittenAudits != null && !world.diskFull) {
+        if (unwrittenAudits != null && !world.diskFull && !job.auditsUnwritable) {
             job.audits = unwrittenAudits;
             unwrittenAudits = null;
         }

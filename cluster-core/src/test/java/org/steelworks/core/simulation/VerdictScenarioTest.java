@@ -50,7 +50,7 @@ class VerdictScenarioTest {
     /** The device of slot 1 joins the job and leaves it again. The coordinator restarts before the folder learns of that. */
     private static void spoilOnAFullDisk(Scenario scenario, SimJob job) {
         SimWorld world = scenario.world;
-        world.diskFull = true;
+        job.auditsUnwritable = true;
         world.sharedDevice.turnWrong(scenario.slot(1));
         scenario.serveOnly(0, 1);
         world.user.scale(job, 2);
@@ -64,7 +64,7 @@ class VerdictScenarioTest {
         job.launch.crash();
         scenario.await("the end of the coordinator", () -> !files.holdsFolder());
         assertThat(job.audits.devices().work()).map(Work::worker).containsOnly("host-0/w0");
-        world.diskFull = false;
+        job.auditsUnwritable = false;
         scenario.awaitState(job, JobState.SUCCEEDED);
         assertThat(job.devices.isSpoiled()).isTrue();
         assertThat(scenario.view(job).isDoubtful()).isFalse();
