@@ -74,6 +74,32 @@ class RunScenarioTest {
         });
     }
 
+    /** A drain saves step 3 without its validation. A worker that was cut off then returns, and has trained beyond that step. */
+    @Test
+    void shouldTakeASkippedValidationFromAWorkerThatReturnsWithLaterSteps() {
+        Scenario.run(2, scenario -> {
+            SimNetwork network = scenario.world.network;
+            SimJob job = scenario.submit(1, 20);
+            scenario.await(
+                    "a ready worker",
+                    () -> !job.events.ofType(RunNotice.Type.READY).isEmpty());
+            scenario.awaitMembers(job, 0);
+            network.separate(List.of(0), network.endsOtherThan(List.of(0)), 6000 * MS);
+            scenario.slot(0).leaveClusterFor(6000 * MS);
+            scenario.awaitMembers(job, 1);
+            scenario.await("step 3", () -> scenario.slot(1).worker().machine().decided() == 3);
+            scenario.slot(1).setDrained(true);
+            scenario.await("the checkpoint of step 3", () -> job.newestCheckpoint() == 3);
+            assertThat(job.ledger.get(2).validationLoss()).isNaN();
+
+            scenario.awaitMembers(job, 0);
+            assertThat(job.plan.base().step()).isGreaterThan(3);
+            scenario.finish();
+
+            assertThat(job.ledger.get(2)).isEqualTo(job.reference.decision(3));
+        });
+    }
+
     /** The first generation ends with a step that is not finite. All its notices arrive again during the second. */
     @Test
     void shouldIgnoreTheNoticesOfAnEarlierGeneration() {

@@ -108,7 +108,7 @@ final class GenerationPlanner {
             return new FromCheckpoint(
                     outdated ? ReasonCode.STEP_LOST.of(run.history.lastAcceptedStep()) : recovery.reason());
         }
-        run.recorder.record(run.history.accept(reports, recovery.step()));
+        run.recorder.recordReported(reports, recovery.step());
         boolean decisionUnknown = recovery.decision() == null && !run.history.contains(recovery.step());
         if (decisionUnknown || run.history.lastAcceptedStep() < recovery.step() - 1) {
             return new FromCheckpoint(

@@ -1,9 +1,11 @@
 package org.steelworks.core.run.machine;
 
 import java.util.List;
+import org.steelworks.core.generation.Decision;
 import org.steelworks.core.generation.GenerationPlan;
 import org.steelworks.core.generation.GenerationPlan.BaseValidation;
 import org.steelworks.core.generation.StableStep;
+import org.steelworks.core.generation.StopReport;
 
 /** Passes the steps that members report to the ledger, and tracks a validation that a stop has interrupted. */
 final class StepRecorder {
@@ -33,6 +35,26 @@ final class StepRecorder {
             newSteps.forEach(step -> saves.onStepRecorded(step.step()));
             port.record(newSteps);
         }
+    }
+
+    /**
+     * Records the decisions in stop reports. A worker that returns may have trained beyond a step whose validation a save has
+     * skipped. No generation starts from that step again, so the worker's decision supplies the loss.
+     */
+    void recordReported(List<StopReport> reports, long baseStep) {
+        if (unvalidatedStep < baseStep && !history.contains(unvalidatedStep + 1)) {
+            reports.stream()
+                    .flatMap(report -> report.unrecorded().stream())
+                    .filter(decision -> decision.step() == unvalidatedStep)
+                    .map(Decision::validationLoss)
+                    .filter(loss -> loss != null && !loss.isNaN())
+                    .findFirst()
+                    .ifPresent(loss -> {
+                        port.recordValidation(unvalidatedStep, loss);
+                        unvalidatedStep = -1;
+                    });
+        }
+        record(history.accept(reports, baseStep));
     }
 
     /** Records the plan's last step, which all members have finished. Returns false if its decision is lost. */
