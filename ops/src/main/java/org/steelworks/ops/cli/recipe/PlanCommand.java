@@ -25,6 +25,7 @@ import org.steelworks.ops.run.finetune.ExampleCount;
 import org.steelworks.ops.run.finetune.TuningRun;
 import org.steelworks.ops.run.finetune.Workload;
 import org.steelworks.ops.run.plan.WorkerLayout;
+import org.steelworks.ops.run.tokens.RunTokens;
 import org.steelworks.ops.run.tokens.TokenDescription;
 import org.steelworks.ops.workflow.plan.MemoryCheck;
 import org.steelworks.ops.workflow.plan.PlanReport;
@@ -144,7 +145,9 @@ public final class PlanCommand implements Callable<Integer> {
         run = dir == null ? ExampleCount.withEstimatedSteps(run) : TuningRun.read(run, dir);
         // Fine-tuning estimates depend on the examples' lengths in tokens, and pretraining compares the tokenizers.
         HubRecipes.downloadTokenizer(spec, resolved);
-        TokenDescription tokens = new ShardCheck(resolved, dir).tokens().tokens();
+        TokenDescription tokens = new ShardCheck(resolved, dir).tokens() instanceof RunTokens.FromShards found
+                ? found.description()
+                : null;
         Workload workload = Workload.of(run);
         Optional<GpuBudget> gpu = run.train().device() == TrainSpec.Device.CUDA ? gpu() : Optional.empty();
         boolean encoded = dir != null && run.kind().isFineTuning() && run.fork() == null;

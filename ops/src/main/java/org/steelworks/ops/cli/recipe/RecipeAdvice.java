@@ -17,6 +17,7 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.ops.run.data.SourceEpochs;
+import org.steelworks.ops.run.tokens.RunTokens;
 import org.steelworks.text.tokens.Tokenizer;
 
 /**
@@ -71,7 +72,7 @@ public final class RecipeAdvice {
     private OptionalInt endOfUnindexedShards() {
         String tokenizer = spec.model().tokenizer();
         if (tokenizer == null
-                || RecipeWarnings.tokens(recipe).tokens() != null
+                || RecipeWarnings.tokens(recipe) instanceof RunTokens.FromShards
                 || !Files.isDirectory(Path.of(tokenizer))) {
             return OptionalInt.empty();
         }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -141,7 +140,7 @@ public final class RecipeWarnings {
             // The commands that start or plan a run refuse it.
             LoggerFactory.getLogger(RecipeWarnings.class).debug("The recipe does not fit its shards", e);
         }
-        return new RunTokens(recipe, null, List.of());
+        return new RunTokens.FromRecipe(recipe);
     }
 
     private static void print(Recipe recipe, String prefix, Warning warning, PrintWriter err) {

@@ -69,8 +69,8 @@ record IdentifyRun(
         RunFolder folder = state.folder(id, dir, tokens.recipe(), fence);
         RunOrigin.rewriteInheritedManifests(folder);
         FolderRecipe.requireSame(folder, RunRecipes.reader());
-        if (tokens.tokens() != null && tokens.tokens().tokenizer() != null) {
-            RunTokenizer.ensureCopied(Path.of(tokens.tokens().tokenizer()), dir);
+        if (tokens instanceof RunTokens.FromShards found && found.description().tokenizer() != null) {
+            RunTokenizer.ensureCopied(Path.of(found.description().tokenizer()), dir);
         }
         return new Identity(
                 tokens.recipe(),

@@ -105,7 +105,7 @@ public record AddedShards(CandidateShards offer, Addition addition) implements A
 
         @Override
         public String run(TaskProgress progress) throws IOException {
-            return RunTokens.check(spec, packed);
+            return RunTokens.check(spec, packed).orElse(null);
         }
     }
 

@@ -144,7 +144,7 @@ public final class RunDataState {
      */
     public static RunDataState of(RunSpec.Training spec, Path dir, DataRecord stored, ShardListing listing)
             throws IOException {
-        String tokenizerDigest = RunTokens.check(spec, listing.packed());
+        String tokenizerDigest = RunTokens.check(spec, listing.packed()).orElse(null);
         RunDataFile record = record(spec, dir, stored, listing);
         String recipeDigest = digest(spec, record, listing);
         ModelSource model = spec.model();

@@ -104,16 +104,16 @@ public record ShardCheck(Recipe recipe, Path dir) implements ChildTask<List<Reci
                 checkBlocks(path, run.data().blockLength());
             }
             List<PackedWith> indexed = PackedWith.of(paths);
-            RunTokens tokens = RunTokens.of(recipe, dir, indexed);
-            if (tokens.tokens() == null && !indexed.isEmpty()) {
+            RunTokens tokens = dir == null ? RunTokens.ofNewRun(recipe, indexed) : RunTokens.of(recipe, dir, indexed);
+            if (tokens instanceof RunTokens.FromRecipe && !indexed.isEmpty()) {
                 RunTokens.check(tokens.recipe().training(), indexed);
             }
             // Shards that are not on this machine may have an index.
-            return paths.isEmpty() && run.kind() == RunKind.PRETRAIN ? new RunTokens(recipe, null, List.of()) : tokens;
+            return paths.isEmpty() && run.kind() == RunKind.PRETRAIN ? new RunTokens.FromRecipe(recipe) : tokens;
         } catch (InvalidShard e) {
             throw refusal(TRAIN, e.getMessage(), "The run would fail before its first step");
         } catch (IOException | UncheckedIOException e) {
-            return new RunTokens(recipe, null, List.of());
+            return new RunTokens.FromRecipe(recipe);
         }
     }
 

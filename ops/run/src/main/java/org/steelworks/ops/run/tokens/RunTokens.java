@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.steelworks.checkpoint.huggingface.TokenizerFiles;
 import org.steelworks.core.recipe.AutoKeys;
@@ -25,53 +26,68 @@ import org.steelworks.ops.run.files.SettingsRule.Warning;
  * A recipe whose open keys and token ids are decided. A new run decides them by {@link TokenRule}, and stores them in
  * its recipe, its model configuration and its copy of the tokenizer. A run that has started keeps what it stored. The
  * factory methods read from disk.
- *
- * @param tokens null unless the recipe starts a pretraining run on shards with an index
  */
-public record RunTokens(Recipe recipe, TokenDescription tokens, List<Warning> warnings) {
+public sealed interface RunTokens {
+    /** A new pretraining run, whose token ids come from the indexes of its shards. */
+    record FromShards(Recipe recipe, TokenDescription description, List<Warning> warnings) implements RunTokens {}
+
+    /** A run that has started, a fork, a fine-tuning run, or a run whose shards have no index on this machine. */
+    record FromRecipe(Recipe recipe) implements RunTokens {
+        @Override
+        public List<Warning> warnings() {
+            return List.of();
+        }
+    }
+
+    Recipe recipe();
+
+    List<Warning> warnings();
+
     /**
-     * Decides for the run in a folder.
+     * Decides for the run in a folder, which may have started.
      *
-     * @param dir the run's folder, or null for a new run
      * @param shards the indexes of the run's shards
      * @throws InvalidShard if the sources contradict each other
      */
-    public static RunTokens of(Recipe recipe, Path dir, List<PackedWith> shards) throws IOException {
-        if (dir != null && RunInputCopies.hasStarted(dir)) {
-            return new RunTokens(resumed(recipe, dir), null, List.of());
-        }
+    static RunTokens of(Recipe recipe, Path dir, List<PackedWith> shards) throws IOException {
+        return RunInputCopies.hasStarted(dir) ? new FromRecipe(resumed(recipe, dir)) : ofNewRun(recipe, shards);
+    }
+
+    /** Decides like {@link #of} for a run that has not started. */
+    static RunTokens ofNewRun(Recipe recipe, List<PackedWith> shards) throws IOException {
         RunSpec.Training run = recipe.training();
         if (run.fork() != null) {
-            return new RunTokens(recipe, null, List.of());
+            return new FromRecipe(recipe);
         }
         if (run.kind().isFineTuning() || shards.isEmpty()) {
-            return new RunTokens(AutoKeys.ofNewRun(recipe, OptionalInt.empty()), null, List.of());
+            return new FromRecipe(AutoKeys.ofNewRun(recipe, OptionalInt.empty()));
         }
-        TokenSources sources = TokenSourceReader.ofNewRun(run, shards);
-        TokenRule.Result result = TokenRule.resolve(
-                sources,
-                AutoKeys.isOpen(recipe, AutoKeys.IGNORE_INDEX)
-                        ? OptionalInt.empty()
-                        : OptionalInt.of(run.train().ignoreIndex()));
-        Recipe decided =
-                AutoKeys.ofNewRun(recipe, OptionalInt.of(result.tokens().ignoreIndex()));
+        return fromShards(recipe, TokenSourceReader.ofNewRun(run, shards));
+    }
+
+    private static FromShards fromShards(Recipe recipe, TokenSources sources) throws IOException {
+        ModelSpec model = recipe.training().model().spec();
+        OptionalInt requestedIgnoreIndex = AutoKeys.isOpen(recipe, AutoKeys.IGNORE_INDEX)
+                ? OptionalInt.empty()
+                : OptionalInt.of(recipe.training().train().ignoreIndex());
+        TokenRule.Result result = TokenRule.resolve(sources, requestedIgnoreIndex);
+        TokenDescription tokens = result.tokens();
+        Recipe decided = AutoKeys.ofNewRun(recipe, OptionalInt.of(tokens.ignoreIndex()));
         List<Warning> warnings = new ArrayList<>(result.warnings());
-        if (sources.start() != null) {
-            SettingsRule.checkStartingModel(run.model().spec(), sources.start().spec())
-                    .ifPresent(warnings::add);
-        }
-        if (result.tokens().tokenizer() != null) {
-            TokenizerFiles.autoTokenizer(Path.of(result.tokens().tokenizer()))
-                    .caveat(run.model().spec())
+        sources.start()
+                .flatMap(start -> SettingsRule.checkStartingModel(model, start.spec()))
+                .ifPresent(warnings::add);
+        if (tokens.tokenizer() != null) {
+            TokenizerFiles.autoTokenizer(Path.of(tokens.tokenizer()))
+                    .caveat(model)
                     .ifPresent(caveat -> warnings.add(
                             new Warning("model.config", "for the export, " + caveat, "The model card will say so")));
         }
-        return new RunTokens(
-                withModel(decided, result.tokens().applyTo(run.model().spec())), result.tokens(), warnings);
+        return new FromShards(withModel(decided, tokens.applyTo(model)), tokens, warnings);
     }
 
     /** Makes the decisions that do not need the shards. For a run that has started, that is all of them. */
-    public static Recipe beforeShards(Recipe recipe, Path dir) throws IOException {
+    static Recipe beforeShards(Recipe recipe, Path dir) throws IOException {
         return RunInputCopies.hasStarted(dir) ? resumed(recipe, dir) : AutoKeys.withCurrentRule(recipe);
     }
 
@@ -101,8 +117,8 @@ public record RunTokens(Recipe recipe, TokenDescription tokens, List<Warning> wa
     }
 
     /** Applies the decisions to the spec that was prepared from the same recipe. */
-    public RunSpec.Training applyTo(RunSpec.Training prepared) {
-        RunSpec.Training decided = recipe.training();
+    default RunSpec.Training applyTo(RunSpec.Training prepared) {
+        RunSpec.Training decided = recipe().training();
         return prepared.withModel(
                         prepared.model().spec().withTokenIdsOf(decided.model().spec()))
                 .withTraining(
@@ -115,18 +131,18 @@ public record RunTokens(Recipe recipe, TokenDescription tokens, List<Warning> wa
     /**
      * Checks that shards fit a run whose tokens are decided.
      *
-     * @return the digest of the run's tokenizer, or null if the run does not record one
+     * @return the digest of the run's tokenizer, or empty if the run does not record one
      * @throws InvalidShard on a mismatch; the message names both sides
      */
-    public static String check(RunSpec.Training run, List<PackedWith> shards) throws IOException {
+    static Optional<String> check(RunSpec.Training run, List<PackedWith> shards) throws IOException {
         boolean recorded = run.model().spec().hasRecordedIds();
         // Runs without recorded ids began without a look at the indexes of subfolders.
         TokenSources sources = TokenSourceReader.ofShards(
                 run, shards.stream().filter(set -> recorded || !set.nested()).toList());
         TokenAgreementRule.checkShards(sources);
-        if (sources.named() != null) {
-            return sources.named().digest();
+        if (sources.named().isPresent()) {
+            return sources.named().map(KnownTokenizer::digest);
         }
-        return recorded && !shards.isEmpty() ? shards.get(0).tokenizerDigest() : null;
+        return recorded ? shards.stream().findFirst().map(PackedWith::tokenizerDigest) : Optional.empty();
     }
 }

@@ -1,6 +1,7 @@
 package org.steelworks.ops.run.tokens;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.data.shard.format.InvalidShard;
@@ -17,25 +18,25 @@ final class TokenAgreementRule {
             if (set.vocabularySize() > vocabSize) {
                 throw new InvalidShard("the shards in " + set.folder() + " were packed with a tokenizer of "
                         + set.vocabularySize() + " ids, but " + config + ": "
-                        + (sources.start() == null
+                        + (sources.start().isEmpty()
                                 ? "raise vocab_size, or pack with the model's tokenizer"
                                 : "pack with the tokenizer of model.init, whose vocabulary cannot be extended"));
             }
         }
-        KnownTokenizer named = sources.named();
+        Optional<KnownTokenizer> named = sources.named();
         for (PackedWith set : sources.shards()) {
             PackedWith first = sources.shards().get(0);
             if (set.blockLength() != first.blockLength()
                     || set.vocabularySize() != first.vocabularySize()
-                    || (named == null && !sameTokenizer(first, set, sources.copies()))) {
+                    || (named.isEmpty() && !sameTokenizer(first, set, sources.copies()))) {
                 throw new InvalidShard("the shards in " + set.folder() + " were packed with " + describe(set)
                         + ", those in " + first.folder() + " with " + describe(first)
                         + ": pack the sets of a run with the same tokenizer and block length; if only the tokenizer's file was saved"
                         + " again, name model.tokenizer in the recipe");
             }
         }
-        if (named != null) {
-            checkNamed(named, sources.shards(), vocabSize, config);
+        if (named.isPresent()) {
+            checkNamed(named.get(), sources.shards(), vocabSize, config);
         }
     }
 
@@ -70,7 +71,7 @@ final class TokenAgreementRule {
      * @param tokenizer the tokenizer of the shards, or null if only its digest is known
      */
     static void checkStart(TokenSources.Start start, PackedWith set, KnownTokenizer tokenizer) throws InvalidShard {
-        KnownTokenizer own = start.tokenizer();
+        KnownTokenizer own = start.loadedTokenizer().orElse(null);
         String conflict = "the shards in " + set.folder()
                 + " were packed with another tokenizer than that of model.init " + start.path();
         String remedy = "Pack the text again with the model's tokenizer"
@@ -86,12 +87,11 @@ final class TokenAgreementRule {
             throw new InvalidShard(
                     conflict + " (digests " + set.tokenizerDigest() + " and " + own.digest() + "). " + remedy
                             + ". If the two differ only in their end or padding token, name that of the shards in model.tokenizer");
-        } else if (own == null
-                && start.tokenizerDigest() != null
-                && !start.tokenizerDigest().equals(set.tokenizerDigest())
-                && (tokenizer == null || !tokenizer.hasDigest().test(start.tokenizerDigest()))) {
-            throw new InvalidShard(conflict + " (digests " + set.tokenizerDigest() + " and " + start.tokenizerDigest()
-                    + "). " + remedy);
+        } else if (start.tokenizer() instanceof TokenSources.StartTokenizer.DigestOnly recorded
+                && !recorded.digest().equals(set.tokenizerDigest())
+                && (tokenizer == null || !tokenizer.hasDigest().test(recorded.digest()))) {
+            throw new InvalidShard(
+                    conflict + " (digests " + set.tokenizerDigest() + " and " + recorded.digest() + "). " + remedy);
         }
     }
 

@@ -3,8 +3,10 @@ package org.steelworks.ops.run.tokens;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.steelworks.core.recipe.AutoKeys;
 import org.steelworks.data.shard.PackedWith;
@@ -34,13 +36,9 @@ final class TokenRule {
     private TokenRule(TokenSources sources) {
         this.sources = sources;
         this.first = sources.shards().get(0);
-        this.tokenizer = Stream.concat(
-                        Stream.of(
-                                sources.named(),
-                                sources.start() == null ? null : sources.start().tokenizer()),
-                        sources.copies().stream())
-                .filter(candidate ->
-                        candidate != null && sources.shards().stream().allMatch(candidate::packed))
+        this.tokenizer = Stream.of(sources.named().stream(), startTokenizer().stream(), sources.copies().stream())
+                .flatMap(Function.identity())
+                .filter(candidate -> sources.shards().stream().allMatch(candidate::packed))
                 .findFirst()
                 .orElse(null);
     }
@@ -52,12 +50,12 @@ final class TokenRule {
      */
     static Result resolve(TokenSources sources, OptionalInt ignoreIndex) throws InvalidShard {
         TokenRule rule = new TokenRule(sources);
-        if (sources.start() != null) {
-            TokenAgreementRule.checkStart(sources.start(), rule.first, rule.tokenizer);
+        if (sources.start().isPresent()) {
+            TokenAgreementRule.checkStart(sources.start().get(), rule.first, rule.tokenizer);
         }
         TokenAgreementRule.checkShards(sources);
-        if (sources.start() != null) {
-            TokenAgreementRule.checkSize(sources.start(), sources.config());
+        if (sources.start().isPresent()) {
+            TokenAgreementRule.checkSize(sources.start().get(), sources.config());
         }
         return new Result(rule.describe(ignoreIndex), List.copyOf(rule.warnings));
     }
@@ -94,14 +92,14 @@ final class TokenRule {
     }
 
     private String tokenizerSource() {
-        if (sources.named() != null) {
+        if (sources.named().isPresent()) {
             return "model.tokenizer";
         }
-        return tokenizer != null
-                        && sources.start() != null
-                        && tokenizer.equals(sources.start().tokenizer())
-                ? "model.init"
-                : "shards";
+        return startTokenizer().filter(own -> own.equals(tokenizer)).isPresent() ? "model.init" : "shards";
+    }
+
+    private Optional<KnownTokenizer> startTokenizer() {
+        return sources.start().flatMap(TokenSources.Start::loadedTokenizer);
     }
 
     /** An id that this tokenizer lacks is left over from another one. An ordinary token may be meant, but cannot be right. */
@@ -153,7 +151,7 @@ final class TokenRule {
         Stream<Integer> stated = sources.config().statedIds().contains(EOS_KEY)
                 ? Stream.of(sources.config().spec().eosId())
                 : Stream.empty();
-        Stream<Integer> inherited = sources.start() == null ? Stream.empty() : sources.start().endIds().stream();
+        Stream<Integer> inherited = sources.start().stream().flatMap(start -> start.endIds().stream());
         return Stream.concat(
                         sources.shards().stream().map(PackedWith::eosId),
                         Stream.concat(inherited, stated).filter(id -> tokenizer != null && tokenizer.isMarker(id)))

@@ -23,6 +23,8 @@ import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.data.shard.PackedWith;
 import org.steelworks.eval.inference.ModelFolder;
+import org.steelworks.ops.run.tokens.TokenSources.Start;
+import org.steelworks.ops.run.tokens.TokenSources.StartTokenizer;
 
 /** Reads the {@link TokenSources} of a run from this machine's disk. */
 final class TokenSourceReader {
@@ -32,12 +34,12 @@ final class TokenSourceReader {
 
     /** Reads all sources. A tokenizer is read only if those before it do not fit the shards. */
     static TokenSources ofNewRun(RunSpec.Training run, List<PackedWith> shards) throws IOException {
-        KnownTokenizer named = named(run);
-        TokenSources.Start start = start(run.model().init(), named).orElse(null);
-        boolean found = named != null
-                || (start != null
-                        && start.tokenizer() != null
-                        && shards.stream().allMatch(start.tokenizer()::packed));
+        Optional<KnownTokenizer> named = named(run);
+        Optional<Start> start = Optional.ofNullable(run.model().init()).flatMap(init -> start(init, named));
+        boolean found = named.isPresent()
+                || start.flatMap(Start::loadedTokenizer)
+                        .filter(tokenizer -> shards.stream().allMatch(tokenizer::packed))
+                        .isPresent();
         TokenSources.Config config = new TokenSources.Config(
                 run.model().config(),
                 run.model().spec(),
@@ -47,21 +49,21 @@ final class TokenSourceReader {
 
     /** Reads only what {@link TokenAgreementRule#checkShards} needs. */
     static TokenSources ofShards(RunSpec.Training run, List<PackedWith> shards) throws IOException {
-        KnownTokenizer named = named(run);
+        Optional<KnownTokenizer> named = named(run);
         boolean digestsDiffer =
                 shards.stream().map(PackedWith::tokenizerDigest).distinct().count() > 1;
         return new TokenSources(
                 new TokenSources.Config(run.model().config(), run.model().spec(), Set.of()),
                 shards,
                 named,
-                named == null && digestsDiffer ? copies(run, shards) : List.of(),
-                null);
+                named.isEmpty() && digestsDiffer ? copies(run, shards) : List.of(),
+                Optional.empty());
     }
 
-    private static KnownTokenizer named(RunSpec.Training run) throws IOException {
+    private static Optional<KnownTokenizer> named(RunSpec.Training run) throws IOException {
         return run.model().tokenizer() == null
-                ? null
-                : KnownTokenizer.read(Path.of(run.model().tokenizer()));
+                ? Optional.empty()
+                : Optional.of(KnownTokenizer.read(Path.of(run.model().tokenizer())));
     }
 
     private static Set<String> statedIds(Path config) throws IOException {
@@ -104,25 +106,17 @@ final class TokenSourceReader {
     }
 
     /** Empty if the model cannot be read yet. The run reports that when it loads the weights. */
-    private static Optional<TokenSources.Start> start(String init, KnownTokenizer named) {
-        if (init == null) {
-            return Optional.empty();
-        }
+    private static Optional<Start> start(String init, Optional<KnownTokenizer> named) {
         Path folder = StepName.folderOf(Path.of(init));
         try {
             if (Files.isRegularFile(folder.resolve("config.json")) && !PeftConfig.isIn(folder)) {
                 // The weights of a hub model may not be downloaded yet.
-                return Optional.of(start(
-                        init, ModelImport.readSpec(folder), Optional.of(folder), null, Optional.of(folder), named));
+                ModelSpec spec = ModelImport.readSpec(folder);
+                StartTokenizer tokenizer = startTokenizer(folder, named).orElseGet(StartTokenizer.Unknown::new);
+                return Optional.of(new Start(init, spec, tokenizer, endIds(spec, folder)));
             }
             try (ModelFolder model = ModelFolder.openMetadata(folder)) {
-                return Optional.of(start(
-                        init,
-                        model.spec(),
-                        model.tokenizer(),
-                        model.tokenizerDigest().orElse(null),
-                        model.huggingFaceDir(),
-                        named));
+                return Optional.of(start(init, model, named));
             }
         } catch (IOException | FormatException | IllegalArgumentException e) {
             LOG.debug("model.init {} cannot be read", init, e);
@@ -130,22 +124,27 @@ final class TokenSourceReader {
         }
     }
 
-    private static TokenSources.Start start(
-            String init,
-            ModelSpec spec,
-            Optional<Path> tokenizer,
-            String digest,
-            Optional<Path> settings,
-            KnownTokenizer named)
-            throws IOException {
+    private static Start start(String init, ModelFolder model, Optional<KnownTokenizer> named) throws IOException {
+        ModelSpec spec = model.spec();
+        StartTokenizer tokenizer = model.tokenizer()
+                .flatMap(folder -> startTokenizer(folder, named))
+                .or(() -> model.tokenizerDigest().map(StartTokenizer.DigestOnly::new))
+                .orElseGet(StartTokenizer.Unknown::new);
+        Optional<Path> settings = model.huggingFaceDir();
+        return new Start(init, spec, tokenizer, settings.isPresent() ? endIds(spec, settings.get()) : spec.endIds());
+    }
+
+    /** Reads the tokenizer in a folder, unless it is the named one, which is read already. */
+    private static Optional<StartTokenizer> startTokenizer(Path folder, Optional<KnownTokenizer> named) {
+        return named.filter(tokenizer -> tokenizer.folder().equals(folder))
+                .or(() -> optionalTokenizer(folder))
+                .map(StartTokenizer.Loaded::new);
+    }
+
+    /** Returns the end tokens of a model, and those of the {@code generation_config.json} in its folder. */
+    private static List<Integer> endIds(ModelSpec spec, Path folder) throws IOException {
         List<Integer> ends = new ArrayList<>(spec.endIds());
-        if (settings.isPresent()) {
-            ends.addAll(InferenceDefaults.eosTokenIds(InferenceDefaults.readGenerationConfig(settings.get())));
-        }
-        KnownTokenizer own = tokenizer
-                .flatMap(folder ->
-                        named != null && named.folder().equals(folder) ? Optional.of(named) : optionalTokenizer(folder))
-                .orElse(null);
-        return new TokenSources.Start(init, spec, own, digest, ends);
+        ends.addAll(InferenceDefaults.eosTokenIds(InferenceDefaults.readGenerationConfig(folder)));
+        return ends;
     }
 }
