@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import org.agrona.BufferUtil;
@@ -58,6 +59,17 @@ public record RealMicroBatch(
      */
     record Result(Digest128 digest, Map<String, float[]> samples) {}
 
+    /** The sections of a model with one layer, in the order of their numbers. */
+    private enum Section {
+        EMBEDDING,
+        LAYER,
+        HEAD;
+
+        static Section of(FlatVector vector) {
+            return values()[vector.section()];
+        }
+    }
+
     public static RealMicroBatch of(RunSetup setup) {
         ModelSpec model = setup.model();
         PassShape pass = PassShape.of(model, setup.train(), setup.objective(), setup.sequenceLength());
@@ -107,7 +119,7 @@ public record RealMicroBatch(
         try {
             return DeviceVectors.upload(gpu, model, matrixType, (vector, out) -> {
                 DeviceProgress.advance();
-                ByteBuffer pattern = pattern(vector, FlatVectors.type(vector, matrixType), isNorm(model, vector));
+                ByteBuffer pattern = pattern(vector, FlatVectors.type(vector, matrixType), deviation(model, vector));
                 while (out.hasRemaining()) {
                     out.put(pattern.slice(0, Math.min(pattern.capacity(), out.remaining())));
                 }
@@ -117,17 +129,23 @@ public record RealMicroBatch(
         }
     }
 
-    private static boolean isNorm(ParameterTable model, FlatVector vector) {
-        return vector.kind() == VectorKind.FP32
-                && vector.section() > 0
+    /** Returns the standard deviation of a vector's weights. An adapter's vectors are fp32, but hold matrices. */
+    private double deviation(ParameterTable model, FlatVector vector) {
+        Section section = Section.of(vector);
+        boolean holdsNorms = vector.kind() == VectorKind.FP32
+                && section != Section.EMBEDDING
                 && !model.spec().hasLora();
+        if (!holdsNorms) {
+            return WEIGHT_SCALE / Math.sqrt(table.spec().hiddenSize());
+        }
+        if (section == Section.LAYER && table.spec().feedForward().kind() == FeedForwardKind.SOFTMOE_V2) {
+            // A slot is a sum over a row's tokens. Small norm weights keep it from amplifying rounding errors.
+            return 1 / Math.sqrt(length);
+        }
+        return 1;
     }
 
-    /** In softmoe_v2, a slot is a sum over a row's tokens. Small norm weights keep it from amplifying rounding errors. */
-    private ByteBuffer pattern(FlatVector vector, DType dtype, boolean norm) {
-        boolean sumsTokens = table.spec().feedForward().kind() == FeedForwardKind.SOFTMOE_V2 && vector.section() == 1;
-        double deviation =
-                !norm ? WEIGHT_SCALE / Math.sqrt(table.spec().hiddenSize()) : sumsTokens ? 1 / Math.sqrt(length) : 1;
+    private static ByteBuffer pattern(FlatVector vector, DType dtype, double deviation) {
         Random random = new Random(vector.ordinal());
         ByteBuffer pattern = AlignedBuffers.allocate(dtype, Math.min(PATTERN_LENGTH, vector.length()));
         while (pattern.hasRemaining()) {
@@ -147,13 +165,15 @@ public record RealMicroBatch(
         Map<String, float[]> samples = new LinkedHashMap<>(Map.of("loss", new float[] {loss}));
         ByteBuffer staging = ByteBuffer.allocateDirect(Math.toIntExact(table.maxVectorLength() * Float.BYTES));
         try {
-            for (int section = 0; section < table.sections(); section++) {
-                String part = section == 0 ? "embedding" : section == 1 ? "layer" : "head";
-                gradient.read(section, bytes -> staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN), values -> {
-                    samples.put(
-                            "gradient of the " + part + ", vector " + samples.size(), sample(values.asFloatBuffer()));
-                    digest.put(values);
-                });
+            for (Section section : Section.values()) {
+                String part = section.name().toLowerCase(Locale.ROOT);
+                gradient.read(
+                        section.ordinal(), bytes -> staging.slice(0, bytes).order(ByteOrder.LITTLE_ENDIAN), values -> {
+                            samples.put(
+                                    "gradient of the " + part + ", vector " + samples.size(),
+                                    sample(values.asFloatBuffer()));
+                            digest.put(values);
+                        });
             }
         } finally {
             BufferUtil.free(staging);
