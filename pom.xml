@@ -31,7 +31,6 @@
   </modules>
 
   <properties>
-    <steel.target>target</steel.target>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
@@ -273,8 +272,8 @@
           <configuration>
             <java>
               <includes><include>src/*/java/**/*.java</include></includes>
+              <!-- This step also removes unused imports. -->
               <palantirJavaFormat><version>2.63.0</version></palantirJavaFormat>
-              <removeUnusedImports/>
               <trimTrailingWhitespace/>
               <endWithNewline/>
             </java>
@@ -325,42 +324,6 @@
       <id>newer-jdk</id>
       <activation><jdk>[18,)</jdk></activation>
       <properties><spotless.check.skip>true</spotless.check.skip></properties>
-    </profile>
-    <profile>
-      <!-- -Dsteel.checks compiles with Error Prone and fails on any warning. -->
-      <id>checks</id>
-      <activation><jdk>[17,18)</jdk><property><name>steel.checks</name></property></activation>
-      <properties>
-        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-        <steel.target>target/checked</steel.target>
-      </properties>
-      <build>
-        <!-- A separate folder, because Maven would take classes compiled without the checks as up to date. -->
-        <directory>${project.basedir}/${steel.target}</directory>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <!-- Inside Maven's JVM, javac honours -XDignore.symbol.file only through its legacy API. -->
-                <forceLegacyJavacApi>true</forceLegacyJavacApi>
-                <compilerArgs combine.self="override">
-                  <arg>-XDstringConcat=inline</arg>
-                  <!-- The only way to silence the warning about sun.misc.Signal, which has no public replacement. -->
-                  <arg>-XDignore.symbol.file</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:ERROR -Xep:NonFinalStaticField:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:EmptyCatch:ERROR -Xep:DefaultCharset:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:InvalidBlockTag:OFF -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:BadImport:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:IdentityHashMapUsage:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF -Xep:RedundantControlFlow:OFF -Xep:StringConcatToTextBlock:OFF -Xep:SystemConsoleNull:OFF -Xep:IntLongMath:ERROR -Xep:NarrowCalculation:ERROR -Xep:OperatorPrecedence:ERROR -Xep:ReferenceEquality:ERROR -Xep:StreamResourceLeak:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
-                </compilerArgs>
-                <annotationProcessorPaths>
-                  <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-                  <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-                </annotationProcessorPaths>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
     </profile>
   </profiles>
 </project>

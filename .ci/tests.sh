@@ -227,8 +227,9 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         ensure_venv
         "$home/.ci/openai-clients" || fail "OpenAI's clients could not be installed"
     fi
-    # Without Error Prone, Maven compiles for a few minutes in all, which the JVM's second compiler only makes longer
-    [ "$mode" = all ] || export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
+    # C2 pays off only in the call of Maven that runs Error Prone.
+    given_options=${MAVEN_OPTS:-}
+    export MAVEN_OPTS="-XX:TieredStopAtLevel=1 $given_options"
     mkdir -p "$state"
     log=$state/test.log
     : >"$log"
@@ -237,15 +238,20 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     case $mode in
         # many tests wait more than they compute, and most compute on one core
         all)
-            if format_and_compile -Dsteel.checks "$@"; then
+            if check_format "$@" && compile_with_checks "$@"; then
                 run_lint >"$state/lint.out" 2>&1 || result=1
                 cat "$state/lint.out"
-                maven_tests -Dsteel.checks -Dsteel.test.forks=2 "$@" test
+                maven_tests -Dsteel.test.forks=2 "$@" test
                 tail -n 1 "$state/lint.out"
             fi
             ;;
         default) compile_tests "$@" && quick_tests "$@" ;;
-        quick) format_and_compile "$@" && quick_tests "$@" ;;
+        quick) check_format "$@" && compile_tests "$@" && quick_tests "$@" ;;
+        since) compile_tests "$@" && maven_tests -Dsteel.test.forks=2 "$@" test ;;
+        mutations)
+            mutation_tests "$@"
+            exit "$result"
+            ;;
         real) maven_tests -pl ops -am '-Dtest=RealModel*Test' -Dsurefire.failIfNoSpecifiedTests=false \
             -Dsurefire.excludedGroups=goldens -Dsteel.test.offline=0 -Dsteel.test.tier=4 -Dsteel.test.child-tier=4 \
             "$@" test ;;
@@ -267,11 +273,19 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     exit "$result"
 }
 
-# Checks the format of all modules and then compiles them, on all cores, so that a slip is reported before any test runs.
-format_and_compile() {
+# All modules are checked and compiled first, on all cores, so that a slip is reported before any test runs.
+check_format() {
     printf 'steel test: checking the Java format\n'
     maven_tests -q -T 1C "$@" spotless:check
-    [ "$result" -eq 0 ] && compile_tests "$@"
+    [ "$result" -eq 0 ]
+}
+
+compile_with_checks() {
+    quick_options=$MAVEN_OPTS
+    MAVEN_OPTS=$given_options
+    compile_tests -Dsteel.checks "$@"
+    MAVEN_OPTS=$quick_options
+    [ "$result" -eq 0 ]
 }
 
 compile_tests() {

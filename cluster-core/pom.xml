@@ -56,7 +56,7 @@
       <testResource><directory>src/test/resources</directory></testResource>
       <!-- The test kit is copied. With a test-jar dependency, "mvn compile" would fail in the plugins below, which resolve the test scope. -->
       <testResource>
-        <directory>model/${steel.target}/test-classes</directory>
+        <directory>model/target/test-classes</directory>
         <includes><include>**/testkit/*</include><include>logback-test.xml</include></includes>
         <excludes><exclude>**/*Test.class</exclude><exclude>**/*Test$*.class</exclude></excludes>
       </testResource>

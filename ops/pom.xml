@@ -63,4 +63,100 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- -Dsteel.checks compiles the sources of all modules once more, with Error Prone, and fails on any warning. One call
+           of javac checks them all, because each call loads Error Prone anew and the JVM must then compile it again. -->
+      <id>checks</id>
+      <activation><jdk>[17,18)</jdk><property><name>steel.checks</name></property></activation>
+      <properties>
+        <steel.root>${project.basedir}/..</steel.root>
+        <steel.errorprone>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:ERROR -Xep:NonFinalStaticField:ERROR -Xep:MissingCasesInEnumSwitch:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:EmptyCatch:ERROR -Xep:DefaultCharset:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:InvalidBlockTag:OFF -Xep:StringSplitter:OFF -Xep:EqualsGetClass:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:BadImport:OFF -Xep:ByteBufferBackingArray:OFF -Xep:EnumOrdinal:OFF -Xep:FloatingPointLiteralPrecision:OFF -Xep:IdentityHashMapUsage:OFF -Xep:ImmutableEnumChecker:OFF -Xep:LongDoubleConversion:OFF -Xep:RedundantControlFlow:OFF -Xep:StringConcatToTextBlock:OFF -Xep:SystemConsoleNull:OFF -Xep:IntLongMath:ERROR -Xep:NarrowCalculation:ERROR -Xep:OperatorPrecedence:ERROR -Xep:ReferenceEquality:ERROR -Xep:StreamResourceLeak:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</steel.errorprone>
+      </properties>
+      <dependencies>
+        <!-- The tests of cluster-core need it. -->
+        <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-testkit_2.13</artifactId><scope>test</scope></dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>error-prone</id><phase>test-compile</phase><goals><goal>testCompile</goal></goals>
+                <configuration>
+                  <compileSourceRoots>
+                    <root>${steel.root}/cluster-core/model/src/main/java</root>
+                    <root>${steel.root}/cluster-core/model/src/test/java</root>
+                    <root>${steel.root}/cluster-core/src/main/java</root>
+                    <root>${steel.root}/cluster-core/src/test/java</root>
+                    <root>${steel.root}/data-actors/text/src/main/java</root>
+                    <root>${steel.root}/data-actors/text/src/test/java</root>
+                    <root>${steel.root}/data-actors/src/main/java</root>
+                    <root>${steel.root}/data-actors/src/test/java</root>
+                    <root>${steel.root}/gpu-actors/src/main/java</root>
+                    <root>${steel.root}/gpu-actors/src/test/java</root>
+                    <root>${steel.root}/checkpoint/src/main/java</root>
+                    <root>${steel.root}/checkpoint/src/test/java</root>
+                    <root>${steel.root}/eval/src/main/java</root>
+                    <root>${steel.root}/eval/src/test/java</root>
+                    <root>${steel.root}/ops/run/src/main/java</root>
+                    <root>${steel.root}/ops/run/src/test/java</root>
+                    <root>${steel.root}/ops/node/src/main/java</root>
+                    <root>${steel.root}/ops/node/src/test/java</root>
+                    <root>${steel.root}/ops/serve/src/main/java</root>
+                    <root>${steel.root}/ops/serve/src/test/java</root>
+                    <root>${steel.root}/ops/src/main/java</root>
+                    <root>${steel.root}/ops/src/test/java</root>
+                  </compileSourceRoots>
+                  <testExcludes><exclude>**/Simd*.java</exclude></testExcludes>
+                  <outputDirectory>${project.build.directory}/checked</outputDirectory>
+                  <!-- Only the sources that are newer than their checked classes are compiled. -->
+                  <useIncrementalCompilation>false</useIncrementalCompilation>
+                  <failOnWarning>true</failOnWarning>
+                  <!-- Inside Maven's JVM, javac honours -XDignore.symbol.file only through its legacy API. -->
+                  <forceLegacyJavacApi>true</forceLegacyJavacApi>
+                  <compilerArgs combine.self="override">
+                    <!-- The only way to silence the warning about sun.misc.Signal, which has no public replacement. -->
+                    <arg>-XDignore.symbol.file</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${steel.errorprone}</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                    <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+              <!-- javac always warns about the Vector API, so only errors fail these files. -->
+              <execution>
+                <id>error-prone-vector-kernels</id><phase>test-compile</phase><goals><goal>testCompile</goal></goals>
+                <configuration>
+                  <compileSourceRoots><root>${steel.root}/gpu-actors/src/main/java</root></compileSourceRoots>
+                  <testIncludes><include>**/Simd*.java</include></testIncludes>
+                  <outputDirectory>${project.build.directory}/checked</outputDirectory>
+                  <useIncrementalCompilation>false</useIncrementalCompilation>
+                  <release combine.self="override"/>
+                  <source>17</source>
+                  <target>17</target>
+                  <compilerArgs combine.self="override">
+                    <arg>--add-modules=jdk.incubator.vector</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>${steel.errorprone}</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                    <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -85,7 +85,7 @@ class LongTestsTest {
     void shouldRunTheSliceInCiHoweverLateItIsAndEndWithItsExitCode(int exitCode, @TempDir Path folder)
             throws Exception {
         assertThat(runCi(folder, 0, exitCode))
-                .containsExactly("test --all", "test --long --slice 1 -Dsteel.checks", "exit code " + exitCode);
+                .containsExactly("test --all", "test --long --slice 1", "exit code " + exitCode);
     }
 
     @Test

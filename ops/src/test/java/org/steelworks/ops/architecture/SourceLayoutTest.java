@@ -74,6 +74,19 @@ class SourceLayoutTest {
                 .isEmpty();
     }
 
+    /** Maven would pass a source folder that is missing from the list, or that does not exist. */
+    @Test
+    void shouldGiveErrorProneTheSourcesOfEveryModule() throws IOException {
+        String pom = Files.readString(Path.of("pom.xml"));
+
+        for (String module : MavenModules.all()) {
+            assertThat(pom)
+                    .contains(
+                            "<root>${steel.root}/" + module + "/src/main/java</root>",
+                            "<root>${steel.root}/" + module + "/src/test/java</root>");
+        }
+    }
+
     @Test
     void shouldNotCompareArithmeticVersionsDirectly() throws IOException {
         Pattern comparison = Pattern.compile("([=!]=|equals\\(|compareTo\\()\\s*Arithmetic\\.(V|NEWEST)"
