@@ -65,6 +65,9 @@
 
     <!-- What the JVM of a test must open: Agrona's Unsafe access and the node's large direct buffers. -->
     <steel.test.jvm>--add-opens java.base/jdk.internal.module=ALL-UNNAMED --add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED -XX:MaxDirectMemorySize=4g -Xmx2g -Djava.net.preferIPv4Stack=true</steel.test.jvm>
+    <!-- These save CPU time. G1's barriers are slow in C1's code, and with C1 alone the JVM would choose a code cache that the
+         tests overflow. Child processes still verify their bytecode. -->
+    <steel.test.speed>-XX:+UseSerialGC -Xms768m -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</steel.test.speed>
     <!-- Most tests end before the second compiler has paid off, and on two cores it takes half of the processor time. Long forms set 4. -->
     <steel.test.tier>1</steel.test.tier>
     <steel.test.child-tier>1</steel.test.child-tier>
@@ -242,7 +245,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version>
           <configuration>
-            <argLine>${steel.test.jvm} -XX:TieredStopAtLevel=${steel.test.tier}</argLine>
+            <argLine>${steel.test.jvm} ${steel.test.speed} -XX:TieredStopAtLevel=${steel.test.tier}</argLine>
             <forkCount>${steel.test.forks}</forkCount>
             <groups>${surefire.groups}</groups>
             <excludedGroups>${surefire.excludedGroups},${steel.test.unmet}</excludedGroups>

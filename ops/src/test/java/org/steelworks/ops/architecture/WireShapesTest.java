@@ -2,8 +2,6 @@ package org.steelworks.ops.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -18,6 +16,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.steelworks.core.job.JobMessage;
 import org.steelworks.core.kryo.KryoRegistry;
@@ -25,6 +24,7 @@ import org.steelworks.core.protocol.WireProtocol;
 import org.steelworks.ops.jobs.eval.EvalProtocol;
 import org.steelworks.ops.node.process.WorkerControl;
 import org.steelworks.ops.platform.health.StatusMessage;
+import org.steelworks.ops.testkit.MavenModules;
 import org.steelworks.ops.transfer.copy.CopyProtocol;
 import org.steelworks.ops.transfer.standby.StandbyProtocol;
 
@@ -36,9 +36,16 @@ class WireShapesTest {
     static final Path GOLDEN_FILE = Path.of("src/test/resources/org/steelworks/ops/architecture/wire-shapes.txt");
     private static final Path FRAME_SCHEMA_FILE = Path.of("../cluster-core/src/main/sbe/steel-frames.xml");
     private static final String PACKAGE_PREFIX = "org.steelworks.";
+    private static final List<Class<?>> JACKSON_MESSAGES = List.of(
+            JobMessage.class,
+            StatusMessage.class,
+            WorkerControl.Message.class,
+            CopyProtocol.Message.class,
+            StandbyProtocol.Message.class,
+            EvalProtocol.Message.class);
 
     @Test
-    void shouldMatchTheSchemasRecordedForTheProtocolVersion() throws IOException {
+    void shouldMatchTheSchemasRecordedForTheProtocolVersion() throws IOException, ClassNotFoundException {
         List<String> actual = new ArrayList<>(List.of("protocol " + WireProtocol.version()));
         for (KryoRegistry.Entry entry : KryoRegistry.standard().entries()) {
             actual.add(entry.id() + " " + schemaOf(entry.type()));
@@ -61,25 +68,25 @@ class WireShapesTest {
     /**
      * Returns the Jackson-serialized messages, which have no Kryo id, and the types that they contain, sorted by name.
      */
-    private static List<Class<?>> jacksonTypes() {
-        Deque<Class<?>> pending = new ArrayDeque<>();
-        for (JavaClass type : new ClassFileImporter()
-                .withImportOption(location -> !location.contains("/test-classes/"))
-                .importPackages("org.steelworks")) {
-            boolean message = List.of(
-                            JobMessage.class,
-                            StatusMessage.class,
-                            WorkerControl.Message.class,
-                            CopyProtocol.Message.class,
-                            StandbyProtocol.Message.class,
-                            EvalProtocol.Message.class)
-                    .stream()
-                    .anyMatch(type::isAssignableTo);
-            if (message) {
-                pending.add(type.reflect());
+    private static List<Class<?>> jacksonTypes() throws IOException, ClassNotFoundException {
+        List<Class<?>> messages = new ArrayList<>();
+        for (String module : MavenModules.all()) {
+            Path classes = Path.of("..", module, "target/classes");
+            try (Stream<Path> files = Files.walk(classes.resolve("org/steelworks"))) {
+                for (Path file :
+                        files.filter(path -> path.toString().endsWith(".class")).toList()) {
+                    String name = classes.relativize(file)
+                            .toString()
+                            .replace(".class", "")
+                            .replace('/', '.');
+                    Class<?> type = Class.forName(name, false, WireShapesTest.class.getClassLoader());
+                    if (JACKSON_MESSAGES.stream().anyMatch(marker -> marker.isAssignableFrom(type))) {
+                        messages.add(type);
+                    }
+                }
             }
         }
-        return reachableFrom(pending);
+        return reachableFrom(messages);
     }
 
     /** Returns our records and enums among these types and all that they contain, sorted by name. */
