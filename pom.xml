@@ -74,6 +74,7 @@
     <!-- A missing path such as a/b is also a hub name: ordinary tests must not ask a hub for it. -->
     <steel.test.offline>1</steel.test.offline>
     <steel.goldens/>
+    <steel.mutations/>
     <steel.test.forks>1</steel.test.forks>
     <!-- Each module picks the direction that starts its longest tests early, so that both forks finish together. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
@@ -269,6 +270,23 @@
               <OPT_OUT_TRACKING>true</OPT_OUT_TRACKING>
             </environmentVariables>
           </configuration>
+        </plugin>
+        <plugin>
+          <!-- steel test runs it with targetClasses, targetTests and steel.mutations. It takes the JVM's flags from Surefire. -->
+          <groupId>org.pitest</groupId><artifactId>pitest-maven</artifactId><version>1.30.2</version>
+          <configuration>
+            <excludedTestClasses><name>*SimulationTest</name><name>*ScenarioTest</name><name>*ActorTest</name><name>*SystemTest</name></excludedTestClasses>
+            <excludedGroups><group>goldens</group><group>long</group><group>real</group><group>cuda</group></excludedGroups>
+            <jvmArgs><arg>-XX:TieredStopAtLevel=1</arg><arg>-Dsteel.home=${maven.multiModuleProjectDirectory}</arg></jvmArgs>
+            <threads>2</threads>
+            <!-- The modules that the mutated one depends on have no mutants. -->
+            <failWhenNoMutations>false</failWhenNoMutations>
+            <outputFormats><format>HTML</format><format>CSV</format></outputFormats>
+            <reportsDirectory>${project.basedir}/target/pit-reports/${steel.mutations}</reportsDirectory>
+          </configuration>
+          <dependencies>
+            <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>2.44.4</version>

@@ -6,6 +6,10 @@
 . "$home/.ci/test-needs.sh"
 # shellcheck source=.ci/long-slices.sh
 . "$home/.ci/long-slices.sh"
+# shellcheck source=.ci/affected-tests.sh
+. "$home/.ci/affected-tests.sh"
+# shellcheck source=.ci/mutations.sh
+. "$home/.ci/mutations.sh"
 
 # install_package PACKAGE WHAT: installs what the tests need, as root on Debian, or names the command to type.
 install_package() {
@@ -72,7 +76,7 @@ ensure_venv() {
 
 # Root installs what the tests of this mode need, so that none is left out.
 install_test_packages() {
-    case $mode in default | real | quick | cuda) return ;; esac
+    case $mode in default | real | quick | cuda | mutations) return ;; esac
     ensure_chromium
     ensure_postgresql
     ensure_bubblewrap
@@ -98,8 +102,12 @@ run_tests() {
     mode=default
     since=
     slice=
+    mutated=
+    skipped=
     usage='usage: steel test [--quick] [arguments for Maven]
        steel test --all [--goldens DIR] [arguments for Maven]
+       steel test [--quick | --all] --since REV [arguments for Maven]
+       steel test --mutations [PACKAGE] [arguments for Maven]
        steel test --long [--slice K] [arguments for Maven]
        steel test --real [arguments for Maven]
        steel test --cuda [arguments for Maven]
@@ -110,6 +118,10 @@ They need only a JDK and Maven.
 --all    checks the Java format, compiles with Error Prone, runs .ci/lint, and runs all tests in their short form.
          As root, it installs missing packages. It lists the tests that this user or machine cannot run, and why.
          --goldens adds the tests that compare with the reference files in DIR. --goldens and -Dtest imply --all.
+--since  runs those tests of --all that the changes since REV can affect, and says what it left out. Uncommitted
+         changes count. It skips the format check, Error Prone and lint. With --quick or --all, it narrows that tier.
+--mutations  lets PIT plant small bugs, and reports those that no unit test finds. PACKAGE is a package such as
+         core.schedule, or a subject in .ci/mutation-subjects. Without it, all subjects are tested.
 --long   runs the long forms of the tests in .ci/long-tests, which takes hours. --slice K runs one part of them.
          The seed comes from the commit, unless -Dsteel.seed=N is given.
 --real   downloads SmolLM2-135M-Instruct (270 MB) and tests generation, SFT, DPO, GRPO, eval and export with it.
@@ -167,7 +179,15 @@ They need only a JDK and Maven.
                 mode=fault fault=${1#--fault=}
                 shift
                 ;;
-            # accepted for existing scripts; the quick tier is the same for every revision
+            --mutations)
+                mode=mutations
+                shift
+                case ${1:--} in -*) ;; *) mutated=$1 && shift ;; esac
+                ;;
+            --mutations=*)
+                mode=mutations mutated=${1#--mutations=}
+                shift
+                ;;
             --since)
                 [ $# -ge 2 ] || fail "--since needs a revision" 2
                 since=$2
@@ -184,7 +204,14 @@ They need only a JDK and Maven.
             *) break ;;
         esac
     done
-    [ "$mode" = quick ] || [ "${since:-HEAD}" = HEAD ] || fail "--since requires --quick" 2
+    case $mode in
+        default | quick | all) ;;
+        *)
+            # Existing scripts give HEAD with every tier.
+            [ "${since:-HEAD}" = HEAD ] || fail "--since cannot be combined with --$mode" 2
+            since=
+            ;;
+    esac
     if [ -n "$slice" ]; then
         [ "$mode" = long ] || fail "--slice requires --long" 2
         [ -n "$(long_rows)" ] || fail "--slice $slice: give a number from 1 to $(slice_count "$home/.ci/long-tests")" 2
@@ -199,15 +226,26 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
         [ -z "$goldens" ] || mode=all
         case " $*" in *" -Dtest="*) mode=all ;; esac
     fi
+    [ "$mode" != mutations ] || check_mutated
+    if [ -n "$since" ]; then
+        case " $*" in *" -Dtest="*) fail "-Dtest cannot be combined with --since: both choose the tests" 2 ;; esac
+        select_affected_tests
+        [ "$mode" != default ] || mode=since
+    fi
     if [ -n "$goldens" ]; then
         [ "$mode" = all ] || fail "--goldens cannot be combined with --$mode" 2
         [ -d "$goldens" ] || fail "--goldens $goldens: there is no such folder" 4
         goldens=$(cd "$goldens" && pwd -P)
         set -- "-Dsteel.goldens=$goldens" -Dsurefire.excludedGroups=long,real,cuda "$@"
     fi
+    if [ -n "$since" ] && [ "$mode" != quick ]; then
+        # -Dtest alone would add the long tests. The value that --goldens has set comes later, and wins.
+        set -- "-Dtest=*Test$skipped" -Dsurefire.failIfNoSpecifiedTests=false \
+            -Dsurefire.excludedGroups=goldens,long,real,cuda "$@"
+    fi
     need_maven
     [ "$(id -u)" -ne 0 ] || install_test_packages
-    case $mode in default | quick) unmet= ;; *) unmet=$(unmet_needs) ;; esac
+    case $mode in default | quick | mutations) unmet= ;; *) unmet=$(unmet_needs) ;; esac
     [ -z "$unmet" ] || set -- "-Dsteel.test.unmet=$(printf '%s\n' "$unmet" | cut -d' ' -f1 | paste -sd,)" "$@"
     if [ "$mode" = cuda ]; then
         ensure_venv
@@ -265,6 +303,7 @@ Give --slice K, or give -Dtest without --long: it includes the class's long test
     esac
     [ -z "$unmet" ] || printf '%s\n' "$unmet" | (cd "$home" && list_left_out "$selection")
     case $mode in default | quick) ;; *) slowest_classes "$log" ;; esac
+    [ -z "$since" ] || report_selection
     summary "$log" "$result" "$(($(date +%s) - started))"
     case $mode in
         default | quick) name_larger_tiers ;;
@@ -302,7 +341,7 @@ run_lint() {
 }
 
 quick_tests() {
-    tests=$(sed 's/#.*//' "$home/.ci/quick-tests" | awk NF | paste -sd,)
+    tests=$(sed 's/#.*//' "$home/.ci/quick-tests" | awk NF | paste -sd,)$skipped
     # A container's /dev/shm has 64 MB by default, which is too small for a node. A disk is fast enough for tiny runs.
     if ! has_shared_memory; then
         printf 'steel test: /dev/shm is small or read-only, so the tests keep their message buffers in %s\n' "$state/shm"
@@ -371,10 +410,11 @@ mutation_tests() {
 name_larger_tiers() {
     cat <<END
 steel test: the larger tiers are:
-  ./steel test --all    lint and all tests in their short form
-  ./steel test --long   the long forms, which take hours; --slice K runs one of $(slice_count "$home/.ci/long-tests") parts
-  ./steel test --real   a real pretrained model
-  ./steel test --cuda   the CUDA code, on a stand-in for a GPU
+  ./steel test --since main   the tests that your changes can affect
+  ./steel test --all          lint and all tests in their short form
+  ./steel test --long         the long forms, which take hours; --slice K runs one of $(slice_count "$home/.ci/long-tests") parts
+  ./steel test --real         a real pretrained model
+  ./steel test --cuda         the CUDA code, on a stand-in for a GPU
 END
 }
 

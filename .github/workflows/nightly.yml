@@ -53,6 +53,20 @@ jobs:
             **/target/fuzz
           include-hidden-files: true
 
+  mutations:
+    timeout-minutes: 90
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-java@v6
+        with: {distribution: temurin, java-version: 17, cache: maven}
+      - run: ./steel test --mutations
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: mutation-reports
+          path: '**/target/pit-reports'
+
   arm64:
     timeout-minutes: 60
     runs-on: ubuntu-24.04
