@@ -349,8 +349,7 @@ quick_tests() {
         set -- "-Dsteel.aeron.folder=$state/shm" "$@"
     fi
     maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real,cuda \
-        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.test.tier=1 -Dsteel.schedules.percent=25 \
-        "$@" test
+        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.schedules.percent=25 "$@" test
 }
 
 # Sets skipped to the patterns that leave out the tests which no change can affect. Exits if nothing has changed.

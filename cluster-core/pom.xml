@@ -15,8 +15,7 @@
   <properties>
     <sbe.schema>${project.basedir}/src/main/sbe/steel-frames.xml</sbe.schema>
     <sbe.output>${project.build.directory}/generated-sources/sbe</sbe.output>
-    <!-- The simulation takes less than half of the time with the second compiler. It is the longest test, and in this order among the first. -->
-    <steel.test.tier>4</steel.test.tier>
+    <!-- The simulations are the longest tests, and in this order among the first. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
