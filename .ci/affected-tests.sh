@@ -1,11 +1,11 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2034,SC2154
 # steel test --since: finds the tests that a change can affect. The rule errs towards running too much:
 #   a main class            the tests of its module, and of the modules that depend on it
 #   a test or a fixture     the tests that name it, directly or through other test classes
 #   a page of the manual    the tests that name a page, directly or through other test classes
 #   any other file          all tests
-# Every change also selects the project's own rules, which read all sources. The functions run in the checkout, and read
-# and print one path on each line. Read by tests.sh.
+# Every change also selects the project's own rules, which read all sources. Paths are relative to the checkout, and stand
+# one on each line. Read by tests.sh, whose functions and variables it uses.
 
 # changed_files REV: what differs from the revision, including files that are not committed or not tracked.
 changed_files() {
@@ -105,4 +105,24 @@ describe_selection() {
                 if (skipped[module]) printf "steel test: left out: %d of %d in %s\n", skipped[module], classes[module], module
             }
         }'
+}
+
+# Sets skipped to the patterns that leave out the tests which no change can affect. Exits if nothing has changed.
+select_affected_tests() {
+    git -C "$home" rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1 \
+        || fail "--since $since: Git knows no such commit in $home. Give a commit or a branch, such as HEAD or main" 4
+    changes=$(cd "$home" && changed_files "$since") || fail "--since $since: Git could not list the changes"
+    if [ -z "$changes" ]; then
+        echo "steel test: nothing has changed since $since, so all tests are left out"
+        exit 0
+    fi
+    mkdir -p "$state"
+    printf '%s\n' "$changes" | (cd "$home" && classify_tests) >"$state/test-selection"
+    skipped=$(skip_patterns <"$state/test-selection")
+    report_selection
+}
+
+report_selection() {
+    describe_selection "$since" <"$state/test-selection"
+    echo "steel test: $state/test-selection lists each class. No test of --long, --real or --cuda is selected"
 }

@@ -1,6 +1,6 @@
-# shellcheck shell=sh
-# steel test --mutations: turns .ci/mutation-subjects or a package into calls of PIT, and reads its reports. The
-# functions run in the checkout. Read by tests.sh.
+# shellcheck shell=sh disable=SC2034,SC2154
+# steel test --mutations: turns .ci/mutation-subjects or a package into calls of PIT, and reads its reports. Paths
+# are relative to the checkout. Read by tests.sh, whose functions and variables it uses.
 
 # mutation_rows [NAME]: prints "NAME FLOOR GLOB..." for one subject or package, or for each subject.
 mutation_rows() {
@@ -49,4 +49,38 @@ mutation_score() {
                 exit 1
             }
         }'
+}
+
+check_mutated() {
+    case $mutated in
+        *[!A-Za-z0-9._]* | .* | *. | *..*) ;;
+        *) [ -z "$(cd "$home" && mutation_rows "$mutated" | head -1 | mutated_modules)" ] || return 0 ;;
+    esac
+    fail "--mutations $mutated: there is no such package or subject. Give a package such as core.schedule, or one of: $(
+        cd "$home" && mutation_rows "" | cut -d' ' -f1 | paste -sd' ')" 4
+}
+
+# Runs PIT for each subject, or for the package. Each module keeps its report in target/pit-reports/NAME.
+mutation_tests() {
+    cd "$home" || exit 1
+    mutation_rows "$mutated" >"$state/mutation-rows"
+    : >"$state/mutation-scores"
+    while read -r name floor globs; do
+        row="$name $floor $globs"
+        in_modules=$(echo "$row" | mutated_modules)
+        reports=$(echo "$in_modules" | tr , '\n' | sed "s|\$|/target/pit-reports/$name|")
+        echo "$reports" | xargs rm -rf
+        targets=$(echo "$row" | mutation_targets)
+        maven_tests -pl "$in_modules" -am "-Dsteel.mutations=$name" "${targets% *}" "${targets#* }" "$@" \
+            test-compile pitest:mutationCoverage </dev/null
+        [ "$ended" -eq 0 ] || break
+        for report in $reports; do
+            [ ! -r "$report/mutations.csv" ] || cat "$report/mutations.csv"
+        done | mutation_score "$name" "$floor" >>"$state/mutation-scores" || result=1
+        for report in $reports; do
+            [ ! -r "$report/index.html" ] || echo "steel test:   the survivors are in $report/index.html"
+        done >>"$state/mutation-scores"
+    done <"$state/mutation-rows"
+    cat "$state/mutation-scores"
+    [ "$ended" -eq 0 ] || echo "steel test: failed: PIT did not finish $name; the output above, and $log, say why"
 }

@@ -352,60 +352,6 @@ quick_tests() {
         "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.schedules.percent=25 "$@" test
 }
 
-# Sets skipped to the patterns that leave out the tests which no change can affect. Exits if nothing has changed.
-select_affected_tests() {
-    git -C "$home" rev-parse --quiet --verify "$since^{commit}" >/dev/null 2>&1 \
-        || fail "--since $since: Git knows no such commit in $home. Give a commit or a branch, such as HEAD or main" 4
-    changes=$(cd "$home" && changed_files "$since") || fail "--since $since: Git could not list the changes"
-    if [ -z "$changes" ]; then
-        echo "steel test: nothing has changed since $since, so all tests are left out"
-        exit 0
-    fi
-    mkdir -p "$state"
-    printf '%s\n' "$changes" | (cd "$home" && classify_tests) >"$state/test-selection"
-    skipped=$(skip_patterns <"$state/test-selection")
-    report_selection
-}
-
-report_selection() {
-    describe_selection "$since" <"$state/test-selection"
-    echo "steel test: $state/test-selection lists each class. No test of --long, --real or --cuda is selected"
-}
-
-check_mutated() {
-    case $mutated in
-        *[!A-Za-z0-9._]* | .* | *. | *..*) ;;
-        *) [ -z "$(cd "$home" && mutation_rows "$mutated" | head -1 | mutated_modules)" ] || return 0 ;;
-    esac
-    fail "--mutations $mutated: there is no such package or subject. Give a package such as core.schedule, or one of: $(
-        cd "$home" && mutation_rows "" | cut -d' ' -f1 | paste -sd' ')" 4
-}
-
-# Runs PIT for each subject, or for the package. Each module keeps its report in target/pit-reports/NAME.
-mutation_tests() {
-    cd "$home" || exit 1
-    mutation_rows "$mutated" >"$state/mutation-rows"
-    : >"$state/mutation-scores"
-    while read -r name floor globs; do
-        row="$name $floor $globs"
-        in_modules=$(echo "$row" | mutated_modules)
-        reports=$(echo "$in_modules" | tr , '\n' | sed "s|\$|/target/pit-reports/$name|")
-        echo "$reports" | xargs rm -rf
-        targets=$(echo "$row" | mutation_targets)
-        maven_tests -pl "$in_modules" -am "-Dsteel.mutations=$name" "${targets% *}" "${targets#* }" "$@" \
-            test-compile pitest:mutationCoverage </dev/null
-        [ "$ended" -eq 0 ] || break
-        for report in $reports; do
-            [ ! -r "$report/mutations.csv" ] || cat "$report/mutations.csv"
-        done | mutation_score "$name" "$floor" >>"$state/mutation-scores" || result=1
-        for report in $reports; do
-            [ ! -r "$report/index.html" ] || echo "steel test:   the survivors are in $report/index.html"
-        done >>"$state/mutation-scores"
-    done <"$state/mutation-rows"
-    cat "$state/mutation-scores"
-    [ "$ended" -eq 0 ] || echo "steel test: failed: PIT did not finish $name; the output above, and $log, say why"
-}
-
 name_larger_tiers() {
     cat <<END
 steel test: the larger tiers are:
