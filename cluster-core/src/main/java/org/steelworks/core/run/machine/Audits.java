@@ -284,8 +284,7 @@ final class Audits {
         for (int member : notice.result().involved()) {
             coverage.dispute(generations.members().get(member).worker(), notice.step());
         }
-        // A stored rollback may be an earlier coordinator's, and may return to an earlier step.
-        if (!notice.result().otherWeights().isEmpty() && stored.rollback() == null) {
+        if (!notice.result().otherWeights().isEmpty() && !hasStoredRollback()) {
             deferRollback(differingWeights(notice.step() - 1, notice.result().otherWeights()));
         }
         store();
@@ -324,6 +323,11 @@ final class Audits {
         coverage.beginRollback(rollback);
         store();
         return rollback;
+    }
+
+    /** A late report must not replace a stored rollback, which may be an earlier coordinator's and return further. */
+    boolean hasStoredRollback() {
+        return stored.rollback() != null;
     }
 
     /** Keeps a rollback for differing replicas until a vote has ended, and returns whether a vote is possible. */

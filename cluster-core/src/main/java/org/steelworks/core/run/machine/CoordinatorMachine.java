@@ -302,6 +302,8 @@ public final class CoordinatorMachine {
         run.progressWatch.onNotice(member, notice, current, nowNs);
         if (notice instanceof StepNotice.Audited audited) {
             run.verdicts.onAudited(audited, current, nowNs);
+        } else if (notice instanceof StepNotice.Differs differs) {
+            run.verdicts.onReplicaMismatch(member, differs, current, nowNs);
         }
         if (!current) {
             return;
@@ -318,8 +320,6 @@ public final class CoordinatorMachine {
                     .ifPresent(reason -> run.changes.beginAfterTimeout(reason, nowNs));
         } else if (notice instanceof StepNotice.NonFinite nonFinite) {
             run.verdicts.onNonFinite(nonFinite, nowNs);
-        } else if (notice instanceof StepNotice.Differs differs) {
-            run.verdicts.onReplicaMismatch(member, differs, nowNs);
         } else if (notice instanceof StepNotice.Computed computed) {
             run.balance
                     .onComputed(member, computed)

@@ -49,13 +49,23 @@ public final class Verdicts {
 
     /**
      * Handles diverged replicas. It is unknown which is wrong, so the run rolls back to a step at which all matched.
+     * A report during a stop counts too, because the wrong copy may be gone in the next generation.
      */
-    void onReplicaMismatch(Member member, StepNotice.Differs notice, long nowNs) {
-        if (run.generations.size() <= notice.primary()) {
+    void onReplicaMismatch(Member member, StepNotice.Differs notice, boolean current, long nowNs) {
+        boolean late = run.phase() == Phase.STOPPING
+                && run.generations.isNewest(notice.generation())
+                && !run.generations.isForeign(notice.generation())
+                && run.generations.includes(member)
+                && !run.audits.hasStoredRollback();
+        if (!(current || late) || run.generations.size() <= notice.primary()) {
             return;
         }
         PendingRollback rollback = run.workers.onReplicaMismatch(member, notice);
-        if (run.audits.deferRollback(rollback) && canAudit()) {
+        boolean canVote = run.audits.deferRollback(rollback);
+        if (late) {
+            return;
+        }
+        if (canVote && canAudit()) {
             run.changes.begin(rollback.reason(), nowNs);
         } else {
             rollBack(rollback, nowNs);

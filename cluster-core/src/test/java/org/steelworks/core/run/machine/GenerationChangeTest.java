@@ -70,7 +70,8 @@ class GenerationChangeTest extends RecoveryFixture {
 
         interrupt();
         effects.clear();
-        send(A, notice);
+        // RollbackVerdictsTest covers a member's late report of differing replicas.
+        send(notice instanceof StepNotice.Differs ? C : A, notice);
         assertThat(effects.log).isEmpty();
     }
 

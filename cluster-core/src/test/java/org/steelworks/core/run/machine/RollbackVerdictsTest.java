@@ -62,6 +62,34 @@ class RollbackVerdictsTest extends AuditFixture {
         assertRollsBack(replicasDiffer);
     }
 
+    /** The next generation would not find the difference again, because the wrong copy has left. */
+    @ParameterizedTest
+    @CsvSource({"2, 8", "3, -1"})
+    void shouldRollBackDifferingReplicasThatAreReportedWhileTheGenerationStops(int workers, long every) {
+        start(workers, recipe().audits(new AuditSettings(every, true, true)));
+        decide(30);
+        lose(1);
+
+        reportDifferingReplica(0);
+        reportDifferingReplica(0);
+        journalPlanAt(31);
+
+        assertRollsBack(replicasDiffer);
+        assertThat(causes(Type.DIFFERS)).containsExactly(replicasDiffer.reason());
+    }
+
+    @Test
+    void shouldNotSaveDifferingReplicasForAStop() {
+        trainPastACleanAudit(2);
+        machine.departures().onStopRequested(nowNs);
+
+        reportDifferingReplica(0);
+        reportAllStoppedAt(31, 1);
+        machine.changes().onJournaled(2, nowNs);
+
+        assertRollsBack(replicasDiffer);
+    }
+
     @Test
     void shouldIgnoreAReportAboutAPrimaryThatIsNoMember() {
         trainPastACleanAudit(2);
