@@ -114,6 +114,11 @@ public final class SimJob {
     boolean anyWorkerHasAllDecisions;
     /** Whether some worker's state may be wrong. */
     public boolean corrupted;
+    /**
+     * Whether a worker gave up a copy with a flipped bit, and was stopped before it could compare that copy. The run cannot
+     * detect such a flip (docs/internals/faults.md).
+     */
+    public boolean lostFlippedCopy;
 
     /** The undisturbed runs from before each data change, by the last generation that used the old data. */
     private final NavigableMap<Long, SimValues> referenceByLastGeneration = new TreeMap<>();

@@ -97,6 +97,8 @@ public final class SimWorker implements StepPort {
     private long closedNs;
     private long nextOfferNs;
     private boolean injectNan;
+    /** The bucket with a flipped bit that this worker has not reported, or -1. */
+    private int flippedBucket = -1;
 
     private final SimState state;
     /** The buckets held when the generation began. Empty unless the generation resumes from in-memory state. */
@@ -255,6 +257,7 @@ public final class SimWorker implements StepPort {
         int bucket = replicatedBuckets[world.random.nextInt(replicatedBuckets.length)];
         world.trace(() -> "a bit of bucket " + bucket + " changes at " + id + ", decided " + machine.decided());
         state.set(bucket, state.weight(bucket) ^ 1L << world.random.nextInt(64), state.moment(bucket));
+        flippedBucket = bucket;
         return true;
     }
 
@@ -307,6 +310,9 @@ public final class SimWorker implements StepPort {
         if (newer) {
             version[0]++;
             joinMachineWeights(plan.generation());
+            job.lostFlippedCopy |= flippedBucket >= 0
+                    && machine.decided() < plan.base().step()
+                    && !machine.heldBuckets().get(flippedBucket);
         }
         machine.onPlan(plan, world.now());
         if (newer) {
@@ -1066,6 +1072,9 @@ public final class SimWorker implements StepPort {
     public void report(StepNotice notice) {
         if (!(notice instanceof StepNotice.Heartbeat)) {
             world.trace(() -> member + " " + notice);
+        }
+        if (notice instanceof StepNotice.Differs) {
+            flippedBucket = -1;
         }
         slot.onFromProcess(new WorkerProtocol.Notified(run, member, notice));
     }

@@ -166,6 +166,7 @@ class StepProtocolSimulationTest {
     @Faults(58)
     void shouldDetectABitFlipAndRollBack() {
         AtomicInteger flips = new AtomicInteger();
+        int rollbacks = 0;
         for (long seed : seeds(SCHEDULES / 3)) {
             SimWorld world = SimSchedules.faultFree(seed);
             if (world.job().reference.nonFiniteStep > 0) {
@@ -177,9 +178,13 @@ class StepProtocolSimulationTest {
             world.schedule(
                     world.random.nextInt(5000) * MS, () -> world.when(() -> flipBit(world), flips::incrementAndGet));
             world.run();
-            assertThat(world.job().rollbacks).as("-Dsteel.seed=%s", seed).isEqualTo(flips.get() - before);
+            int flipped = flips.get() - before;
+            assertThat(world.job().rollbacks)
+                    .as("-Dsteel.seed=%s", seed)
+                    .isBetween(world.job().lostFlippedCopy ? 0 : flipped, flipped);
+            rollbacks += world.job().rollbacks;
         }
-        assertCoverage("bit flips", flips.get(), SCHEDULES / 12);
+        assertCoverage("detected bit flips", rollbacks, SCHEDULES / 12);
     }
 
     private static boolean flipBit(SimWorld world) {

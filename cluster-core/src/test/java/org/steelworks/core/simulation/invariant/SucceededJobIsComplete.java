@@ -15,7 +15,7 @@ final class SucceededJobIsComplete implements Invariant {
         long steps = job.reference.steps;
         require(job.ledger.size() == steps, () -> "the ledger has " + job.ledger.size() + " of " + steps + " steps");
         require(job.checkpoints.containsKey(steps), () -> "the last step has no checkpoint");
-        if (job.devices.admitsDoubt() || job.devices.hasMiscalculated()) {
+        if (job.devices.admitsDoubt() || job.devices.hasMiscalculated() || job.lostFlippedCopy) {
             return;
         }
         for (Decision recorded : job.ledger) {
