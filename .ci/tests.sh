@@ -349,7 +349,7 @@ quick_tests() {
         set -- "-Dsteel.aeron.folder=$state/shm" "$@"
     fi
     maven_tests "-Dtest=$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dsurefire.excludedGroups=goldens,long,real,cuda \
-        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.schedules.percent=25 "$@" test
+        "-Dsteel.test.unmet=$(all_needs)" -Dsteel.test.forks=2 -Dsteel.test.quick=true -Dsteel.schedules.percent=25 "$@" test
 }
 
 name_larger_tiers() {

@@ -36,6 +36,9 @@ public final class ClassArchive implements TestExecutionListener {
 
     private static final Path ARCHIVE = FOLDER.resolve("node.jsa");
 
+    /** Making the archive takes longer than the few processes of the quick tier would gain. */
+    private static final boolean IS_WORTH_ITS_TIME = !Boolean.getBoolean("steel.test.quick");
+
     /** The children's class path. The first system test of a JVM finds or creates the archive. */
     private static final class Packed {
         private static final String CLASS_PATH = prepare();
@@ -43,7 +46,7 @@ public final class ClassArchive implements TestExecutionListener {
 
     @Override
     public void executionStarted(TestIdentifier test) {
-        if (startsProcesses(test)) {
+        if (usesArchive(test)) {
             System.setProperty(CLASS_PATH, Packed.CLASS_PATH);
             System.setProperty(WorkerJvm.CDS_ARCHIVE_PROPERTY, ARCHIVE.toString());
         }
@@ -51,14 +54,15 @@ public final class ClassArchive implements TestExecutionListener {
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-        if (startsProcesses(test)) {
+        if (usesArchive(test)) {
             System.setProperty(CLASS_PATH, ORIGINAL_CLASS_PATH);
             System.clearProperty(WorkerJvm.CDS_ARCHIVE_PROPERTY);
         }
     }
 
-    private static boolean startsProcesses(TestIdentifier test) {
-        return test.getSource().orElse(null) instanceof ClassSource source
+    private static boolean usesArchive(TestIdentifier test) {
+        return IS_WORTH_ITS_TIME
+                && test.getSource().orElse(null) instanceof ClassSource source
                 && source.getClassName().endsWith("SystemTest");
     }
 

@@ -36,6 +36,9 @@ import org.steelworks.ops.node.process.WorkerProcesses;
  */
 @Timeout(1200)
 class TrainSystemTest {
+    /** The quick tier kills only a worker. */
+    private static final boolean RESTARTS_THE_NODE = !Boolean.getBoolean("steel.test.quick");
+
     private static final int CHECKPOINT_INTERVAL = 20;
     private static final int VOCAB_SIZE = 61;
     private static final int BLOCK_TOKENS = 13;
@@ -58,12 +61,31 @@ class TrainSystemTest {
     @Test
     void shouldMatchAFaultFreeRunAfterAnInterruptKillsAndAMove() throws Exception {
         writeRecipe();
-        TrainedRun run = startTraining("before", 1);
+        TrainedRun run = new TrainedRun(folder.resolve("before"));
+        if (RESTARTS_THE_NODE) {
+            startAndInterrupt(run);
+        }
+        resumeAndKillAWorker(run);
+        if (RESTARTS_THE_NODE) {
+            run = killTheNodeAndResumeElsewhere(run);
+        } else {
+            SteelProcess.interrupt(node);
+        }
+
+        int steps = (int) run.steps();
+        run.assertSameAs(
+                TrainedRun.reference(folder.resolve("recipe.yaml"), folder.resolve("reference"), steps), steps);
+    }
+
+    private void startAndInterrupt(TrainedRun run) throws Exception {
+        startTraining("before", 1);
         run.awaitStep(5);
         SteelProcess.interrupt(node);
-        long savedStep = run.steps();
-        assertThat(checkpoint(run, savedStep)).exists();
+        assertThat(checkpoint(run, run.steps())).exists();
+    }
 
+    private void resumeAndKillAWorker(TrainedRun run) throws IOException {
+        long savedStep = run.steps();
         startTraining("before", 2, "--resume");
         run.awaitStep(savedStep + 5);
         node.children()
@@ -73,6 +95,9 @@ class TrainSystemTest {
                 .destroyForcibly();
         await("the worker is lost", () -> !eventSteps(run, "lost").isEmpty());
         run.awaitStep(run.steps() + CHECKPOINT_INTERVAL);
+    }
+
+    private TrainedRun killTheNodeAndResumeElsewhere(TrainedRun run) throws Exception {
         SteelProcess.kill(node);
         long killedStep = run.steps();
         Files.move(run.dir(), folder.resolve("moved"));
@@ -86,13 +111,11 @@ class TrainSystemTest {
                 .anyMatch(step -> step > killedStep && step % CHECKPOINT_INTERVAL != 0));
         SteelProcess.interrupt(node);
 
-        int steps = (int) moved.steps();
-        moved.assertSameAs(
-                TrainedRun.reference(folder.resolve("recipe.yaml"), folder.resolve("reference"), steps), steps);
         assertThat(eventSteps(moved, "checkpoint"))
                 .as("timed checkpoints do not displace the recipe's")
                 .anyMatch(step -> step % CHECKPOINT_INTERVAL == 0 && Files.exists(checkpoint(moved, step)));
         assertThat(run.dir()).doesNotExist();
+        return moved;
     }
 
     private void assertChangedHyperparametersRejected() {
