@@ -50,7 +50,6 @@ import picocli.CommandLine.Spec;
                     + " for an sft recipe. After an interruption, run the same command to resume."
         })
 public final class SampleCommand implements Callable<Integer> {
-    private static final String SETTINGS_FILE = "sample.json";
     private static final String CORRECT_FILE = "right.jsonl";
 
     @Spec
@@ -140,8 +139,9 @@ public final class SampleCommand implements Callable<Integer> {
                 false);
         List<String> rows = SamplePrompts.read(prompts, rewardSpec);
         Sampling samplingSettings = sampling.of(model.path(), base.folder());
-        recordOrCheckSettings(samplingSettings);
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
+        new SampleSettings(choice, prompts, completions, maxNewTokens, reward, rewardCommand, samplingSettings)
+                .recordOrCheck(out);
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new RejectionSampler(
@@ -161,34 +161,6 @@ public final class SampleCommand implements Callable<Integer> {
         try (ModelFolder folder = ModelFolder.open(model.path(), base.folder())) {
             return folder.tokenizer().orElse(model.path());
         }
-    }
-
-    /**
-     * Records the settings, or checks them when resuming, so that one file never mixes answers from different settings.
-     */
-    private void recordOrCheckSettings(Sampling samplingSettings) throws IOException {
-        ObjectNode settings = JsonNodeFactory.instance.objectNode();
-        settings.put("model", model.path().toAbsolutePath().normalize().toString());
-        if (base.folder() != null) {
-            settings.put("base", base.folder().toAbsolutePath().normalize().toString());
-        }
-        settings.put("prompts", prompts.toAbsolutePath().normalize().toString());
-        settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
-        settings.put("reward", rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
-        settings.put("sampling", samplingSettings.toString());
-        Path file = out.resolve(SETTINGS_FILE);
-        if (Files.exists(file)) {
-            JsonNode savedSettings = JSON.readTree(Files.readAllBytes(file));
-            if (!savedSettings.equals(settings)) {
-                throw new CommandFailure(
-                        CommandFailure.USAGE,
-                        out + " has answers that were generated with " + savedSettings + ", not with " + settings
-                                + ": use the same options to resume, or choose another folder");
-            }
-            return;
-        }
-        Files.createDirectories(out);
-        new AtomicPublish(new DirectoryStore(out)).file("", SETTINGS_FILE, JSON.writeValueAsBytes(settings));
     }
 
     private void printProgress(long done, int total, ObjectNode line) {
