@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.steelworks.core.ledger.Fork;
+import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.Setting;
 import org.steelworks.core.s3.S3Url;
@@ -19,7 +20,6 @@ import org.steelworks.ops.run.data.RequestedWeights;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.SettingsRule;
-import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /** Compares a fork's recipe with its parent's, and rejects unsupported changes. */

@@ -10,6 +10,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.DataSpec;
 import org.steelworks.core.spec.ExamplesSpec;
@@ -18,7 +19,6 @@ import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.optim.LearningRateSchedule;
 import org.steelworks.ops.run.data.RunDataState;
 import org.steelworks.ops.run.finetune.TuningRun;
-import org.steelworks.ops.run.replay.ForkKeyRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 
 /**

@@ -19,6 +19,7 @@ import org.steelworks.core.generation.Fingerprint;
 import org.steelworks.core.id.RunId;
 import org.steelworks.core.ledger.Fork;
 import org.steelworks.core.protocol.RunSetup;
+import org.steelworks.core.recipe.ForkKeyRule;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.run.RunAssignment;

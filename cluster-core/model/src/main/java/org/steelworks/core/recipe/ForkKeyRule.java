@@ -1,4 +1,4 @@
-package org.steelworks.ops.run.replay;
+package org.steelworks.core.recipe;
 
 import java.util.List;
 import java.util.Set;
