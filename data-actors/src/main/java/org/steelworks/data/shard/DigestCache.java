@@ -2,7 +2,9 @@ package org.steelworks.data.shard;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
@@ -45,6 +47,33 @@ public final class DigestCache {
         String sha256 = entry.sha256(bytes -> {});
         entry.save();
         return sha256;
+    }
+
+    /**
+     * Returns a value that depends only on the content of these files. Computes it only if the cache does not have it.
+     *
+     * @param name identifies the computation; it and the value are ASCII without spaces
+     * @param files at least one file
+     */
+    public String derived(String name, List<Path> files, Futures.IoSupplier<String> compute) throws IOException {
+        Entry entry = entry(files.get(0));
+        List<FileStamp> stamps = stamps(files);
+        long nowMs = System.currentTimeMillis();
+        String key = name + "-"
+                + Sha256.of(stamps.stream().map(FileStamp::key).toList().toString());
+        String value = entry.getOrCompute(key, compute);
+        if (stamps.stream().allMatch(stamp -> stamp.isSettled(nowMs)) && stamps.equals(stamps(files))) {
+            entry.save();
+        }
+        return value;
+    }
+
+    private static List<FileStamp> stamps(List<Path> files) throws IOException {
+        List<FileStamp> stamps = new ArrayList<>();
+        for (Path file : files) {
+            stamps.add(FileStamp.of(file));
+        }
+        return stamps;
     }
 
     /** Records the SHA-256 of a file that the caller has written. Call it after the last rename or change of its times. */

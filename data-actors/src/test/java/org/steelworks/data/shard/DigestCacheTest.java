@@ -52,6 +52,17 @@ class DigestCacheTest {
     }
 
     @Test
+    void shouldComputeADerivedValueAgainOnlyAfterOneOfItsFilesHasChanged() throws IOException {
+        List<Path> files = List.of(writeAbcFile("a.bin"), writeAbcFile("b.bin"));
+        assertThat(newCache().derived("sum", files, () -> "first")).isEqualTo("first");
+        assertThat(newCache().derived("sum", files, () -> "second")).isEqualTo("first");
+
+        Files.writeString(files.get(1), "xyz");
+
+        assertThat(newCache().derived("sum", files, () -> "third")).isEqualTo("third");
+    }
+
+    @Test
     void shouldHashAgainAfterAWriteThatKeepsSizeAndModificationTime() throws IOException {
         Path file = awaitTimestampTick(Files.writeString(folder.resolve("a.bin"), "xyz"));
         FileTime modified = Files.getLastModifiedTime(file);

@@ -9,54 +9,122 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.steelworks.core.hub.HubName;
 import org.steelworks.core.spec.DataSpec.ShardSource;
+import org.steelworks.core.spec.ExamplesSpec;
 import org.steelworks.core.spec.RunKind;
+import org.steelworks.core.spec.SpecDigest.ChangeableValues;
 import org.steelworks.core.spec.TrainSpec;
 
 /**
- * The recipe settings that must not change during a run: all except {@code checkpoint}, {@code cluster}, {@code track}
- * and file locations. The thread count of a CPU run is included because it is part of the fingerprint. File contents are checked by
- * the recipe digest and the step ledger, not here.
+ * The recipe settings that must not change during a run: all except file locations and the keys that
+ * {@link #mayChange}. File contents are not compared here.
  *
  * @param values the text of each setting, sorted by dotted key
+ * @param inputs the path, URL or hub name of each model, tokenizer and example file that the recipe names. The keys of
+ *     example files end with their position, as in {@code data.train.0}
+ * @param rewardCommand the words of {@code grpo.reward.command}; empty without one
+ * @param changeable null unless the recipe trains
  */
-public record FixedRecipeKeys(Map<String, String> values) {
+public record FixedRecipeKeys(
+        Map<String, String> values,
+        Map<String, String> inputs,
+        List<String> rewardCommand,
+        ChangeableValues changeable) {
     private static final String STEPS = "train.steps";
     /** The key for the number of threads that a worker's kernels use. */
     public static final String THREADS = "cluster.threads_per_worker";
 
-    private static final String INIT = "model.init";
+    public static final String INIT = "model.init";
+    public static final String CONFIG = "model.config";
+    public static final String TOKENIZER = "model.tokenizer";
+    public static final String REFERENCE = "dpo.reference";
+    public static final String REWARD_COMMAND = "grpo.reward.command";
+    public static final String TRAIN_DATA = "data.train";
+    public static final String VALIDATION_DATA = "data.validation";
+
+    private static final String VALIDATE_EVERY = "train.validate_every";
+    private static final String VALIDATE_BATCHES = "train.validate_batches";
+    private static final String RECOMPUTE_LAYERS = "train.recompute_layers";
     private static final String PATH_PLACEHOLDER = "given";
-    private static final String TRAIN_DATA_KEY = "data.train";
     /** Path keys, for which only presence is compared. For a starting model on a hub, the commit is compared too. */
     private static final Set<String> PATH_KEYS = Set.of(
-            "model.config",
-            "model.init",
+            CONFIG,
+            INIT,
+            REFERENCE,
             "fork.run",
-            "grpo.reward.command",
+            REWARD_COMMAND,
             "prepare.in",
             "prepare.recipe",
             "eval.model",
             "eval.data");
-    /** Keys that affect neither weights nor samples. */
-    private static final Set<String> IGNORED_KEYS = Set.of("model.tokenizer", "prepare.trace", "prepare.trace_sample");
+    /** Keys outside {@link #CHANGEABLE_SECTIONS} that affect neither weights nor samples. */
+    private static final Set<String> CHANGEABLE_KEYS = Set.of(
+            VALIDATE_EVERY,
+            VALIDATE_BATCHES,
+            RECOMPUTE_LAYERS,
+            "data.max_bad",
+            "prepare.trace",
+            "prepare.trace_sample");
+
+    private static final List<String> CHANGEABLE_SECTIONS = List.of("checkpoint.", "cluster.", TrackKeys.SECTION);
 
     public FixedRecipeKeys {
         values = Collections.unmodifiableMap(new TreeMap<>(values));
+        inputs = Collections.unmodifiableMap(new TreeMap<>(inputs));
+    }
+
+    /** Whether a resume may change this key. The thread count of a CPU run is part of its fingerprint. */
+    public static boolean mayChange(String key) {
+        return CHANGEABLE_KEYS.contains(key)
+                || (!key.equals(THREADS) && CHANGEABLE_SECTIONS.stream().anyMatch(key::startsWith));
     }
 
     static FixedRecipeKeys of(RunKind kind, RecipeValues recipeValues) {
         Map<String, String> values = new TreeMap<>();
         for (Setting setting : recipeValues.settings(kind)) {
             String key = setting.key();
-            boolean ignored = key.startsWith("checkpoint.")
-                    || key.startsWith("cluster.")
-                    || key.startsWith(TrackKeys.SECTION)
-                    || IGNORED_KEYS.contains(key);
-            if (key.equals(THREADS) || !ignored) {
+            // A recipe may name the tokenizer that is also its default, so not even the key's presence is compared.
+            if (!mayChange(key) && !key.equals(TOKENIZER)) {
                 values.put(key, text(setting, recipeValues.get(key)));
             }
         }
-        return new FixedRecipeKeys(values);
+        if (!kind.trains()) {
+            return new FixedRecipeKeys(values, Map.of(), List.of(), null);
+        }
+        List<String> command = kind == RunKind.GRPO ? recipeValues.list(REWARD_COMMAND, String.class) : List.of();
+        ChangeableValues changeable = new ChangeableValues(
+                recipeValues.getLong(VALIDATE_EVERY),
+                recipeValues.getInt(VALIDATE_BATCHES),
+                recipeValues.getInt(RECOMPUTE_LAYERS),
+                command);
+        return new FixedRecipeKeys(values, inputs(recipeValues), command, changeable);
+    }
+
+    private static Map<String, String> inputs(RecipeValues values) {
+        Map<String, String> inputs = new TreeMap<>();
+        for (String key : List.of(INIT, CONFIG, TOKENIZER, REFERENCE)) {
+            if (values.get(key) != null) {
+                inputs.put(key, values.get(key).toString());
+            }
+        }
+        for (String key : List.of(TRAIN_DATA, VALIDATION_DATA)) {
+            List<?> sources = values.get(key) instanceof List<?> list ? list : List.of();
+            for (int i = 0; i < sources.size(); i++) {
+                if (sources.get(i) instanceof ExamplesSpec.Source source) {
+                    inputs.put(sourceKey(key, i), source.path());
+                }
+            }
+        }
+        return inputs;
+    }
+
+    /** Whether this is a fine-tuning recipe. */
+    public boolean namesExamples() {
+        return inputs.containsKey(sourceKey(TRAIN_DATA, 0));
+    }
+
+    /** Returns the key in {@link #inputs} of one entry of {@code data.train} or {@code data.validation}. */
+    public static String sourceKey(String listKey, int position) {
+        return listKey + "." + position;
     }
 
     private static String text(Setting setting, Object value) {
@@ -70,6 +138,9 @@ public record FixedRecipeKeys(Map<String, String> values) {
             List<String> weights = new ArrayList<>();
             list.forEach(source -> weights.add("weight " + ((ShardSource) source).weight()));
             return weights.toString();
+        }
+        if (value instanceof List<?> list && !list.isEmpty() && list.get(0) instanceof ExamplesSpec.Source) {
+            return new SourceTypes.Examples(false).write(S3Keys.withPaths(list, path -> "…"));
         }
         return setting.text();
     }
@@ -90,7 +161,7 @@ public record FixedRecipeKeys(Map<String, String> values) {
                     && !maybeSameModel(key, requested, recorded)
                     && !AutoKeys.mayAgree(key, requested, recorded)) {
                 differences.add(
-                        key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded));
+                        key + " is " + requested + ", the run has " + recorded + hint(key, requested, recorded, run));
             }
         }
         return differences;
@@ -107,19 +178,29 @@ public record FixedRecipeKeys(Map<String, String> values) {
                 && both.stream().anyMatch(text -> HubName.parse(text).isPresent());
     }
 
-    private static String hint(String key, String requested, String recorded) {
+    private static String hint(String key, String requested, String recorded, FixedRecipeKeys run) {
         return switch (key) {
-            case TRAIN_DATA_KEY ->
-                countDatasets(requested) == countDatasets(recorded)
-                        ? " (`steel data mix` changes the mixture weights from the run's next steps; the recipe stays "
-                                + "unchanged)"
-                        : "";
-            case STEPS -> " (`steel continue DIR --steps +N` gives a finished run more steps)";
+            case TRAIN_DATA -> mixtureHint(requested, recorded, run);
+            case STEPS ->
+                " (`steel continue DIR --steps +N` gives a finished run more steps, and `steel fork` gives any run"
+                        + " another length)";
             case THREADS ->
                 " (item 'threads' of the fingerprint: a different thread count changes the results; "
-                        + "--new-chapter resumes with it)";
-            default -> "";
+                        + "`steel train --new-chapter` resumes with it)";
+            default -> ForkKeyRule.accepts(key) ? " (`steel fork` continues a run with another value)" : "";
         };
+    }
+
+    private static String mixtureHint(String requested, String recorded, FixedRecipeKeys run) {
+        if (run.namesExamples()) {
+            String weight = ", weight: [^,]+";
+            return requested.replaceAll(weight, "").equals(recorded.replaceAll(weight, ""))
+                    ? " (`steel fork` continues a run with other mixture weights)"
+                    : "";
+        }
+        return countDatasets(requested) == countDatasets(recorded)
+                ? " (`steel data mix` changes the mixture weights from the run's next steps; the recipe stays unchanged)"
+                : "";
     }
 
     private static int countDatasets(String weights) {

@@ -12,7 +12,7 @@ public final class ForkKeyRule {
     /** Describes the changeable settings, for error messages. */
     public static final String ALLOWED =
             "the learning rate and its schedule, the number of steps, the optimizer's settings, the weights"
-                    + " of data.train, the loss, validation, checkpoints and workers";
+                    + " of data.train, the loss, validation, train.recompute_layers, checkpoints and workers";
 
     private static final List<String> RECORDED_SECTIONS = List.of("train.optimizer", "train.schedule", "train.loss");
 
@@ -37,6 +37,8 @@ public final class ForkKeyRule {
             "grpo.mean");
 
     private static final List<String> OPERATIONAL_SECTIONS = List.of(
+            "train.recompute_layers",
+            "data.max_bad",
             "checkpoint",
             "track",
             "cluster.workers",
@@ -58,6 +60,11 @@ public final class ForkKeyRule {
     /** Whether a key may change. */
     public static boolean mayChange(String key) {
         return isRecorded(key) || isIn(OPERATIONAL_SECTIONS, key);
+    }
+
+    /** Whether a fork accepts another value of a key. It continues with its parent's optimizer state. */
+    static boolean accepts(String key) {
+        return mayChange(key) && !key.equals("train.optimizer.name");
     }
 
     /** Returns the error message for a key that a fork may not change, with a suggested alternative. */

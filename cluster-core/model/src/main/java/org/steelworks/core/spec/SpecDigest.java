@@ -12,13 +12,36 @@ import org.steelworks.core.digest.Sha256;
 /**
  * Computes a recipe's digest from its kind, model content, data content, training settings except {@code steps}, and
  * preprocessing operators. Paths, {@code cluster} and {@code checkpoint} are excluded, so a run can resume with other
- * workers, machines and folders.
+ * workers, machines and folders. For the same reason, it covers only the initial {@link ChangeableValues}.
  *
  * <p>The digest is the SHA-256 of UTF-8 {@link CanonicalJson}, with each floating-point number written as the exact
  * decimal of its binary value.
  */
 public final class SpecDigest {
     private static final JsonNodeFactory JSON = JsonNodeFactory.withExactBigDecimals(true);
+
+    /**
+     * The values in the digest that a resume may change. Stored digests include them, so a run's digest keeps the
+     * values that the run began with. Runs store this record as JSON.
+     *
+     * @param rewardCommand the command of the reward program, whose files may be renamed; empty without one
+     */
+    public record ChangeableValues(
+            long validateEvery, int validateBatches, int recomputeLayers, List<String> rewardCommand) {
+        public ChangeableValues {
+            rewardCommand =
+                    rewardCommand.stream().map(SpecDigest::withoutFolder).toList();
+        }
+
+        public static ChangeableValues of(RunSpec.Training run) {
+            TrainSpec train = run.train();
+            return new ChangeableValues(
+                    train.validateEvery(),
+                    train.validateBatches(),
+                    train.recomputeLayers(),
+                    run.kind() == RunKind.GRPO ? run.objective().grpo().command() : List.of());
+        }
+    }
 
     private SpecDigest() {}
 
@@ -34,19 +57,31 @@ public final class SpecDigest {
         return Sha256.of(canonicalJson(spec, digestByPath));
     }
 
+    /** Computes the digest of a run that began with other {@link ChangeableValues}. */
+    public static String of(RunSpec.Training run, ChangeableValues initial, Map<String, String> digestByPath) {
+        return Sha256.of(canonicalJson(run, initial, digestByPath));
+    }
+
     /** Returns the text that {@link #of} hashes. */
     public static String canonicalJson(RunSpec spec, Map<String, String> digestByPath) {
-        ObjectNode root = JSON.objectNode();
-        root.put("kind", spec.kind().key());
         if (spec instanceof RunSpec.Training run) {
-            root.set("model", model(run.model(), digestByPath));
-            root.set("data", data(run.data(), digestByPath));
-            root.set("train", train(run.train()));
-            if (run.objective() != null) {
-                root.set("objective", objective(run.objective()));
-            }
-        } else if (spec instanceof RunSpec.Prepare job) {
+            return canonicalJson(run, ChangeableValues.of(run), digestByPath);
+        }
+        ObjectNode root = JSON.objectNode().put("kind", spec.kind().key());
+        if (spec instanceof RunSpec.Prepare job) {
             root.set("prepare", prepare(job.settings(), digestByPath));
+        }
+        return CanonicalJson.write(root);
+    }
+
+    private static String canonicalJson(
+            RunSpec.Training run, ChangeableValues initial, Map<String, String> digestByPath) {
+        ObjectNode root = JSON.objectNode().put("kind", run.kind().key());
+        root.set("model", model(run.model(), digestByPath));
+        root.set("data", data(run.data(), digestByPath));
+        root.set("train", train(run.train(), initial));
+        if (run.objective() != null) {
+            root.set("objective", objective(run.objective(), initial));
         }
         return CanonicalJson.write(root);
     }
@@ -134,7 +169,7 @@ public final class SpecDigest {
         return out;
     }
 
-    private static ObjectNode train(TrainSpec t) {
+    private static ObjectNode train(TrainSpec t, ChangeableValues initial) {
         ObjectNode out = JSON.objectNode();
         out.put("global_batch", t.globalBatch());
         out.put("micro_batch", t.microBatch());
@@ -146,9 +181,9 @@ public final class SpecDigest {
         out.put("ignore_index", t.ignoreIndex());
         out.set("loss", loss(t.loss()));
         out.put("non_finite", t.nonFinite().key());
-        out.put("validate_every", t.validateEvery());
-        out.put("validate_batches", t.validateBatches());
-        out.put("recompute_layers", t.recomputeLayers());
+        out.put("validate_every", initial.validateEvery());
+        out.put("validate_batches", initial.validateBatches());
+        out.put("recompute_layers", initial.recomputeLayers());
         // Defaults are omitted, so that stored runs without these keys keep their digest.
         if (t.device() != TrainSpec.Device.CPU) {
             out.put("device", t.device().key());
@@ -206,7 +241,7 @@ public final class SpecDigest {
     }
 
     /** Omits the tokenization settings, which the content digest of the rows already covers. */
-    private static ObjectNode objective(ObjectiveSpec o) {
+    private static ObjectNode objective(ObjectiveSpec o, ChangeableValues initial) {
         ObjectNode out = JSON.objectNode();
         out.put("sample_length", o.sampleLength());
         if (o.kind() == RunKind.DPO) {
@@ -230,7 +265,7 @@ public final class SpecDigest {
             grpo.put("scaled", o.grpo().scaled());
             grpo.put("mean", o.grpo().mean().key());
             grpo.put("reward", o.grpo().reward());
-            o.grpo().command().stream().map(SpecDigest::withoutFolder).forEach(grpo.putArray("command")::add);
+            initial.rewardCommand().forEach(grpo.putArray("command")::add);
             grpo.put("sees_all", o.grpo().seesAll());
             if (!o.grpo().listedEnds().isEmpty()) {
                 o.grpo().listedEnds().forEach(grpo.putArray("listed_ends")::add);
@@ -239,7 +274,8 @@ public final class SpecDigest {
         return out;
     }
 
-    private static String withoutFolder(String argument) {
+    /** Returns a word of a command without the folder, if it is an absolute path. */
+    public static String withoutFolder(String argument) {
         return argument.startsWith("/") ? argument.substring(argument.lastIndexOf('/') + 1) : argument;
     }
 

@@ -67,6 +67,17 @@ public class SpecDigestTest {
     }
 
     @Test
+    void shouldCoverTheInitialValuesOfKeysThatAResumeMayChange() {
+        RunSpec.Training run = run("/a", 20, 3407, ONE_WORKER, 3);
+        RunSpec.Training leaner = run.withTraining(run.train().withMicroBatching(TrainSpec.Precision.FP32, 4, 1), null);
+        Map<String, String> contents = Map.of("/a/shards", "ab12");
+
+        assertThat(SpecDigest.of(leaner, SpecDigest.ChangeableValues.of(run), contents))
+                .isEqualTo(SpecDigest.of(run, contents))
+                .isNotEqualTo(SpecDigest.of(leaner, contents));
+    }
+
+    @Test
     void shouldIncludeTheDeviceUnlessItIsTheCpu() {
         RunSpec.Training cpu = run("/a", 20, 3407, ONE_WORKER, 3);
         RunSpec.Training cuda = new RunSpec.Training(

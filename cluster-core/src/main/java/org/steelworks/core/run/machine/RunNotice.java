@@ -16,6 +16,8 @@ public record RunNotice(Type type, long generation, String worker, long step, Re
     public enum Type implements Keyed {
         WAITING,
         EXAMPLES,
+        /** An input or the reward program has other content than the run began with. */
+        INPUT_CHANGED,
         JOINED,
         LOST,
         EXPELLED,

@@ -187,20 +187,23 @@ public final class FinetuneCommand implements Callable<Integer> {
         FinetuneConsole console = new CommandConsole(spec);
         Finetune finetune = new Finetune(request, out, training.overrides(), console);
         if (finetune.isPlanned()) {
-            finetune.requireResumable(resume);
+            finetune.requireResumable(resume, local);
             TrainSpec.Device originalDevice = device.requireSame(finetune.recipeFile(), "--out");
             if (local) {
                 LocalDevices.gpus(Optional.of(originalDevice), console::println);
             }
         } else {
             requireInputs(request);
+            if (resume) {
+                LocalTraining.sayNothingToResume(spec, out);
+            }
             if (local) {
                 finetune.planForThisMachine(requestedDevice);
             } else {
                 finetune.planForCluster(status, requestedDevice);
             }
         }
-        return local ? train(finetune) : submit(finetune.recipeFile());
+        return local ? train(finetune) : submit(finetune);
     }
 
     private int train(Finetune finetune) throws Exception {
@@ -305,8 +308,9 @@ public final class FinetuneCommand implements Callable<Integer> {
         }
     }
 
-    private int submit(Path recipe) throws Exception {
-        Path dir = recipe.getParent();
+    private int submit(Finetune finetune) throws Exception {
+        Path recipe = finetune.recipeFile();
+        Path dir = finetune.plannedFolder();
         List<String> arguments = new ArrayList<>(List.of(
                 recipe.toString(),
                 "--name=" + dir.getFileName(),
@@ -314,6 +318,7 @@ public final class FinetuneCommand implements Callable<Integer> {
                 "--key=finetune-"
                         + UUID.nameUUIDFromBytes(
                                 (dir + " " + Files.getLastModifiedTime(recipe)).getBytes(StandardCharsets.UTF_8))));
+        finetune.resumeOverrides().forEach(override -> arguments.add("--set=" + override));
         for (String option : CLUSTER_OPTIONS) {
             Object value = spec.commandLine().getParseResult().matchedOptionValue(option, null);
             if (value != null) {

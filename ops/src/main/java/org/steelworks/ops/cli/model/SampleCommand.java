@@ -141,7 +141,8 @@ public final class SampleCommand implements Callable<Integer> {
         Sampling samplingSettings = sampling.of(model.path(), base.folder());
         ModelChoice choice = new ModelChoice(model.path(), tokenizer, base.folder(), Thinking.AUTO);
         new SampleSettings(choice, prompts, completions, maxNewTokens, reward, rewardCommand, samplingSettings)
-                .recordOrCheck(out);
+                .recordOrCheck(out)
+                .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
         try (LanguageModel languageModel = LanguageModel.load(choice, device.modelDeviceOnAllCores())) {
             languageModel.notes().forEach(spec.commandLine().getErr()::println);
             new RejectionSampler(

@@ -3,20 +3,29 @@ package org.steelworks.ops.cli.model;
 import static org.steelworks.core.json.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
+import org.steelworks.core.io.CommandWords;
 import org.steelworks.eval.inference.ModelChoice;
 import org.steelworks.gpu.generate.Sampling;
 import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.run.finetune.RejectionSampler;
+import org.steelworks.ops.run.identity.ContentDigests;
+import org.steelworks.ops.run.identity.InputRule;
+import org.steelworks.ops.run.identity.InputRule.Finding;
+import org.steelworks.ops.run.identity.InputRule.Verdict;
+import org.steelworks.ops.run.identity.InputRule.Version;
 
 /**
- * The inputs and options of {@code steel sample}, which it stores in its output folder.
+ * The inputs and options of {@code steel sample}, which it stores in its output folder. Inputs are known by their
+ * content ({@link InputRule}). The folders of earlier releases have no digests.
  *
  * @param reward the built-in reward, which is used if {@code rewardCommand} is empty
  */
@@ -29,32 +38,132 @@ record SampleSettings(
         List<String> rewardCommand,
         Sampling sampling) {
     private static final String FILE = "sample.json";
+    private static final String MODEL = "model";
+    private static final String BASE = "base";
+    private static final String TOKENIZER = "tokenizer";
+    private static final String PROMPTS = "prompts";
+    private static final String REWARD = "reward";
+    private static final String REWARD_NAME = "the reward";
+    private static final String DIGESTS = "digests";
+    private static final String PROMPT_BYTES = "prompt_bytes";
 
     /**
-     * Records the settings, or checks them when resuming, so that one file never mixes answers from different settings.
+     * Records the settings, and checks them when resuming, so that one file never mixes the answers of different
+     * models, prompts or options. An edited reward program only causes a warning, because a repair must not cost the
+     * answers so far.
+     *
+     * @return the warnings
      */
-    void recordOrCheck(Path out) throws IOException {
-        ObjectNode settings = JsonNodeFactory.instance.objectNode();
-        settings.put("model", model.path().toAbsolutePath().normalize().toString());
-        if (model.base() != null) {
-            settings.put("base", model.base().toAbsolutePath().normalize().toString());
-        }
-        settings.put("prompts", prompts.toAbsolutePath().normalize().toString());
-        settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
-        settings.put("reward", rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
-        settings.put("sampling", sampling.toString());
+    List<String> recordOrCheck(Path out) throws IOException {
+        ContentDigests digests = new ContentDigests();
+        ObjectNode settings = toJson(digests);
         Path file = out.resolve(FILE);
-        if (Files.exists(file)) {
-            JsonNode savedSettings = JSON.readTree(Files.readAllBytes(file));
-            if (!savedSettings.equals(settings)) {
-                throw new CommandFailure(
-                        CommandFailure.USAGE,
-                        out + " has answers that were generated with " + savedSettings + ", not with " + settings
-                                + ": use the same options to resume, or choose another folder");
+        List<String> warnings = new ArrayList<>();
+        if (Files.exists(file) && out.resolve(RejectionSampler.ANSWERS).toFile().length() > 0) {
+            JsonNode saved = JSON.readTree(Files.readAllBytes(file));
+            if (!options(saved).equals(options(settings))) {
+                throw refusal(out, "that were generated with " + options(saved) + ", not with " + options(settings));
             }
-            return;
+            for (Finding finding : compareInputs(saved, settings, digests)) {
+                if (finding.verdict() == Verdict.EDITED && finding.name().equals(REWARD_NAME)) {
+                    warnings.add(finding.describe() + ". The answers in " + out
+                            + " keep their scores. To score them all again, choose another folder");
+                    // The warning stays true for as long as the folder has those answers.
+                    settings.withObject("/" + DIGESTS)
+                            .set(REWARD, saved.path(DIGESTS).path(REWARD));
+                } else if (finding.verdict() == Verdict.MOVED) {
+                    warnings.add(finding.describe());
+                } else if (finding.verdict() != Verdict.SAME) {
+                    throw refusal(out, "for other inputs (" + finding.describe() + ")");
+                }
+            }
         }
         Files.createDirectories(out);
-        new AtomicPublish(new DirectoryStore(out)).file("", FILE, JSON.writeValueAsBytes(settings));
+        new AtomicPublish(new DirectoryStore(out)).fileIfChanged("", FILE, JSON.writeValueAsBytes(settings));
+        return warnings;
+    }
+
+    private static CommandFailure refusal(Path out, String difference) {
+        return new CommandFailure(
+                CommandFailure.USAGE,
+                out + " has answers " + difference + ": use the same options to resume, or choose another folder");
+    }
+
+    private ObjectNode toJson(ContentDigests digests) throws IOException {
+        ObjectNode settings = JSON.createObjectNode().put(MODEL, location(model.path()));
+        if (model.base() != null) {
+            settings.put(BASE, location(model.base()));
+        }
+        settings.put(PROMPTS, location(prompts));
+        settings.put("completions", completions).put("max_new_tokens", maxNewTokens);
+        settings.put(REWARD, rewardCommand.isEmpty() ? reward : String.join(" ", rewardCommand));
+        settings.put("sampling", sampling.toString());
+        settings.put(PROMPT_BYTES, Files.size(prompts));
+        ObjectNode known = settings.putObject(DIGESTS);
+        digests.model(location(model.path()), model.base()).ifPresent(digest -> known.put(MODEL, digest));
+        Optional.ofNullable(model.tokenizer())
+                .map(SampleSettings::location)
+                .or(() -> ContentDigests.tokenizerOf(location(model.path())))
+                .or(() -> Optional.ofNullable(model.base()).map(SampleSettings::location))
+                .flatMap(digests::chatTokenizer)
+                .ifPresent(digest -> known.put(TOKENIZER, digest));
+        digests.dataFiles(location(prompts)).ifPresent(digest -> known.put(PROMPTS, digest));
+        digests.program(withAbsolutePaths(rewardCommand)).digest().ifPresent(digest -> known.put(REWARD, digest));
+        return settings;
+    }
+
+    /** The settings that are compared as they are. */
+    private static JsonNode options(JsonNode settings) {
+        return settings.<ObjectNode>deepCopy().remove(List.of(MODEL, BASE, PROMPTS, REWARD, DIGESTS, PROMPT_BYTES));
+    }
+
+    private List<Finding> compareInputs(JsonNode saved, JsonNode current, ContentDigests digests) {
+        List<Finding> findings = new ArrayList<>();
+        findings.add(ContentDigests.compare(
+                "the model", version(saved, MODEL), location(model.path()), path -> digests.model(path, model.base())));
+        if (!saved.path(DIGESTS).has(MODEL)) {
+            findings.add(ContentDigests.compare(
+                    "--base", version(saved, BASE), current.path(BASE).asText(), digests::weights));
+        }
+        findings.add(InputRule.compare(
+                "the tokenizer or chat template", version(saved, TOKENIZER), version(current, TOKENIZER), true));
+        Version savedPrompts = version(saved, PROMPTS);
+        if (!hasOnlyGrown(savedPrompts, saved.path(PROMPT_BYTES).asLong(Long.MAX_VALUE))) {
+            findings.add(ContentDigests.compare("--prompts", savedPrompts, location(prompts), digests::dataFiles));
+        }
+        findings.add(InputRule.compare(REWARD_NAME, rewardVersion(saved), rewardVersion(current), true));
+        return findings;
+    }
+
+    /** Appended prompts leave the answers so far valid. */
+    private boolean hasOnlyGrown(Version saved, long savedBytes) {
+        return savedBytes < prompts.toFile().length()
+                && saved.digest().isPresent()
+                && saved.digest().equals(ContentDigests.beginning(location(prompts), savedBytes));
+    }
+
+    private static Version rewardVersion(JsonNode settings) {
+        Version stored = version(settings, REWARD);
+        return new Version(
+                ContentDigests.programLocation(
+                        withAbsolutePaths(List.of(stored.location().split(" ", -1)))),
+                stored.digest());
+    }
+
+    private static List<String> withAbsolutePaths(List<String> command) {
+        return command.stream()
+                .map(word ->
+                        CommandWords.file(word, Path.of("")).map(Path::toString).orElse(word))
+                .toList();
+    }
+
+    private static Version version(JsonNode settings, String input) {
+        return new Version(
+                settings.path(input).asText(),
+                Optional.ofNullable(settings.path(DIGESTS).path(input).textValue()));
+    }
+
+    private static String location(Path path) {
+        return path.toAbsolutePath().normalize().toString();
     }
 }

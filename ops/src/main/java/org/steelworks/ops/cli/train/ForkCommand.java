@@ -29,6 +29,8 @@ import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.TrustJson;
 import org.steelworks.ops.run.history.ForkRequest;
 import org.steelworks.ops.run.history.RunOrigin;
+import org.steelworks.ops.run.identity.ContentDigests;
+import org.steelworks.ops.run.identity.InputRule;
 import org.steelworks.ops.run.replay.RecordedRun;
 import org.steelworks.ops.run.trust.TrustText;
 import picocli.CommandLine.Command;
@@ -117,6 +119,9 @@ public final class ForkCommand implements Callable<Integer> {
         if (Files.exists(folder.resolve(StepLedgerFile.FILE))) {
             requireResumable(folder, recipeFile);
         } else {
+            if (resume) {
+                LocalTraining.sayNothingToResume(spec, dir);
+            }
             createFork(request, folder);
         }
         Recipe recipe = HubRecipes.read(spec, recipeFile, new Overrides(training.overrides(), Map.of()), null);
@@ -152,7 +157,12 @@ public final class ForkCommand implements Callable<Integer> {
         ForkSpec fork = RecipeReader.fork(FolderRecipe.recorded(folder), recipeFile.toString(), folder);
         boolean isSameFork = fork != null
                 && fork.step() == step
-                && Path.of(fork.run()).equals(parent.toAbsolutePath().normalize());
+                && !ContentDigests.compare(
+                                "RUN",
+                                new InputRule.Version(fork.run(), ContentDigests.history(folder.toString(), step)),
+                                parent.toAbsolutePath().normalize().toString(),
+                                run -> ContentDigests.history(run, step))
+                        .isOtherInput();
         if (!isSameFork || !resume) {
             throw new CommandFailure(
                     CommandFailure.USAGE,

@@ -31,6 +31,7 @@ record LocalPipeline(CommandSpec command, LocalTraining training, PipelineStages
                     .println("Stage " + (stage + 1) + " of " + stages.count() + ": "
                             + stages.kind(stage).key() + ", files in " + folder);
             if (stages.kind(stage).trains()) {
+                stages.requireCurrentStart(stage);
                 Recipe recipe = stages.recipe(stage, training.overrides());
                 int code = training.run(command, recipe, name + " " + stages.name(stage), folder);
                 if (code != 0 || !training.succeeded()) {

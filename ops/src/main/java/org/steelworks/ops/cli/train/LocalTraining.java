@@ -12,6 +12,7 @@ import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.core.recipe.Origin;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.gpu.tensor.DeviceMissingException;
@@ -39,6 +40,7 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.files.RunThreads;
+import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.trust.ModelTrust;
 import org.steelworks.ops.run.trust.TrustText;
@@ -91,6 +93,11 @@ public final class LocalTraining {
         return Files.exists(folder.resolve("metrics.jsonl")) || Files.exists(folder.resolve("ledger.jsonl"));
     }
 
+    /** Restart scripts give {@code --resume} at the first start too, so a folder without a run is no error. */
+    public static void sayNothingToResume(CommandSpec command, Path folder) {
+        command.commandLine().getErr().println("Nothing to resume in " + folder + ": starting a new run");
+    }
+
     /**
      * Trains until the run ends.
      *
@@ -137,6 +144,10 @@ public final class LocalTraining {
                 RunRecipes.reader());
         if (mismatchError != null) {
             throw new CommandFailure(CommandFailure.USAGE, mismatchError);
+        }
+        if (RunInputCopies.hasStarted(folder)) {
+            RunInputs.check(recipe.resolvedYaml(), folder)
+                    .forEach(change -> command.commandLine().getErr().println("warning: " + change));
         }
 
         int slots = workers != null ? workers : Math.min(recipe.spec().cluster().maxWorkers(), maxLocalWorkers(recipe));
@@ -191,9 +202,16 @@ public final class LocalTraining {
             }
             return exitCode(command, finalStatus);
         } catch (ShutdownSignals.ShutdownRequested interruption) {
-            command.commandLine().getErr().println("Interrupted; continue with --resume");
+            command.commandLine().getErr().println("Interrupted; continue with " + resumeOption(command, folder));
             return interruption.exitCode();
         }
+    }
+
+    /** Returns the option that resumes this command's run, or a whole command if it has no such option. */
+    private static String resumeOption(CommandSpec command, Path folder) {
+        return command.findOption("--resume") != null
+                ? "--resume"
+                : "steel train " + folder.resolve(RunFolder.RECIPE) + " --dir " + folder + " --resume";
     }
 
     /** Refuses a new run before its starting model is copied. The run itself would fail with the same message. */
@@ -300,7 +318,8 @@ public final class LocalTraining {
         if (finalStatus.state() == JobState.STOPPED) {
             command.commandLine()
                     .getErr()
-                    .println("Stopped at step " + finalStatus.step() + "; continue with --resume");
+                    .println("Stopped at step " + finalStatus.step() + "; continue with "
+                            + resumeOption(command, Path.of(finalStatus.dir())));
             return 0;
         }
         throw new CommandFailure(

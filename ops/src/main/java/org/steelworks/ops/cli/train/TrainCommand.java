@@ -4,7 +4,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.cli.console.CommandFailure;
@@ -70,7 +72,8 @@ public final class TrainCommand implements Callable<Integer> {
         Recipe parsed = RecipeOptions.read(spec, recipe, setOverrides, folder);
         if (parsed.spec().kind() == RunKind.PIPELINE) {
             PipelineStages stages = new PipelineStages(RecipeOptions.forResume(parsed, folder), folder);
-            requireNewOrResume(stages.folder(0));
+            requireNewOrResume(
+                    IntStream.range(0, stages.count()).mapToObj(stages::folder).toList());
             HubRecipes.downloadData(spec, parsed, folder);
             HubRecipes.download(spec, parsed);
             return new LocalPipeline(spec, training, stages).run(recipe.toString());
@@ -79,17 +82,23 @@ public final class TrainCommand implements Callable<Integer> {
         overrides.addAll(training.overrides());
         Recipe trainingRecipe =
                 RecipeOptions.requireTraining(RecipeOptions.read(spec, recipe, overrides, folder), recipe);
-        requireNewOrResume(folder);
+        requireNewOrResume(List.of(folder));
         HubRecipes.downloadData(spec, trainingRecipe, folder);
         HubRecipes.download(spec, trainingRecipe);
         return training.run(spec, RecipeOptions.forResume(trainingRecipe, folder), recipe.toString(), folder);
     }
 
-    private void requireNewOrResume(Path folder) {
-        if (LocalTraining.containsRun(folder) && !resume) {
+    /** @param folders the run's folder, or those of a pipeline's stages */
+    private void requireNewOrResume(List<Path> folders) {
+        Optional<Path> used =
+                folders.stream().filter(LocalTraining::containsRun).findFirst();
+        if (used.isEmpty() && resume) {
+            LocalTraining.sayNothingToResume(spec, dir);
+        } else if (used.isPresent() && !resume) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
-                    folder + " already holds a run: add --resume to continue it, or name another folder with --dir");
+                    used.get()
+                            + " already holds a run: add --resume to continue it, or name another folder with --dir");
         }
     }
 }

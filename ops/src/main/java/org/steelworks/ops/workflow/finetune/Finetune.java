@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.DoubleSupplier;
+import java.util.stream.Stream;
 import org.steelworks.core.io.Disk;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.spec.RunKind;
@@ -16,7 +17,6 @@ import org.steelworks.core.spec.RunSpec;
 import org.steelworks.core.spec.TrainSpec;
 import org.steelworks.core.tensor.DType;
 import org.steelworks.data.finetune.example.ExampleSplit;
-import org.steelworks.data.read.input.DisplayName;
 import org.steelworks.gpu.plan.GpuBudget;
 import org.steelworks.ops.run.export.ModelExporter;
 import org.steelworks.ops.workflow.train.LocalDevices;
@@ -38,6 +38,8 @@ public final class Finetune {
 
     /** The starting model's answers, or null until {@link #beforeTraining}. */
     private HeldOutAnswers before;
+
+    private List<String> resumeOverrides = List.of();
 
     /** @param workerSettings the recipe overrides derived from {@code --workers} and {@code --threads} */
     public Finetune(Request request, Path out, List<String> workerSettings, FinetuneConsole console) {
@@ -84,22 +86,33 @@ public final class Finetune {
         return Files.exists(folder.model());
     }
 
-    /** Refuses a folder that was planned for another request, and warns about inputs that have changed since. */
-    public void requireResumable(boolean resume) throws IOException {
+    /**
+     * Refuses a folder that was planned for another request, and warns about inputs that have changed since.
+     *
+     * @param local whether this machine trains. A cluster's job keeps the settings that it was submitted with
+     */
+    public void requireResumable(boolean resume, boolean local) throws IOException {
         if (!resume) {
             throw new IllegalArgumentException(
                     out + " holds an earlier run: add --resume to continue it, or name another folder with --out");
         }
-        if (!folder.matchesRequest(request)) {
-            throw new IllegalArgumentException(
-                    out + " was started with another model, other data or other options: repeat"
-                            + " that command with --resume, or name another folder with --out");
+        ResumedRequest resumed = ResumedRequest.of(request, folder);
+        if (!local && !resumed.changedSettings().isEmpty()) {
+            throw new IllegalArgumentException("a cluster's job keeps its settings: resume it without "
+                    + String.join(" and ", resumed.changedSettings()) + ", or change them with steel fork");
         }
-        for (Path path : folder.changedInputs(request)) {
-            console.println("warning: " + DisplayName.of(path)
-                    + " has changed since this run began, and the run keeps its earlier rows. To train on"
-                    + " the new rows, name another folder with --out");
-        }
+        resumed.checkInputs().forEach(warning -> console.println("warning: " + warning));
+        resumeOverrides = resumed.overrides();
+    }
+
+    /** The recipe overrides that a resumed command implies, such as the path of a model that has moved. */
+    public List<String> resumeOverrides() {
+        return resumeOverrides;
+    }
+
+    /** The output folder's path when it was planned. */
+    public Path plannedFolder() throws IOException {
+        return folder.storedPaths().map(paths -> Path.of(paths.folder())).orElse(folder.dir());
     }
 
     public void planForThisMachine(Optional<TrainSpec.Device> requestedDevice) throws Exception {
@@ -182,7 +195,10 @@ public final class Finetune {
     }
 
     private Recipe readRecipe() throws IOException {
-        return console.readRecipe(folder.recipe(), workerSettings, folder.run());
+        return console.readRecipe(
+                folder.recipe(),
+                Stream.concat(resumeOverrides.stream(), workerSettings.stream()).toList(),
+                folder.run());
     }
 
     private static DoubleSupplier clockFrom(double seconds) {

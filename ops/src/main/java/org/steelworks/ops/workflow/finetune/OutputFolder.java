@@ -1,22 +1,19 @@
 package org.steelworks.ops.workflow.finetune;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.steelworks.checkpoint.store.AtomicPublish;
 import org.steelworks.checkpoint.store.DirectoryStore;
-import org.steelworks.core.digest.Sha256;
-import org.steelworks.data.read.format.RawFormat;
-import org.steelworks.data.read.input.FolderFiles;
-import org.steelworks.data.read.input.NameRule;
-import org.steelworks.data.read.input.SkippedFiles;
-import org.steelworks.data.read.record.ReadingRules;
+import org.steelworks.ops.run.identity.ContentDigests;
 
 /**
  * The layout of the {@code --out} folder. The recipe is the last file that planning writes, so a folder with a recipe
@@ -71,38 +68,31 @@ record OutputFolder(Path dir) {
         return split().resolve("inputs.sha256");
     }
 
-    /** The local inputs whose content differs from what the run was planned with. */
-    List<Path> changedInputs(Request request) throws IOException {
+    /** The stored {@link RequestPaths}. Earlier releases did not store them. */
+    private Path requestPaths() {
+        return split().resolve("paths.json");
+    }
+
+    Optional<RequestPaths> storedPaths() throws IOException {
+        return Files.exists(requestPaths())
+                ? Optional.of(JSON.readValue(requestPaths().toFile(), RequestPaths.class))
+                : Optional.empty();
+    }
+
+    /** Returns the digest that the request's input at this position had when the run was planned. */
+    Optional<String> storedDigest(int position) throws IOException {
         List<String> stored = Files.exists(inputDigests()) ? Files.readAllLines(inputDigests()) : List.of();
-        List<Path> inputs = request.inputs().toList();
-        List<Path> changed = new ArrayList<>();
-        for (int i = 0; i < Math.min(stored.size(), inputs.size()); i++) {
-            if (Files.exists(inputs.get(i)) && !stored.get(i).equals(digest(inputs.get(i)))) {
-                changed.add(inputs.get(i));
-            }
-        }
-        return changed;
+        return stored.stream().skip(position).findFirst().filter(digest -> !digest.isEmpty());
     }
 
     void recordInputs(Request request) throws IOException {
-        List<String> digests = new ArrayList<>();
-        for (Path input : request.inputs().toList()) {
-            digests.add(Files.exists(input) ? digest(input) : "");
-        }
-        Files.write(inputDigests(), digests);
-    }
-
-    private static String digest(Path input) throws IOException {
-        StringBuilder digests = new StringBuilder();
-        for (Path file :
-                FolderFiles.of(input, NameRule.of(RawFormat.AUTO, ReadingRules.CORRECTED), new SkippedFiles())) {
-            if (Files.isReadable(file)) {
-                try (FileChannel content = FileChannel.open(file)) {
-                    digests.append(Sha256.of(content, bytes -> {}));
-                }
-            }
-        }
-        return Sha256.of(digests.toString());
+        ContentDigests digests = new ContentDigests();
+        publish(
+                inputDigests(),
+                request.inputs()
+                        .map(input -> digests.dataFiles(input.toString()).orElse("") + "\n")
+                        .collect(Collectors.joining()));
+        publish(requestPaths(), JSON.writeValueAsString(RequestPaths.of(request, dir)));
     }
 
     boolean isPlanned() {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.core.io.Disk;
 import org.steelworks.ops.cli.CliRun;
 import org.steelworks.ops.cli.FreePort;
 import org.steelworks.ops.cli.SteelProcess;
@@ -122,12 +123,20 @@ class PipelineSystemTest {
                     .as(Files.readString(dir.resolve("up.log")))
                     .isEqualTo("succeeded");
             assertDownloadHasEveryStage(job[0], stages);
+            assertStageOfAReplacedModelIsNotDone(recipe, stages);
         } finally {
             cluster.destroyForcibly().waitFor();
         }
         dpoStage.assertSameAs(new TrainedRun(dir.resolve("alone/2-dpo")), STEPS);
         assertThat(stages.resolve("3-eval/results")).isDirectory();
         assertThat(stages.resolve("events.jsonl")).content().contains("stage 3 of 3 (eval)", "all 3 stages are done");
+    }
+
+    private void assertStageOfAReplacedModelIsNotDone(Path recipe, Path stages) throws IOException {
+        Disk.delete(stages.resolve("1-sft"));
+        CliRun again = steel("submit", recipe, "--dir", stages, "--set", "stages.1.train.seed=1", "--follow");
+        assertThat(again.exitCode()).as(again.err()).isNotZero();
+        assertThat(again.err()).contains("stage 2-dpo began with another starting model");
     }
 
     private void assertDownloadHasEveryStage(String job, Path stages) throws IOException {

@@ -1,6 +1,7 @@
 package org.steelworks.ops.workflow.finetune;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -136,22 +137,66 @@ class FinetuneCommandTest {
         assertRefused(finetune(20, "Say #,#", "--text-field=body"), "its columns are question, answer");
     }
 
+    private static Request request(Path project, String... settings) {
+        return new Request(
+                project.resolve("model").toString(),
+                List.of(project.resolve("rows.csv")),
+                List.of(),
+                Map.of(),
+                List.of(),
+                FinetuneRule.Method.AUTO,
+                1,
+                List.of(settings));
+    }
+
+    private OutputFolder planWithoutRecord(Path project) throws IOException {
+        TinyModel.write(project.resolve("model"));
+        Files.writeString(project.resolve("rows.csv"), "a,1");
+        OutputFolder out = new OutputFolder(folder.resolve("out"));
+        out.begin(request(project));
+        Files.writeString(
+                out.recipe(),
+                "{kind: sft, model: {init: " + project.resolve("model")
+                        + "}, data: {train: [{path: rows}]}, train: {global_batch: 8}}");
+        return out;
+    }
+
     @Test
     void shouldNoticeThatTheDataOfARunHasChanged() throws IOException {
-        Path data = Files.writeString(folder.resolve("rows.csv"), "a,1");
-        Request request = new Request(
-                "model", List.of(data), List.of(), Map.of(), List.of(), FinetuneRule.Method.AUTO, 1, List.of());
-        OutputFolder out = new OutputFolder(folder.resolve("out"));
-        out.begin(request);
-        assertThat(out.changedInputs(request))
+        Path project = folder.resolve("project");
+        OutputFolder out = planWithoutRecord(project);
+        assertThat(ResumedRequest.of(request(project, "train.recompute_layers=1"), out)
+                        .checkInputs())
                 .as("a folder of an earlier release")
                 .isEmpty();
-        out.recordInputs(request);
+        out.recordInputs(request(project));
 
-        Files.writeString(data, "a,1");
-        assertThat(out.changedInputs(request)).isEmpty();
-        Files.writeString(data, "a,2");
-        assertThat(out.changedInputs(request)).containsExactly(data);
+        Files.writeString(project.resolve("rows.csv"), "a,1");
+        assertThat(ResumedRequest.of(request(project), out).checkInputs()).isEmpty();
+        Files.writeString(project.resolve("rows.csv"), "a,2");
+        assertThat(ResumedRequest.of(request(project), out).checkInputs())
+                .singleElement()
+                .asString()
+                .contains("rows.csv has changed");
+    }
+
+    @Test
+    void shouldResumeWithMovedInputsAndSettingsThatChangeNoWeight() throws IOException {
+        Path project = folder.resolve("project");
+        OutputFolder out = planWithoutRecord(project);
+        out.recordInputs(request(project));
+        TinyModel.write(out.run().resolve("start"));
+        Path moved = Files.move(project, folder.resolve("moved"));
+
+        ResumedRequest resumed = ResumedRequest.of(request(moved, "train.recompute_layers=1"), out);
+
+        assertThat(resumed.checkInputs()).isEmpty();
+        assertThat(resumed.overrides())
+                .containsExactly("train.recompute_layers=1", "model.init=\"" + moved.resolve("model") + "\"");
+        assertThatThrownBy(() -> ResumedRequest.of(request(moved, "train.seed=1"), out))
+                .hasMessageContaining("other options");
+        Files.writeString(moved.resolve("rows.csv"), "a,2");
+        assertThatThrownBy(resumed::checkInputs).hasMessageContaining("rows.csv differs from");
     }
 
     @Test

@@ -50,6 +50,9 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
 
     private record Resolved(String recipe, Throwable failure) implements Message {}
 
+    /** @param failure why the stage's folder cannot be used, or null */
+    private record StartChecked(Throwable failure) implements Message {}
+
     /** @param answer null after a timeout */
     private record Answered(JobAnswer answer) implements Message {}
 
@@ -66,6 +69,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
     private JobView pipelineJob;
 
     private boolean stageJobLookedUp;
+    private boolean startChecked;
     private boolean seenActive;
     private boolean requestPending;
     private boolean stopping;
@@ -118,6 +122,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
                 .onMessage(Request.class, this::onRequest)
                 .onMessage(Poll.class, this::onPoll)
                 .onMessage(Resolved.class, this::onResolved)
+                .onMessage(StartChecked.class, this::onStartChecked)
                 .onMessage(Answered.class, this::onAnswered)
                 .onSignal(PostStop.class, this::onPostStop)
                 .build();
@@ -198,7 +203,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         for (JobView candidate : listed.jobs()) {
             if (candidate.id().equals(request.job())) {
                 pipelineJob = candidate;
-            } else if (candidate.dir().equals(folder)) {
+            } else if (candidate.dir().equals(folder) && StageRule.isStageJob(candidate, pipelineJob != null)) {
                 stageJob = candidate;
             }
         }
@@ -222,7 +227,30 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         }
     }
 
+    private void checkStart() {
+        requestPending = true;
+        getContext()
+                .pipeToSelf(
+                        ChildTasks.of(getContext().getSystem()).start(new CheckStageStart(stages, stage)),
+                        (checked, failure) -> new StartChecked(failure));
+    }
+
+    private Behavior<Message> onStartChecked(StartChecked checked) {
+        requestPending = false;
+        startChecked = true;
+        if (checked.failure() != null && !ended) {
+            fail(Futures.message(Futures.cause(checked.failure())));
+        }
+        return this;
+    }
+
     private void applyStageRule() {
+        // An active job has passed the check already, and a request to stop it must not wait.
+        boolean isActive = stageJob != null && !stageJob.state().ended();
+        if (!startChecked && !isActive && !seenActive && !stopping && stages.hasStartedFromEarlierStage(stage)) {
+            checkStart();
+            return;
+        }
         switch (StageRule.decide(stageJob, seenActive, stopping)) {
             case SUBMIT -> submit();
             case RESUME -> {
@@ -296,6 +324,7 @@ public final class PipelineJob extends AbstractBehavior<PipelineJob.Message> {
         stage++;
         stageJob = null;
         stageJobLookedUp = false;
+        startChecked = false;
         seenActive = false;
         if (stage == stages.count()) {
             emit("ended", "all " + stages.count() + " stages are done");

@@ -8,8 +8,10 @@ import java.util.Map;
 import org.steelworks.core.recipe.Overrides;
 import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunKind;
 import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.history.RunInputs;
 
 /**
  * The folders and recipes of a pipeline's stages, indexed from 0. A stage's recipe can be resolved once the previous
@@ -65,6 +67,27 @@ public final class PipelineStages {
                         "recipe of stage " + name(stage),
                         dir,
                         new Overrides(overrides, Map.of()));
+    }
+
+    /**
+     * Refuses a stage that has trained from other weights than the preceding training stage has. Reads both models.
+     *
+     * @throws IllegalArgumentException with the cause and a remedy
+     */
+    public void requireCurrentStart(int stage) {
+        if (!hasStartedFromEarlierStage(stage)) {
+            return;
+        }
+        Path previous = folder(previousTrainingStage(stage));
+        if (RunInputs.beganWithOtherWeights(folder(stage), previous)) {
+            throw new IllegalArgumentException("stage " + name(stage) + " began with another starting model than "
+                    + previous + " holds, so its steps do not belong to this pipeline. To train the stage again,"
+                    + " move or delete " + folder(stage) + ", and start the pipeline again in the same folder");
+        }
+    }
+
+    boolean hasStartedFromEarlierStage(int stage) {
+        return previousTrainingStage(stage) >= 0 && RunInputCopies.hasStarted(folder(stage));
     }
 
     /** The closest earlier stage that trains a model, or -1. */

@@ -25,6 +25,14 @@ final class StageRule {
     }
 
     /**
+     * Whether a job in a stage's folder is this pipeline's stage. A job that ended before the pipeline was submitted
+     * may have had another recipe or model, and its files may be gone. A new job then finds out what is done.
+     */
+    static boolean isStageJob(JobView job, boolean submittedAfterPipeline) {
+        return submittedAfterPipeline || !job.state().ended();
+    }
+
+    /**
      * @param stage the current stage's job, or null
      * @param seenActive whether that job has been active since the pipeline last started; if so, the pipeline stops or
      *     fails with it

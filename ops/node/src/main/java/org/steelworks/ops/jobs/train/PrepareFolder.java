@@ -2,10 +2,12 @@ package org.steelworks.ops.jobs.train;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.steelworks.core.generation.Arithmetic;
 import org.steelworks.core.id.JobId;
 import org.steelworks.core.recipe.Recipe;
+import org.steelworks.core.recipe.RunInputCopies;
 import org.steelworks.core.spec.RunSpec;
 import org.steelworks.ops.platform.child.ChildTask;
 import org.steelworks.ops.platform.child.TaskProgress;
@@ -15,23 +17,35 @@ import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunRecipes;
 import org.steelworks.ops.run.finetune.ReferencePass;
 import org.steelworks.ops.run.finetune.TuningRun;
+import org.steelworks.ops.run.history.EarlierAttempt;
 import org.steelworks.ops.run.history.JobReplay;
+import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.history.RunOrigin;
 import org.steelworks.ops.run.tokens.RunTokens;
 
 /**
  * Writes the initial model and the tokenized examples into a run's folder. Safe to retry after an interruption.
  *
+ * @param firstLaunch whether the job has never run, so that no worker has state of it
+ * @param restricted whether the job may use only the files that passed its access check
  * @param referenceScores the reference log-probabilities requested by an earlier {@link ReferencePass.ScoresMissing}, or null
  */
-record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, ReferencePass.Scored referenceScores)
+record PrepareFolder(
+        JobId job,
+        Recipe recipe,
+        Path dir,
+        boolean confined,
+        boolean firstLaunch,
+        boolean restricted,
+        ReferencePass.Scored referenceScores)
         implements ChildTask<PrepareFolder.Prepared> {
     /**
      * The prepared run.
      *
      * @param examplesSummary a summary of the examples if they were just tokenized, otherwise empty
+     * @param inputChanges a warning for each input that has changed since the run began
      */
-    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examplesSummary) {}
+    record Prepared(RunSpec.Training spec, Arithmetic arithmetic, String examplesSummary, List<String> inputChanges) {}
 
     @Override
     public ChildTask.Kind kind() {
@@ -54,9 +68,15 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
         if (error != null) {
             throw new IOException(error);
         }
-        new FetchInputs(S3Input.neededAtStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
+        fetchInputs(progress);
+        if (firstLaunch && referenceScores == null && EarlierAttempt.discardIfOutdated(recipe, dir, restricted)) {
+            fetchInputs(progress);
+        }
         RunOrigin.prepare(recipe, dir, confined, new JobReplay(job, progress));
         boolean wasEncoded = TuningRun.isPrepared(dir);
+        List<String> inputChanges = wasEncoded || RunInputCopies.hasStarted(dir)
+                ? RunInputs.accept(recipe.resolvedYaml(), dir, restricted)
+                : List.of();
         RunSpec.Training requested = RunTokens.beforeShards(recipe, dir).training();
         RunSpec.Training spec = TuningRun.prepare(
                 confined ? requested.asConfined() : requested,
@@ -64,6 +84,13 @@ record PrepareFolder(JobId job, Recipe recipe, Path dir, boolean confined, Refer
                 new EncodingProgress(recipe.training(), progress),
                 referenceScores);
         return new Prepared(
-                spec, TuningRun.firstArithmetic(spec, dir), wasEncoded ? "" : TuningRun.examples(spec, dir));
+                spec,
+                TuningRun.firstArithmetic(spec, dir),
+                wasEncoded ? "" : TuningRun.examples(spec, dir),
+                inputChanges);
+    }
+
+    private void fetchInputs(TaskProgress progress) throws IOException {
+        new FetchInputs(S3Input.neededAtStart(recipe.training(), TuningRun.isPrepared(dir))).run(progress);
     }
 }

@@ -153,6 +153,8 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     private ShardRequest.Added pendingAddition;
     /** A summary of newly tokenized examples, which is logged once. */
     private String examplesSummary = "";
+    /** The warnings about changed inputs, which become events once the run's files exist. */
+    private List<String> inputChanges = List.of();
     /** Why the run cannot begin, or null. */
     private Throwable failure;
 
@@ -213,7 +215,13 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
     /** May be called on any thread. */
     private CompletionStage<FolderPrepared> prepare(ReferencePass.Scored referenceScores) {
         return tasks.start(new PrepareFolder(
-                        request.job(), request.recipe(), request.dir(), request.confined(), referenceScores))
+                        request.job(),
+                        request.recipe(),
+                        request.dir(),
+                        request.confined(),
+                        !request.resume(),
+                        request.inputs() != null,
+                        referenceScores))
                 .thenCompose(prepared -> Futures.supply(blockingExecutor, () -> requestShards(prepared)));
     }
 
@@ -452,6 +460,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
         firstArithmetic = prepared.run().arithmetic();
         storedRecord = prepared.storedRecord();
         examplesSummary = prepared.run().examplesSummary();
+        inputChanges = prepared.run().inputChanges();
         ActorRef<RunFeeder.Report> reports = getContext().messageAdapter(RunFeeder.Report.class, FeederReport::new);
         feeder = getContext()
                 .spawn(RunFeeder.create(prepared.shards(), request.fence(), node.localFeedNode(), reports), "feeder");
@@ -600,6 +609,7 @@ public final class TrainingLauncher extends AbstractBehavior<TrainingLauncher.Me
                 listeners,
                 node.folderWait(),
                 node.copies().apply(request.dir()));
+        inputChanges.forEach(change -> files.event(RunNotice.of(RunNotice.Type.INPUT_CHANGED, 0, "", -1, change)));
         ActorRef<Message> self = getContext().getSelf();
         ActorRef<RunUpdate> updates =
                 mirror.startMirroring(files, getContext(), () -> self.tell(new Request(new RunCommand.Stop())));

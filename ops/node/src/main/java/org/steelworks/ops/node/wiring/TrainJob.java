@@ -7,13 +7,17 @@ import org.steelworks.core.job.JobAnswer;
 import org.steelworks.core.job.JobScheduler;
 import org.steelworks.core.job.JobState;
 import org.steelworks.core.job.JobView;
+import org.steelworks.core.recipe.RunInputCopies;
 
 /**
  * The job of an embedded node, identified by its number of steps. A restarted node finds the job in its journal and
  * resumes it with the current recipe, whose workers and folders may differ. Extending a run beyond its last step
- * creates a new job in the same folder.
+ * creates a new job in the same folder. A job that trained no step is replaced, so any of its settings may change.
  */
 public final class TrainJob {
+    /** A folder without steps has at most one job for each step count that was tried in it. */
+    private static final int PAGE_SIZE = 200;
+
     private final LocalNode node;
     private final String key;
     private final String recipe;
@@ -42,6 +46,9 @@ public final class TrainJob {
      */
     public JobView run(JobFollower.Listener listener) throws InterruptedException {
         JobFollower follower = new JobFollower(node, dir, listener);
+        if (!RunInputCopies.hasStarted(dir)) {
+            deleteJobsWithoutSteps();
+        }
         JobView job = reviseOrSubmit();
         if (job.state() == JobState.STOPPED
                 || job.state() == JobState.FAILED
@@ -111,6 +118,17 @@ public final class TrainJob {
                 node.breakdown().ifPresent(reason -> {
                     throw new NodeBroken(reason);
                 });
+            }
+        }
+    }
+
+    private void deleteJobsWithoutSteps() {
+        if (node.ask(replyTo -> new JobScheduler.ListJobs(null, PAGE_SIZE, replyTo))
+                instanceof JobAnswer.Listed listed) {
+            for (JobView job : listed.jobs()) {
+                if (job.state().ended() && job.step() == 0 && job.dir().equals(dir.toString())) {
+                    accepted(node.ask(replyTo -> new JobScheduler.Delete(job.id(), false, replyTo)));
+                }
             }
         }
     }

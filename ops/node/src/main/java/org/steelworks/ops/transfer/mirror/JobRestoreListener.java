@@ -1,5 +1,6 @@
 package org.steelworks.ops.transfer.mirror;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.ops.platform.child.TaskProgress;
@@ -24,7 +25,7 @@ class JobRestoreListener implements MirrorRestore.Listener {
     }
 
     @Override
-    public void checkRun(Path staged) {
+    public void checkRun(Path staged) throws IOException {
         if (access != null) {
             new InputResolver(access, HubSettings.ofProcess(), progress).restoredRun("checkpoint.mirror", staged);
         }

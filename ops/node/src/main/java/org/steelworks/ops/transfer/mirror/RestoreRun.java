@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.steelworks.core.reason.Reason;
 import org.steelworks.core.recipe.FixedRecipeKeys;
 import org.steelworks.ops.platform.child.ChildTask;
@@ -13,7 +12,7 @@ import org.steelworks.ops.remote.s3.S3Settings;
 import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.RunRecipes;
-import org.steelworks.ops.run.files.UploadId;
+import org.steelworks.ops.run.history.RunInputs;
 import org.steelworks.ops.run.inputs.InputCheck;
 
 /**
@@ -26,10 +25,6 @@ import org.steelworks.ops.run.inputs.InputCheck;
  */
 public record RestoreRun(Mirror mirror, String recipe, InputCheck access, MirrorProbe probe)
         implements ChildTask<Reason> {
-    /** Matches the cluster-specific prefix of an upload's path. The rest of the path is derived from the content. */
-    private static final Pattern UPLOAD_PATH_PREFIX =
-            Pattern.compile("\"[^\"\n]*/" + UploadId.FOLDER + "/[0-9a-f]{16}/");
-
     @Override
     public ChildTask.Kind kind() {
         return ChildTask.Kind.JOB;
@@ -48,13 +43,21 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access, Mirror
     /** Restores with explicit S3 settings instead of the environment's. */
     public Reason run(S3Settings settings, TaskProgress progress) throws IOException {
         MirrorRestore.Listener listener = new JobRestoreListener(access, progress) {
+            private String mirroredRecipe = "";
 
             @Override
             public void checkRecipe(Path staged) throws IOException {
-                requireSameRecipe(staged);
+                mirroredRecipe = FolderRecipe.recorded(staged);
+                requireNone(fixedKeys(recipe).differences(fixedKeys(mirroredRecipe)));
                 // Use the job's recipe, because its paths and programs passed the access check and the mirrored
                 // recipe's did not.
                 FolderRecipe.replace(staged, recipe);
+            }
+
+            @Override
+            public void checkRun(Path staged) throws IOException {
+                super.checkRun(staged);
+                requireNone(RunInputs.replacedInRestoredRun(mirroredRecipe, recipe, staged));
             }
         };
         try (MirrorRestore restore = new MirrorRestore(mirror, settings)) {
@@ -68,8 +71,7 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access, Mirror
         }
     }
 
-    private void requireSameRecipe(Path staged) throws IOException {
-        List<String> differences = fixedKeys(recipe).differences(fixedKeys(FolderRecipe.recorded(staged)));
+    private void requireNone(List<String> differences) throws MirrorConflict {
         if (!differences.isEmpty()) {
             throw new MirrorConflict(
                     mirror.url(),
@@ -79,7 +81,6 @@ public record RestoreRun(Mirror mirror, String recipe, InputCheck access, Mirror
     }
 
     private FixedRecipeKeys fixedKeys(String text) {
-        return RunRecipes.reader()
-                .fixedKeys(UPLOAD_PATH_PREFIX.matcher(text).replaceAll("\"/upload/"), RunFolder.RECIPE, mirror.dir());
+        return RunRecipes.reader().fixedKeys(text, RunFolder.RECIPE, mirror.dir());
     }
 }

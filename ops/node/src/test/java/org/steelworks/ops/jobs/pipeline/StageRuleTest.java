@@ -61,6 +61,13 @@ class StageRuleTest {
     }
 
     @Test
+    void shouldNotTakeTheFinishedJobOfAnEarlierPipelineAsItsStage() {
+        assertThat(StageRule.isStageJob(stage(JobState.SUCCEEDED), false)).isFalse();
+        assertThat(StageRule.isStageJob(stage(JobState.RUNNING), false)).isTrue();
+        assertThat(StageRule.isStageJob(stage(JobState.SUCCEEDED), true)).isTrue();
+    }
+
+    @Test
     void aMissingStageIsSubmittedUnlessThePipelineStops() {
         assertThat(StageRule.decide(null, false, false)).isEqualTo(Action.SUBMIT);
         assertThat(StageRule.decide(null, false, true)).isEqualTo(Action.STOPPED);

@@ -71,7 +71,7 @@ public final class RunData implements AutoCloseable {
         DataRecord stored = RunDataFile.read(dir);
         try (RunShards shards = shards(spec, dir, stored)) {
             return RunDataState.digest(
-                    spec, RunDataState.record(spec, dir, stored, shards.listing()), shards.listing());
+                    spec, dir, RunDataState.record(spec, dir, stored, shards.listing()), shards.listing());
         }
     }
 

@@ -29,6 +29,7 @@ import org.steelworks.data.shard.ShardDamage;
 import org.steelworks.data.shard.ShardListing;
 import org.steelworks.data.shard.format.InvalidShard;
 import org.steelworks.ops.platform.child.ChildTasks;
+import org.steelworks.ops.run.files.FolderRecipe;
 import org.steelworks.ops.run.files.RunDataFile;
 import org.steelworks.ops.run.files.RunFolder;
 import org.steelworks.ops.run.files.ShardIntegrityTracker;
@@ -146,7 +147,7 @@ public final class RunDataState {
             throws IOException {
         String tokenizerDigest = RunTokens.check(spec, listing.packed()).orElse(null);
         RunDataFile record = record(spec, dir, stored, listing);
-        String recipeDigest = digest(spec, record, listing);
+        String recipeDigest = digest(spec, dir, record, listing);
         ModelSource model = spec.model();
         BaseModel base = model.spec().hasLora()
                 ? AdaptedModel.identify(Path.of(model.init()), model.spec().base())
@@ -269,7 +270,7 @@ public final class RunDataState {
                 spec.train().optimizer().name());
     }
 
-    static String digest(RunSpec.Training spec, RunDataFile record, ShardListing listing) throws IOException {
+    static String digest(RunSpec.Training spec, Path dir, RunDataFile record, ShardListing listing) throws IOException {
         DataLedger initialLedger = record.initialLedger();
         Map<String, String> digestByPath = new TreeMap<>();
         List<DataSpec.ShardSource> train = spec.data().train();
@@ -287,6 +288,9 @@ public final class RunDataState {
             digestByPath.put(
                     spec.model().init(), FolderDigest.of(Path.of(spec.model().init())));
         }
-        return SpecDigest.of(spec, digestByPath);
+        return SpecDigest.of(
+                spec,
+                FolderRecipe.initialValues(dir).orElseGet(() -> SpecDigest.ChangeableValues.of(spec)),
+                digestByPath);
     }
 }

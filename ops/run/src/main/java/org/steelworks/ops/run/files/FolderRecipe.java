@@ -1,5 +1,9 @@
 package org.steelworks.ops.run.files;
 
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,17 +23,82 @@ import org.steelworks.core.recipe.Recipe;
 import org.steelworks.core.recipe.RecipeException;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.recipe.TemplateDefault;
+import org.steelworks.core.spec.SpecDigest.ChangeableValues;
 
 /** Reads, compares and replaces the recipe recorded in a run folder. Blocks on disk I/O. */
 public final class FolderRecipe {
     private static final Pattern DIGEST = Pattern.compile("# recipe digest (\\S+).*");
 
+    /** Precedes the run's initial {@link ChangeableValues}, which end the recipe's first line. */
+    private static final String INITIAL_VALUES = "; the run began with ";
+
     private FolderRecipe() {}
 
     /** The text of {@code recipe.resolved.yaml}: the digest in its first line, then every key. */
-    static byte[] text(RunFolder folder) {
-        String header = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings\n";
-        return (header + folder.resolvedRecipe()).getBytes(StandardCharsets.UTF_8);
+    static byte[] text(RunFolder folder) throws IOException {
+        String header = "# recipe digest " + folder.recipeDigest() + " of model, data and training settings";
+        return withHeader(header, folder.resolvedRecipe(), folder.dir());
+    }
+
+    /**
+     * Returns the values that the digest of a folder's recipe covers, although a resume may change them. Empty if the
+     * folder has no digest yet.
+     */
+    public static Optional<ChangeableValues> initialValues(Path dir) throws IOException {
+        String recorded = recorded(dir);
+        if (digestIn(recorded) == null) {
+            return Optional.empty();
+        }
+        String header = header(recorded);
+        int start = header.indexOf(INITIAL_VALUES);
+        if (start < 0) {
+            // The releases that wrote no such values let no resume change them.
+            return changeableValues(recorded, dir);
+        }
+        try {
+            return Optional.ofNullable(
+                    JSON.readValue(header.substring(start + INITIAL_VALUES.length()), ChangeableValues.class));
+        } catch (JsonProcessingException e) {
+            throw editedHeader(dir);
+        }
+    }
+
+    private static Optional<ChangeableValues> changeableValues(String resolved, Path dir) {
+        try {
+            return Optional.ofNullable(RunRecipes.reader()
+                    .fixedKeys(resolved, RunFolder.RECIPE, dir)
+                    .changeable());
+        } catch (RecipeException e) {
+            // The comparison with the recorded recipe reports this error.
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Joins a recipe and its first line, with the initial values. The line of an earlier release gets them only once
+     * they differ from the recipe's.
+     */
+    private static byte[] withHeader(String header, String resolved, Path dir) throws IOException {
+        Optional<ChangeableValues> stored = initialValues(dir);
+        Optional<ChangeableValues> current = changeableValues(resolved, dir);
+        Optional<ChangeableValues> initial = stored.or(() -> current);
+        boolean isImplied = stored.equals(current) && !header(recorded(dir)).contains(INITIAL_VALUES);
+        String values = "";
+        if (initial.isPresent() && !isImplied && !header.contains(INITIAL_VALUES)) {
+            // YAML ends a comment at some characters outside ASCII.
+            values = INITIAL_VALUES
+                    + JSON.writer().with(JsonWriteFeature.ESCAPE_NON_ASCII).writeValueAsString(initial.get());
+        }
+        return (header + values + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String header(String recorded) {
+        return recorded.lines().findFirst().orElse("");
+    }
+
+    private static IOException editedHeader(Path dir) {
+        return new IOException(dir.resolve(RunFolder.RECIPE)
+                + " does not begin with the recipe's digest: it was edited; restore the first line");
     }
 
     /**
@@ -142,12 +211,11 @@ public final class FolderRecipe {
      * @throws IOException if the folder has no recipe, or the write fails
      */
     public static void replace(Path dir, String resolved) throws IOException {
-        String header = recorded(dir).lines().findFirst().orElse("");
+        String header = header(recorded(dir));
         if (!DIGEST.matcher(header).matches()) {
-            throw new IOException(dir.resolve(RunFolder.RECIPE)
-                    + " does not begin with the recipe's digest: it was edited; restore the first line");
+            throw editedHeader(dir);
         }
-        byte[] text = (header + "\n" + resolved).getBytes(StandardCharsets.UTF_8);
+        byte[] text = withHeader(header, resolved, dir);
         new AtomicPublish(new DirectoryStore(dir)).file("", RunFolder.RECIPE, text);
     }
 
@@ -158,8 +226,13 @@ public final class FolderRecipe {
 
     /** The digest in the recorded recipe's first line, or null. */
     private static String digestIn(String recorded) {
-        Matcher first = DIGEST.matcher(recorded.lines().findFirst().orElse(""));
+        Matcher first = DIGEST.matcher(header(recorded));
         return first.matches() ? first.group(1) : null;
+    }
+
+    /** Describes each setting that differs from the folder's recipe, even if the folder has no steps. */
+    public static List<String> differences(Path dir, String resolved, RecipeReader recipes) throws IOException {
+        return differences(dir, recorded(dir), resolved, recipes);
     }
 
     private static List<String> differences(Path dir, String recorded, String resolved, RecipeReader recipes) {

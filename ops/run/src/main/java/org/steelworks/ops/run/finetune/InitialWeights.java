@@ -82,10 +82,7 @@ public final class InitialWeights {
     /** Points a pretraining spec to the run's copy of the initial weights, if there is one. */
     static RunSpec.Training asPrepared(RunSpec.Training spec, Path runDir) {
         String init = spec.model().init();
-        // On resume, use the model folder in the recipe, so that the recipe digest check detects a different model.
-        boolean useRecipeInit = init == null
-                || (spec.fork() == null && RunInputCopies.hasStarted(runDir) && isWholeModel(Path.of(init)));
-        return !useRecipeInit && isCopied(init, runDir)
+        return init != null && isCopied(init, runDir)
                 ? spec.withInit(runDir.resolve(FOLDER).toString())
                 : spec;
     }
@@ -157,11 +154,25 @@ public final class InitialWeights {
                     + ", where the run keeps its starting weights: give the run another folder");
         }
         if (InitialModelOrigin.of(copy).isPresent()) {
-            Disk.delete(copy);
-            Files.delete(copy.resolveSibling(InitialModelOrigin.FILE));
+            deleteCopy(copy.getParent());
         } else if (Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
             InitialModelCopy.moveToBackup(copy);
         }
+    }
+
+    /** Atomically deletes the copy that an earlier attempt made. A folder with no recorded origin stays. */
+    static void deleteCopy(Path runDir) throws IOException {
+        Path copy = runDir.resolve(FOLDER);
+        if (InitialModelOrigin.of(copy).isEmpty()) {
+            return;
+        }
+        Path deleted = runDir.resolve(FOLDER + ".tmp");
+        Disk.delete(deleted);
+        if (Files.exists(copy, LinkOption.NOFOLLOW_LINKS)) {
+            Disk.rename(copy, deleted);
+            Disk.delete(deleted);
+        }
+        Files.delete(runDir.resolve(InitialModelOrigin.FILE));
     }
 
     static boolean isWholeModel(Path folder) {

@@ -35,6 +35,7 @@ import org.steelworks.ops.run.files.FirstArithmetic;
 import org.steelworks.ops.run.files.RunTokenizer;
 import org.steelworks.ops.run.files.SettingsRule;
 import org.steelworks.ops.run.files.StartingModel;
+import org.steelworks.ops.run.identity.InputRecord;
 
 /**
  * Prepares a run before its first step. Fine-tuning examples are tokenized once into shards in the run folder, so that
@@ -208,6 +209,7 @@ public final class TuningRun {
         DirectoryStore store = new DirectoryStore(dir);
         store.delete(FOLDER);
         store.makeFolder(FOLDER);
+        InputRecord.of(spec, referenceModel(spec, dir)).write(dir);
         StartingModel model = StartingModel.of(spec.model());
         Path tokenizer = model.tokenizer();
         RunTokenizer.ensureCopied(tokenizer, dir);
@@ -220,14 +222,11 @@ public final class TuningRun {
                 InitialWeights.weights(model, dir, spec.objective().kind() != RunKind.GRPO ? null : prompt);
         RowsReport rows;
         if (precomputesReference(spec)) {
-            String reference = spec.objective().dpo().reference();
-            Path referencePath =
-                    StepName.of(Path.of(reference)).isPresent() ? dir.resolve(REFERENCE_STEP) : Path.of(reference);
             rows = new ReferencePass(
                             dir,
                             (out, scorer) ->
                                     ExampleRows.write(request, spec.data().order(), out, scorer, progress))
-                    .write(spec, reference.isEmpty() ? initialWeights : referencePath, referenceScores, folder);
+                    .write(spec, referenceModel(spec, dir).orElse(initialWeights), referenceScores, folder);
         } else {
             // Store zeros as reference scores. A run that needs a reference model evaluates it in each step.
             rows = ExampleRows.write(
@@ -246,6 +245,25 @@ public final class TuningRun {
                         extraEosIds));
         Disk.delete(dir.resolve(REFERENCE_STEP));
         Disk.delete(dir.resolve(ReferencePass.FOLDER));
+    }
+
+    /** The folder of {@code dpo.reference}, if the recipe names one. */
+    private static Optional<Path> referenceModel(RunSpec.Training spec, Path dir) {
+        return Optional.of(precomputesReference(spec) ? spec.objective().dpo().reference() : "")
+                .filter(reference -> !reference.isEmpty())
+                .map(Path::of)
+                .map(reference -> StepName.of(reference).isPresent() ? dir.resolve(REFERENCE_STEP) : reference);
+    }
+
+    /** Makes the next {@link #prepare} encode the examples and copy the initial weights again. */
+    public static void discard(RunSpec.Training spec, Path dir) throws IOException {
+        if (isPrepared(dir)) {
+            Disk.deleteDurably(dir.resolve(FOLDER).resolve(FILE));
+        }
+        String init = spec.model().init();
+        if (init == null || !Path.of(init).startsWith(dir.resolve(RunInputCopies.INITIAL_MODEL_FOLDER))) {
+            InitialWeights.deleteCopy(dir);
+        }
     }
 
     /** Whether a DPO run scores its reference model while it encodes its examples. */

@@ -15,6 +15,7 @@ import org.steelworks.core.id.RunId;
 import org.steelworks.core.recipe.RecipeReader;
 import org.steelworks.core.spec.ModelSpec;
 import org.steelworks.core.spec.OptimizerName;
+import org.steelworks.core.spec.SpecDigest;
 import org.steelworks.core.testkit.TestModels;
 import org.steelworks.data.plan.FeedPlan;
 
@@ -105,6 +106,34 @@ class FolderRecipeTest {
                 .as("steel data mix cannot add or remove sets")
                 .hasMessageContaining("data.train is [weight 1.0], the run has")
                 .hasMessageNotContaining("steel data mix");
+    }
+
+    @Test
+    void shouldKeepTheInitialValuesOfARecipeThatStatesNone() throws IOException {
+        Files.writeString(dir.resolve("recipe.resolved.yaml"), "# recipe digest 1234 of model\n" + RECIPE);
+        Files.writeString(dir.resolve("ledger.jsonl"), "{\"step\":1}\n");
+        String changed =
+                RECIPE.replace("seed: 11", "seed: 11, recompute_layers: 1, validate_every: 5, validate_batches: 2");
+        assertThat(FolderRecipe.mismatchError(dir, changed, recipes)).isNull();
+
+        FolderRecipe.replace(dir, RECIPE);
+        assertThat(FolderRecipe.recorded(dir)).startsWith("# recipe digest 1234 of model\n");
+        FolderRecipe.replace(dir, changed);
+        writeExistingRun(changed, "1234", 2);
+
+        assertThat(FolderRecipe.initialValues(dir))
+                .contains(new SpecDigest.ChangeableValues(20_000, 100, 0, List.of()));
+    }
+
+    @Test
+    void shouldNameForkOnlyForKeysThatAForkMayChange() throws IOException {
+        writeExistingRun(RECIPE, "1234", 3);
+
+        assertThat(FolderRecipe.mismatchError(dir, RECIPE.replace("seed: 11", "seed: 11, non_finite: skip"), recipes))
+                .contains("`steel fork`");
+        assertThat(FolderRecipe.mismatchError(dir, RECIPE.replace("seed: 11", "seed: 12"), recipes))
+                .contains("train.seed")
+                .doesNotContain("fork");
     }
 
     @Test

@@ -1,0 +1,138 @@
+package org.steelworks.ops.workflow.finetune;
+
+import static org.steelworks.core.json.Mappers.JSON;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.steelworks.core.recipe.FixedRecipeKeys;
+import org.steelworks.core.recipe.RunInputCopies;
+import org.steelworks.ops.run.files.RunRecipes;
+import org.steelworks.ops.run.identity.ContentDigests;
+import org.steelworks.ops.run.identity.InputRule.Finding;
+import org.steelworks.ops.run.identity.InputRule.Verdict;
+import org.steelworks.ops.run.identity.InputRule.Version;
+
+/**
+ * A request that resumes an output folder. It may name the inputs by other paths, and may change the settings that any
+ * resume may change. Blocks on disk I/O.
+ *
+ * @param planned the request that the folder was planned for
+ */
+record ResumedRequest(Request request, Request planned, OutputFolder folder) {
+
+    /** @throws IllegalArgumentException if the folder was planned with other options */
+    static ResumedRequest of(Request request, OutputFolder folder) throws IOException {
+        RequestPaths own = RequestPaths.of(request, folder.dir());
+        // A folder without stored paths can be resumed only with the same ones.
+        List<RequestPaths> candidates = folder.storedPaths()
+                .map(List::of)
+                .orElseGet(() -> List.of(own, own.withSettings(fixedSettings(request))));
+        for (RequestPaths candidate : candidates) {
+            Request planned = candidate.applyTo(request);
+            if (folder.matchesRequest(planned)
+                    && planned.data().size() == request.data().size()
+                    && planned.validation().size() == request.validation().size()
+                    && fixedSettings(planned).equals(fixedSettings(request))
+                    && withoutFiles(planned.reward()).equals(withoutFiles(request.reward()))) {
+                return new ResumedRequest(request, planned, folder);
+            }
+        }
+        throw new IllegalArgumentException(folder.dir()
+                + " was started with another model, other data or other options: repeat that command with --resume,"
+                + " or name another folder with --out. steel fork continues its run with another learning rate or"
+                + " length");
+    }
+
+    private static List<String> fixedSettings(Request request) {
+        return request.settings().stream()
+                .filter(setting -> !FixedRecipeKeys.mayChange(setting.split("=", 2)[0].strip()))
+                .toList();
+    }
+
+    /** The run compares the files of a reward program itself. */
+    private static List<String> withoutFiles(List<String> command) {
+        return command.stream().map(word -> word.startsWith("/") ? "/" : word).toList();
+    }
+
+    /** The settings that the planned request did not have. */
+    List<String> changedSettings() {
+        return request.settings().stream()
+                .filter(setting -> !planned.settings().contains(setting))
+                .toList();
+    }
+
+    /**
+     * Compares the model and the data with those of the plan, and returns the warnings.
+     *
+     * @throws IllegalArgumentException if the request names another input
+     */
+    List<String> checkInputs() throws IOException {
+        ContentDigests digests = new ContentDigests();
+        List<Finding> findings = new ArrayList<>();
+        compareModel(digests).ifPresent(findings::add);
+        List<Path> plannedInputs = planned.inputs().toList();
+        List<Path> inputs = request.inputs().toList();
+        for (int i = 0; i < inputs.size(); i++) {
+            findings.add(ContentDigests.compare(
+                    i < request.data().size() ? "--data" : "--validation",
+                    new Version(plannedInputs.get(i).toString(), folder.storedDigest(i)),
+                    inputs.get(i).toString(),
+                    digests::dataFiles));
+        }
+        List<String> replaced = findings.stream()
+                .filter(Finding::isOtherInput)
+                .map(Finding::describe)
+                .toList();
+        if (!replaced.isEmpty()) {
+            throw new IllegalArgumentException(folder.dir() + " was started with other inputs: "
+                    + String.join("; ", replaced) + ". Resume with those inputs, or name another folder with --out");
+        }
+        return findings.stream()
+                .filter(finding -> finding.verdict() != Verdict.SAME)
+                .map(finding -> finding.describe()
+                        + ". The run keeps its own copy. To train on this one, name another folder with --out")
+                .toList();
+    }
+
+    /** An unfinished run reports an edit of its {@code model.init} itself. */
+    private Optional<Finding> compareModel(ContentDigests digests) {
+        boolean inPlace = request.model().equals(planned.model());
+        if (inPlace && !Files.exists(folder.initialModel()) && !Files.exists(folder.model())) {
+            return Optional.empty();
+        }
+        Optional<String> original = Stream.of(
+                        folder.initialModel(), folder.run().resolve(RunInputCopies.INITIAL_MODEL_FOLDER))
+                .flatMap(copy -> digests.weights(copy.toString()).stream())
+                .findFirst();
+        return Optional.of(ContentDigests.compare(
+                "the model", new Version(planned.model(), original), request.model(), digests::weights));
+    }
+
+    /** Returns the overrides that give the folder's recipe the paths and settings of this request. */
+    List<String> overrides() throws IOException {
+        List<String> overrides = new ArrayList<>(changedSettings());
+        if (!request.reward().equals(planned.reward())) {
+            overrides.add(FixedRecipeKeys.REWARD_COMMAND + "=" + JSON.valueToTree(request.reward()));
+        }
+        if (!request.model().equals(planned.model()) && request.model().startsWith("/")) {
+            RunRecipes.reader()
+                    .fixedKeys(
+                            Files.readString(folder.recipe()), folder.recipe().toString(), folder.dir())
+                    .inputs()
+                    .forEach((key, location) -> {
+                        if (location.equals(planned.model()) || location.equals(planned.model() + "/config.json")) {
+                            String moved = request.model()
+                                    + location.substring(planned.model().length());
+                            overrides.add(key + "=" + TextNode.valueOf(moved));
+                        }
+                    });
+        }
+        return overrides;
+    }
+}

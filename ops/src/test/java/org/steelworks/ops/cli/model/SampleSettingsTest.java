@@ -1,0 +1,92 @@
+package org.steelworks.ops.cli.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.steelworks.ops.cli.CliRun;
+import org.steelworks.ops.cli.Steel;
+import org.steelworks.ops.cli.console.CommandFailure;
+import org.steelworks.ops.testkit.TinyModel;
+
+/** Tests which inputs may resume the output folder of {@code steel sample}. */
+class SampleSettingsTest {
+    private static final String PROMPT = "{\"prompt\": \"a\", \"answer\": 1}\n";
+
+    @TempDir
+    private Path root;
+
+    private Path project;
+
+    @BeforeEach
+    void sampleOnce() throws IOException {
+        project = root.resolve("project");
+        TinyModel.write(project.resolve("model"));
+        Files.writeString(project.resolve("prompts.jsonl"), PROMPT);
+        Files.writeString(project.resolve("reward.sh"), "while read -r line; do echo 1; done\n");
+        assertThat(sample().exitCode()).isZero();
+    }
+
+    private CliRun sample() {
+        return CliRun.of(
+                "sample",
+                project.resolve("model"),
+                "--prompts",
+                project.resolve("prompts.jsonl"),
+                "--out",
+                project.resolve("out"),
+                "--completions=1",
+                "--max-new-tokens=1",
+                "--reward-command",
+                "sh",
+                project.resolve("reward.sh"));
+    }
+
+    private void assertRefused(String cause) {
+        CliRun refused = sample();
+        assertThat(refused.err()).contains(cause);
+        assertThat(refused.exitCode()).isEqualTo(CommandFailure.USAGE);
+    }
+
+    @Test
+    void shouldResumeAfterAMoveWithMorePromptsAndARepairedReward() throws IOException {
+        project = Files.move(project, root.resolve("moved"));
+        Files.writeString(project.resolve("prompts.jsonl"), PROMPT + PROMPT.replace("\"a\"", "\"b\""));
+        assertThat(sample().err()).contains("prompt 2/2").doesNotContain("prompt 1/2", "has changed");
+
+        Files.writeString(project.resolve("reward.sh"), "# repaired\n", StandardOpenOption.APPEND);
+        CliRun repaired = sample();
+        assertThat(repaired.err()).contains("warning: the reward sh reward.sh has changed");
+        assertThat(repaired.exitCode()).isZero();
+    }
+
+    @Test
+    void shouldRefuseEditedPromptsAndWeights() throws IOException {
+        Files.writeString(project.resolve("prompts.jsonl"), PROMPT.replace("\"a\"", "\"bc\""));
+        assertRefused("prompts.jsonl has changed");
+
+        Files.writeString(project.resolve("prompts.jsonl"), PROMPT);
+        Path weights = project.resolve("model/model.safetensors");
+        byte[] bytes = Files.readAllBytes(weights);
+        bytes[bytes.length - 4] ^= 1;
+        Files.write(weights, bytes);
+        assertRefused("the model " + project.resolve("model") + " has changed");
+    }
+
+    @Test
+    void shouldResumeAFolderWithoutDigests() throws IOException {
+        Path file = project.resolve("out/sample.json");
+        ObjectNode settings = (ObjectNode) Steel.JSON.readTree(file.toFile());
+        Files.writeString(
+                file, settings.remove(List.of("digests", "prompt_bytes")).toString());
+
+        assertThat(sample().exitCode()).isZero();
+    }
+}
