@@ -119,7 +119,7 @@ class PolicyTest {
             QUEUE | 3-3, 1-2 =2                 | the job needs 3 workers, 2 of 4 are free
             QUEUE | 1-1, 0-0 =0, 0-0 =0, 0-0 =0 | the job waits for a run to end: 3 may run at once
             QUEUE | 1-1, 4-4 p3, 2-2 =2         | the job is queued after job b (priority 3)
-            QUEUE | 8-8                         | the job needs 8 workers, the cluster has 4: start more, or lower cluster.workers.min
+            QUEUE | 8-8                         | the job needs 8 workers, the cluster has 4: start more, or stop it and submit it with a lower cluster.workers.min
             QUEUE | 1-1 @bo q2, 2-2 =2 @bo q2   | the job waits for another run of the token 'bo', which may have 2 workers at once
             """)
     void shouldSayWhyAndForWhom(Policy policy, String jobs, String reason) {

@@ -151,7 +151,8 @@ public final class RunDevice implements AutoCloseable {
                         chunkRows)
                 .rejectionReason(GpuProbe.require(), 0)
                 .ifPresent(reason -> {
-                    throw new DeviceMissingException(reason);
+                    throw new DeviceMissingException(reason
+                            + ". A run that has steps can only raise train.recompute_layers, by a resume or a fork");
                 });
     }
 

@@ -20,18 +20,19 @@ public enum ReasonCode {
 
     // The queue and the states of jobs
     JOB_STARTS("the job is about to start"),
-    CLUSTER_TOO_SMALL("the job needs {0:worker}, the cluster has {1}: start more, or lower cluster.workers.min"),
+    CLUSTER_TOO_SMALL(
+            "the job needs {0:worker}, the cluster has {1}: start more, or stop it and submit it with a lower cluster.workers.min"),
     WORKERS_BUSY("the job needs {0:worker}, {1} of {2} are free"),
     TOO_MANY_RUNS("the job waits for a run to end: {0} may run at once"),
     TOKEN_LIMIT("the job waits for another run of the token '{0}', which may have {1:worker} at once"),
     QUEUED_AFTER("the job is queued after job {0} (priority {1})"),
     WAITS_FOR_GRANT("the job waits for a GPU, because other jobs need all of them"),
     TOO_FEW_GPUS(
-            "the job needs {0:worker} with a GPU, the cluster has {1}: start more, or change the recipe's device or cluster.workers.min"),
+            "the job needs {0:worker} with a GPU, the cluster has {1}: start more, or stop it and submit it with another train.device or cluster.workers.min"),
     NO_SUCH_MODEL(
-            "no worker has the cluster.device_model '{0}', the cluster has {1}: start such workers, or change the key"),
+            "no worker has the cluster.device_model '{0}', the cluster has {1}: start such workers, or stop the job and submit it with another value"),
     KINDS_TOO_SMALL(
-            "the job needs {0:worker} of one kind, the cluster has {1}: start more, or lower cluster.workers.min"),
+            "the job needs {0:worker} of one kind, the cluster has {1}: start more, or stop it and submit it with a lower cluster.workers.min"),
     WAITS_FOR_KIND("the job waits for {0:worker} with {1}, on which it began; the cluster has {2}"),
     OTHER_MODEL("the job began on {0}, but its cluster.device_model is '{1}'"),
     CHAPTER_MOVES("`steel resume {0} --new-chapter` moves it to {1}, in a new chapter"),
@@ -115,8 +116,9 @@ public enum ReasonCode {
     GPU_ERROR("GPU {0} failed: {1}"),
     GPU_RETIRED("{0}. This has happened {1} times, so the GPU is retired: check it with nvidia-smi and"
             + " steel doctor --gpu, then restart the worker"),
-    GPU_TOO_SMALL("{0}. Its memory has run out {1} times in this run: lower train.micro_batch, raise"
-            + " train.recompute_layers, or stop other programs on that GPU"),
+    GPU_TOO_SMALL("{0}. Its memory has run out {1} times in this run: stop other programs on that GPU, or"
+            + " resume with a higher train.recompute_layers. On a cluster, set that key with steel fork. A lower"
+            + " train.micro_batch needs a new run"),
     SLOW("the worker needs {0} s for its share of a step and the others {1} s: steps take up to {2} times"
             + " as long as without it"),
     STEADY("the worker is as fast as the others again"),
@@ -160,8 +162,8 @@ public enum ReasonCode {
     NON_FINITE_RETRIED("{0}: other workers compute it again"),
     NON_FINITE_SKIPPED("{0} twice with the same result: it is skipped as train.non_finite says"),
     NON_FINITE_STOPS("{0} twice with the same result, so the data or the computation is at fault;"
-            + " train.non_finite is stop. Lower train.optimizer.lr, look at the step's samples, or set"
-            + " train.non_finite: skip"),
+            + " train.non_finite is stop. Look at the step's samples, or continue from an earlier step with steel fork"
+            + " and a lower train.optimizer.lr or train.non_finite: skip"),
     NON_FINITE_VARIES("{0} with a different result on each of {1} tries: a device computes wrongly"),
     NON_FINITE_DEVICE("{0} repeatedly computed NaN or infinity in step {1}, where other workers got finite results"),
     NON_FINITE_COUNT("the run has skipped {0} of {1:step} because of NaN or infinity"),
