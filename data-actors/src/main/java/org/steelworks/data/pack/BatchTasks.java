@@ -17,7 +17,7 @@ interface BatchTasks extends Closeable {
                 ? new TokenArrayTasks(
                         file.array().get(),
                         from,
-                        encoder.eos(),
+                        encoder.marks(),
                         encoder.tokenizer().vocabularySize())
                 : new FileTasks(file, from, encoder);
     }

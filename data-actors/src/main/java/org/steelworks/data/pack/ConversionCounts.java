@@ -14,15 +14,29 @@ import java.util.stream.Stream;
  * @param padding the padding ids that were removed
  * @param emptyDocuments the documents without ids
  * @param blockRows the rows that are blocks of a token stream instead of documents
- * @param maskedRows the rows whose labels exclude some of their tokens from the loss
+ * @param maskedRows the rows whose labels or loss masks exclude some of their tokens from the loss
+ * @param likelyBlocks the rows of one length without marks that were joined
+ * @param likelyDocuments the rows of one length without marks that got an end token
  */
 record ConversionCounts(
-        long tokens, long ends, long endsAdded, long padding, long emptyDocuments, long blockRows, long maskedRows) {
-    static final ConversionCounts NONE = new ConversionCounts(0, 0, 0, 0, 0, 0, 0);
-    static final ConversionCounts EMPTY_DOCUMENT = new ConversionCounts(0, 0, 0, 0, 1, 0, 0);
+        long tokens,
+        long ends,
+        long endsAdded,
+        long padding,
+        long emptyDocuments,
+        long blockRows,
+        long maskedRows,
+        long likelyBlocks,
+        long likelyDocuments) {
+    static final ConversionCounts NONE = new ConversionCounts(0, 0, 0, 0, 0, 0, 0, 0, 0);
+    static final ConversionCounts EMPTY_DOCUMENT = new ConversionCounts(0, 0, 0, 0, 1, 0, 0, 0, 0);
 
-    static ConversionCounts of(long tokens, boolean hasEnd, boolean endAdded) {
-        return new ConversionCounts(tokens, hasEnd ? 1 : 0, endAdded ? 1 : 0, 0, 0, 0, 0);
+    /** Follows a subject and its verb, such as "the mask excludes". */
+    static final String LOSS_MASK_ADVICE = " tokens from the loss, but pretraining learns all tokens; to learn only"
+            + " answers, give their text to steel finetune";
+
+    static ConversionCounts of(long tokens, boolean hasEnd, boolean endAdded, long padding) {
+        return new ConversionCounts(tokens, hasEnd ? 1 : 0, endAdded ? 1 : 0, padding, 0, 0, 0, 0, 0);
     }
 
     ConversionCounts plus(ConversionCounts other) {
@@ -33,7 +47,9 @@ record ConversionCounts(
                 padding + other.padding,
                 emptyDocuments + other.emptyDocuments,
                 blockRows + other.blockRows,
-                maskedRows + other.maskedRows);
+                maskedRows + other.maskedRows,
+                likelyBlocks + other.likelyBlocks,
+                likelyDocuments + other.likelyDocuments);
     }
 
     /** Describes the conversion, one sentence for each count that is not 0. */
@@ -46,11 +62,18 @@ record ConversionCounts(
                         note(emptyDocuments, "left out %,d documents without token ids"),
                         note(
                                 blockRows,
-                                "%,d rows of equal length have " + end + " inside, so they were joined as they are"),
+                                "%,d rows of equal length have begin or end tokens inside, so they were joined as they are"),
+                        note(
+                                likelyBlocks,
+                                "warning: %,d rows have one length and no end token, so they were joined as blocks of a"
+                                        + " stream; if they are whole documents, write the end token after each"),
+                        note(
+                                likelyDocuments,
+                                "warning: %,d rows have one length and no end token, so each got one; if they are"
+                                        + " blocks of a stream, save them as an .npy array, whose rows are joined"),
                         note(
                                 maskedRows,
-                                "warning: the labels of %,d rows exclude tokens from the loss, but pretraining learns"
-                                        + " all tokens; to learn only answers, give their text to steel finetune"),
+                                "warning: the labels of %,d rows, or their loss masks, exclude" + LOSS_MASK_ADVICE),
                         note(
                                 ends + endsAdded == 0 ? tokens : 0,
                                 "warning: " + end + " is not among the %,d ids, so the model will not learn to stop;"

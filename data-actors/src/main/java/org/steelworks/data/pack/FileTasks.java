@@ -56,7 +56,8 @@ final class FileTasks implements BatchTasks {
                             file, new FormatDetector.Detection(RawFormat.JSONL, Container.LINES, Encoding.UTF_8))
                     : PackInput.openTextOrIds(file, encoder.rules().fields());
             if (input.column().isPresent()) {
-                idRows = IdRowEncoder.of(input, encoder.tokenizer(), encoder.eos());
+                idRows = IdRowEncoder.of(
+                        input, encoder.marks(), encoder.tokenizer().vocabularySize());
             }
         } catch (FormatDetector.UnsupportedFile e) {
             unreadableReason = RejectLog.UNREAD_FILE + e.getMessage();

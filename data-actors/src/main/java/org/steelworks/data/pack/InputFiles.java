@@ -8,11 +8,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.CorpusFiles;
 import org.steelworks.data.read.input.CorpusOptions;
@@ -22,6 +25,8 @@ import org.steelworks.data.read.input.NameRule;
 import org.steelworks.data.read.input.SkippedFiles;
 import org.steelworks.data.read.record.ReadingRules;
 import org.steelworks.data.shard.ForeignTokens;
+import org.steelworks.data.shard.foreign.ArraySelection;
+import org.steelworks.data.shard.foreign.IdType;
 import org.steelworks.data.shard.foreign.InputSelection;
 import org.steelworks.data.shard.foreign.InvalidTokens;
 import org.steelworks.data.shard.foreign.TokenArray;
@@ -32,8 +37,9 @@ import org.steelworks.data.shard.foreign.TokenFile;
  *
  * @param files the files, sorted by name
  * @param notes which files were skipped, and why
+ * @param folders the input folders whose token files were selected
  */
-record InputFiles(List<Input> files, List<String> notes) {
+record InputFiles(List<Input> files, List<String> notes, List<Folder> folders) {
     /** The only files that Steel-LLM's packing reads. */
     private static final NameRule STEEL_LLM_NAMES = new NameRule(List.of(".jsonl", ".jsonl.gz", ".jsonl.zst"), false);
 
@@ -49,6 +55,13 @@ record InputFiles(List<Input> files, List<String> notes) {
     record Input(
             String name, Path path, long bytes, boolean named, CorpusOptions options, Optional<TokenArray> array) {}
 
+    /**
+     * An input folder with files to pack.
+     *
+     * @param skipped its files that are neither packed nor in a held-out split
+     */
+    record Folder(Path root, List<Input> chosen, List<Path> skipped) {}
+
     /** Finds the files of a packing job, and checks the headers of its token files. */
     static InputFiles of(PackSpec spec) throws IOException {
         if (spec.rules() instanceof PackRules.Original || spec.rules().fields() != FieldRule.TEXT) {
@@ -62,16 +75,7 @@ record InputFiles(List<Input> files, List<String> notes) {
             // Megatron's recipes name the two files by their common prefix.
             boolean isPrefix = !Files.exists(given) && Files.exists(Path.of(given + ".idx"));
             Path root = isPrefix ? Path.of(given + ".idx") : given;
-            InputSelection selection = finder.select(root, spec.tokenType().isPresent());
-            for (TokenFile file : selection.tokens()) {
-                finder.add(
-                        root,
-                        file.path(),
-                        file.column().isPresent()
-                                ? Optional.empty()
-                                : Optional.of(TokenArray.open(file, spec.tokenType())));
-            }
-            finder.addTexts(root, selection.texts());
+            finder.addTextsAndTokens(root, spec.tokenType());
         }
         InputFiles found =
                 finder.result(spec.inputs(), NameRule.of(spec.options().format(), ReadingRules.CORRECTED));
@@ -103,9 +107,7 @@ record InputFiles(List<Input> files, List<String> notes) {
         Finder finder = new Finder(options);
         List<String> advice = new ArrayList<>();
         for (Path root : roots) {
-            InputSelection selection = finder.select(root, false);
-            selection.advice(root).ifPresent(advice::add);
-            finder.addTexts(root, selection.forText(finder.skipped));
+            finder.addTextsOnly(root).ifPresent(advice::add);
         }
         if (finder.inputs.isEmpty() && !advice.isEmpty()) {
             throw new InvalidTokens("there is no text to read: " + advice.get(0));
@@ -125,18 +127,44 @@ record InputFiles(List<Input> files, List<String> notes) {
         private final SkippedFiles skipped = new SkippedFiles();
         private final List<Input> inputs = new ArrayList<>();
         private final Set<Path> seen = new HashSet<>();
+        private final Map<Path, List<Path>> skippedByFolder = new LinkedHashMap<>();
+        private Optional<Path> lossMask = Optional.empty();
 
         Finder(CorpusOptions options) {
             this.options = options;
         }
 
-        InputSelection select(Path root, boolean typeGiven) throws IOException {
+        /** A selection takes token files out of its skipped files, so {@code ofRoot} must not have another path's. */
+        private InputSelection select(Path root, boolean typeGiven, SkippedFiles ofRoot) throws IOException {
             requireExisting(root);
-            // A selection takes token files out of its skipped files, so it must not see those of another path.
+            return InputSelection.of(root, options, typeGiven, ofRoot);
+        }
+
+        /** Returns the advice for a path that has only tokens. */
+        Optional<String> addTextsOnly(Path root) throws IOException {
             SkippedFiles ofRoot = new SkippedFiles();
-            InputSelection selection = InputSelection.of(root, options, typeGiven, ofRoot);
+            InputSelection selection = select(root, false, ofRoot);
             skipped.addAll(ofRoot);
-            return selection;
+            addTexts(root, selection.forText(skipped));
+            return selection.advice(root);
+        }
+
+        void addTextsAndTokens(Path root, Optional<IdType> type) throws IOException {
+            SkippedFiles ofRoot = new SkippedFiles();
+            InputSelection selection = select(root, type.isPresent(), ofRoot);
+            ArraySelection arrays = ArraySelection.of(selection.tokens(), ofRoot);
+            skipped.addAll(ofRoot);
+            lossMask = lossMask.or(arrays::lossMask);
+            for (TokenFile file : arrays.tokens()) {
+                add(
+                        root,
+                        file.path(),
+                        file.column().isPresent() ? Optional.empty() : Optional.of(TokenArray.open(file, type)));
+            }
+            addTexts(root, selection.texts());
+            if (Files.isDirectory(root)) {
+                skippedByFolder.put(root, ofRoot.files());
+            }
         }
 
         void addTexts(Path root, List<Path> files) throws IOException {
@@ -165,7 +193,28 @@ record InputFiles(List<Input> files, List<String> notes) {
             }
             inputs.sort(Comparator.comparing(Input::name, InputFiles::byCodePoint)
                     .thenComparing(input -> input.path().toString(), InputFiles::byCodePoint));
-            return new InputFiles(List.copyOf(inputs), skipped.summarize());
+            List<String> notes = new ArrayList<>(skipped.summarize());
+            lossMask.ifPresent(file ->
+                    notes.add("warning: " + DisplayName.of(file) + " may exclude" + ConversionCounts.LOSS_MASK_ADVICE));
+            return new InputFiles(List.copyOf(inputs), List.copyOf(notes), folders(read));
+        }
+
+        private List<Folder> folders(Set<Path> read) {
+            List<Folder> folders = new ArrayList<>();
+            skippedByFolder.forEach((root, others) -> {
+                List<Input> chosen = inputs.stream()
+                        .filter(file -> file.path().startsWith(root))
+                        .toList();
+                List<Path> all = Stream.concat(chosen.stream().map(Input::path), others.stream())
+                        .toList();
+                List<Path> unread = CorpusFiles.withoutHeldOutNames(root, all, new SkippedFiles()).stream()
+                        .filter(file -> !read.contains(file))
+                        .toList();
+                if (!chosen.isEmpty()) {
+                    folders.add(new Folder(root, chosen, unread));
+                }
+            });
+            return List.copyOf(folders);
         }
     }
 

@@ -58,12 +58,7 @@ record PackInput(InputFiles.Input file, FormatDetector.Detection detection, Opti
     /** Opens a file as {@link #open} does, unless it has a column of token ids in place of text. */
     static PackInput openTextOrIds(InputFiles.Input file, FieldRule fields)
             throws IOException, FormatDetector.UnsupportedFile {
-        boolean mayHaveIds = fields == FieldRule.TEXT
-                && file.options().format().isGeneric()
-                && (file.named() || TABLES.accepts(file.name()))
-                && Files.isReadable(file.path());
-        Optional<TokenColumn> column =
-                mayHaveIds ? TokenColumn.in(file.path(), file.options().field()) : Optional.empty();
+        Optional<TokenColumn> column = idColumn(file, fields);
         return column.isEmpty()
                 ? open(file, fields)
                 : new PackInput(
@@ -71,6 +66,14 @@ record PackInput(InputFiles.Input file, FormatDetector.Detection detection, Opti
                         new FormatDetector.Detection(
                                 RawFormat.RECORDS, column.get().container(), Encoding.UTF_8),
                         column);
+    }
+
+    static Optional<TokenColumn> idColumn(InputFiles.Input file, FieldRule fields) throws IOException {
+        boolean mayHaveIds = fields == FieldRule.TEXT
+                && file.options().format().isGeneric()
+                && (file.named() || TABLES.accepts(file.name()))
+                && Files.isReadable(file.path());
+        return mayHaveIds ? TokenColumn.in(file.path(), file.options().field()) : Optional.empty();
     }
 
     /** Describes the skipped content at the start of a table, such as title rows and other sheets. */

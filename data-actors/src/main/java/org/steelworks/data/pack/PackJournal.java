@@ -32,6 +32,8 @@ import org.steelworks.data.shard.ShardWriter;
  */
 final class PackJournal implements Closeable {
     private static final int SEALING_THREADS = 4;
+    /** Increment this if the same token files would give other shards. Shards of text stay valid. */
+    private static final int CONVERSION_VERSION = 1;
 
     /**
      * One line of the journal.
@@ -41,6 +43,7 @@ final class PackJournal implements Closeable {
      * @param outputs a digest of the sizes and modification times of the shards' files
      * @param shards the shards completed since the previous line
      * @param remainder a note on how the leftover tokens were handled if the packing process has ended, otherwise empty
+     * @param conversionVersion the rules by which token ids were converted. It is 0 in the journals of earlier releases
      */
     record Entry(
             String options,
@@ -48,20 +51,23 @@ final class PackJournal implements Closeable {
             String outputs,
             List<ShardIndex.Shard> shards,
             ResumePoint point,
-            String remainder) {}
+            String remainder,
+            int conversionVersion) {}
 
     private final Path folder;
     private final FileChannel file;
     private final String options;
+    private final PackPlan plan;
     private final InputDigests inputs;
     private final List<Entry> entries = new ArrayList<>();
     private final OrderedTasks<Entry> sealing = new OrderedTasks<>("pack-seal", SEALING_THREADS);
     /** After a failure nothing more is appended, because the lines must have no gap. */
     private boolean failed;
 
-    PackJournal(ShardFolder out, String options, InputDigests inputs) throws IOException {
+    PackJournal(ShardFolder out, String options, PackPlan plan, InputDigests inputs) throws IOException {
         this.folder = out.staging();
         this.options = options;
+        this.plan = plan;
         this.inputs = inputs;
         this.file = FileChannel.open(
                 out.journal(), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -117,6 +123,9 @@ final class PackJournal implements Closeable {
         if (!inputs.upTo(entry.point()).equals(entry.inputs())) {
             return Optional.of("input files were changed, added or removed");
         }
+        if (entry.conversionVersion() != CONVERSION_VERSION && plan.hasConverted(entry.point())) {
+            return Optional.of("another release converted its token ids by other rules");
+        }
         if (!outputDigest(entry.shards()).equals(entry.outputs())
                 || folder.resolve(ShardFolder.QUARANTINE).toFile().length()
                         < entry.point().quarantineBytes()) {
@@ -158,7 +167,8 @@ final class PackJournal implements Closeable {
                 Disk.sync(folder.resolve(ShardFolder.QUARANTINE));
             }
             Disk.sync(folder);
-            return new Entry(options, inputs.upTo(point), outputDigest(shards), shards, point, remainder);
+            return new Entry(
+                    options, inputs.upTo(point), outputDigest(shards), shards, point, remainder, CONVERSION_VERSION);
         });
         appendReady();
     }

@@ -1,8 +1,10 @@
 package org.steelworks.data.pack;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.steelworks.data.order.PythonRandom;
+import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.shard.format.RemainderRule;
 
 /**
@@ -13,6 +15,21 @@ record PackPlan(List<Partition> partitions, RemainderRule remainder) {
 
     /** The input files of one packing process, and the name prefix of its shards. */
     record Partition(String prefix, List<InputFiles.Input> files) {}
+
+    /** Whether the shards that were finished at this point may hold converted token ids. */
+    boolean hasConverted(ResumePoint point) throws IOException {
+        if (!point.counts().conversion().equals(ConversionCounts.NONE)) {
+            return true;
+        }
+        // The counts leave out the row that finished the last shard.
+        List<InputFiles.Input> files = partitions.get(point.process()).files();
+        if (point.position().file() == files.size()) {
+            return false;
+        }
+        InputFiles.Input file = files.get(point.position().file());
+        return file.array().isPresent()
+                || PackInput.idColumn(file, FieldRule.TEXT).isPresent();
+    }
 
     static PackPlan of(List<InputFiles.Input> sorted, PackRules rules) {
         if (!(rules instanceof PackRules.Original steelLlmRules)) {

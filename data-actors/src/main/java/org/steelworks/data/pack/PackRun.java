@@ -42,6 +42,7 @@ public final class PackRun {
     private final RowEncoder encoder;
     private final ShardWriter.Format format;
     private final Consumer<String> notices;
+    private final Optional<String> inputWarning;
 
     private PackRun(PackSpec spec, Tokenizer tokenizer, InputFiles inputs, Consumer<String> notices)
             throws IOException {
@@ -57,6 +58,20 @@ public final class PackRun {
                 spec.shardTokens(),
                 spec.shrinksSingleShard(),
                 padTokenId());
+        this.inputWarning = checkInputs();
+    }
+
+    /** Makes the checks that need the tokenizer, before anything is written. Returns a warning. */
+    private Optional<String> checkInputs() throws IOException {
+        for (InputFiles.Folder folder : inputs.folders()) {
+            FolderSizeCheck.check(folder, tokenizer.vocabularySize());
+        }
+        for (InputFiles.Input file : inputs.files()) {
+            if (file.array().isPresent()) {
+                IndexPairing.check(file.array().get(), encoder.marks().eos(), tokenizer.vocabularySize());
+            }
+        }
+        return DecodingCheck.check(inputs.files(), tokenizer);
     }
 
     /** Packs the inputs and discards notices. */
@@ -109,14 +124,9 @@ public final class PackRun {
     private PackReport pack(Path tokenizerFolder, Consumer<PackProgress> listener) throws IOException {
         String optionsDigest = Sha256.of(List.of(RULES_VERSION, spec.rules(), format, tokenizer.digest(), eosTokenId())
                 + String.join(" ", spec.inputArguments()));
-        for (InputFiles.Input file : inputs.files()) {
-            if (file.array().isPresent()) {
-                IndexPairing.check(file.array().get(), eosTokenId(), tokenizer.vocabularySize());
-            }
-        }
         InputDigests stamps = new InputDigests(plan);
         ShardFolder folder = ShardFolder.open(spec.out(), tokenizerFolder);
-        try (PackJournal journal = new PackJournal(folder, optionsDigest, stamps)) {
+        try (PackJournal journal = new PackJournal(folder, optionsDigest, plan, stamps)) {
             try {
                 recover(folder, journal);
                 long writtenBytes = journal.shards().stream()
@@ -211,7 +221,7 @@ public final class PackRun {
                         + "; --in takes files with one JSON object a line that has a \"text\""
                         + inputs.notes().stream().map(note -> "\n" + note).collect(Collectors.joining()));
             }
-            return report(journal, tally.counts(), quarantine);
+            return report(folder, journal, tally.counts(), quarantine);
         }
     }
 
@@ -241,7 +251,8 @@ public final class PackRun {
                 + "\" in tokenizer_config.json to a token of its vocabulary, or give --end-token");
     }
 
-    private PackReport report(PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
+    private PackReport report(
+            ShardFolder folder, PackJournal journal, PackProgressTracker.Counts counts, RejectLog quarantine)
             throws IOException {
         ShardIndex index = new ShardIndex(
                 spec.blockLength(),
@@ -260,6 +271,10 @@ public final class PackRun {
         notes.addAll(counts.conversion().notes(eosTokenId()));
         spec.part().argument().ifPresent(part -> notes.add("left out the documents outside " + part));
         notes.addAll(journal.remainderNotes());
+        if (counts.conversion().tokens() > 0) {
+            notes.addAll(ConversionSummary.notes(folder.staging(), index, counts.tokens(), tokenizer, encoder.marks()));
+        }
+        inputWarning.ifPresent(notes::add);
         boolean onlyIds = counts.tokens()
                 == counts.conversion().tokens() + counts.conversion().endsAdded();
         return new PackReport(

@@ -1,5 +1,6 @@
 package org.steelworks.data.pack;
 
+import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,12 +12,13 @@ import org.steelworks.data.shard.ProvenanceWriter;
 import org.steelworks.text.StrictUtf8;
 import org.steelworks.text.tokens.Tokenizer;
 
-/**
- * Parses and tokenizes records. Thread-safe.
- *
- * @param eos the token that ends a document by the corrected rules
- */
-record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
+/** Parses and tokenizes records. Thread-safe. */
+record RowEncoder(PackRules rules, Tokenizer tokenizer, TokenMarks marks) {
+
+    /** @param eos the token that ends a document by the corrected rules */
+    RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) throws IOException {
+        this(rules, tokenizer, TokenMarks.of(tokenizer, eos));
+    }
 
     boolean usesSteelLlmRules() {
         return rules instanceof PackRules.Original;
@@ -51,12 +53,12 @@ record RowEncoder(PackRules rules, Tokenizer tokenizer, int eos) {
         }
         int[] textIds = tokenizer.encode(row.text());
         int[] ids = Arrays.copyOf(textIds, textIds.length + 1);
-        ids[textIds.length] = eos;
+        ids[textIds.length] = marks.eos();
         return document(lineNumber, ids);
     }
 
     private PackBatch.Row document(long lineNumber, int[] ids) {
-        return new PackBatch.Document(lineNumber, ids, ids != null && ProvenanceWriter.isDelimited(ids, eos));
+        return new PackBatch.Document(lineNumber, ids, ids != null && ProvenanceWriter.isDelimited(ids, marks.eos()));
     }
 
     private PackBatch.Row encodeLikeSteelLlm(RawLine line) {

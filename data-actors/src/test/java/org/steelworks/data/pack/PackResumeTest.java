@@ -236,7 +236,7 @@ class PackResumeTest {
         Path journal = folder.resolve("out/.packing/journal");
         String lines = Files.readString(journal);
         assertThat(lines).contains("\"conversion\"");
-        Files.writeString(journal, lines.replaceAll(",\"conversion\":\\{[^}]*}", ""));
+        Files.writeString(journal, lines.replaceAll(",\"conversion\":\\{[^}]*}|,\"conversionVersion\":1", ""));
 
         assertResumes("after " + shards + " finished shards");
     }

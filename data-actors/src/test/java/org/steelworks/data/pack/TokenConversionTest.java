@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,59 +11,28 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.steelworks.core.io.Disk;
-import org.steelworks.data.read.format.FieldRule;
 import org.steelworks.data.read.input.CorpusOptions;
 import org.steelworks.data.read.record.TextField;
 import org.steelworks.data.shard.ProvenanceFile;
 import org.steelworks.data.shard.ShardFile;
 import org.steelworks.data.shard.ShardIndex;
 import org.steelworks.data.shard.foreign.IdType;
-import org.steelworks.data.shard.foreign.InvalidTokens;
-import org.steelworks.data.shard.format.ShardHeader;
 import org.steelworks.text.tokens.TinyTokenizer;
 import org.steelworks.text.tokens.Tokenizer;
 
 /** The files in {@code tokens} come from their formats' own writers, through {@code tools/make_token_cases.py}. */
-class TokenConversionTest {
-    private static final int END = TinyTokenizer.EOS;
-    private static final int PAD = TinyTokenizer.PAD;
+class TokenConversionTest extends TokenPackingFixture {
     private static final int[] STREAM = {10, 11, 12, END, 20, 258, 30, 31, 32, 33, 34, END};
     private static final int[] DOCUMENTS = {10, 11, 12, END, 20, 258, END, 30, 31, 32, 33, 34, END};
-
-    @TempDir
-    private Path folder;
-
-    private Path tokenizer;
-    private Path in;
-    private Path out;
-    private int block = 4;
-    private int blocksPerShard = 1;
-    private Optional<IdType> type = Optional.empty();
-    private Optional<String> endToken = Optional.empty();
-    private DocumentPart part = DocumentPart.ALL;
-    private CorpusOptions options = CorpusOptions.DEFAULT;
-    private PackRules rules = new PackRules.Corrected(FieldRule.TEXT);
-
-    @BeforeEach
-    void setUp() throws IOException {
-        tokenizer = TinyTokenizer.write(folder.resolve("tok"));
-        in = Files.createDirectory(folder.resolve("in"));
-        out = folder.resolve("out");
-    }
 
     @ParameterizedTest
     @ValueSource(
@@ -190,6 +155,11 @@ class TokenConversionTest {
             {"input_ids":[[1,2]],"labels":["spam"]}~{"input_ids":[]} | 1 2 261 | left out 1 documents
             [{"token_ids":[1,2]},{"token_ids":[3]}] | 1 2 261 3 261 | to 2 documents
             {"input_ids":[1.0,2.0],"attention_mask":[1.0,0.0]} | 1 261 | removed 1 padding
+            {"input_ids":[1,2,3],"completion_mask":[0,1,1]} | 1 2 3 261 | warning: the labels of 1 rows
+            {"input_ids":[1,2,3],"assistant_masks":[false,true,true]} | 1 2 3 261 | warning: the labels of 1 rows
+            {"input_ids":[1,2,3],"is_answer":[0,0,1]} | 1 2 3 261 | warning: the labels of 1 rows
+            {"input_ids":"[1 2 3]","labels":"[-100 2 3]"} | 1 2 3 261 | warning: the labels of 1 rows
+            {"text":"[1 2]"} | 91 49 32 50 93 261 | shard
             {"text":"a","input_ids":[1,2]} | 97 261 | shard
             """)
     void shouldReadTheRowsOfAColumn(String rows, String expected, String note) throws IOException {
@@ -200,6 +170,58 @@ class TokenConversionTest {
                         .mapToInt(Integer::parseInt)
                         .toArray());
         assertThat(report.notes()).anyMatch(line -> line.contains(note));
+    }
+
+    @Test
+    void shouldNotWarnOfMasksThatExcludeNoText() throws IOException {
+        PackReport report = pack(write(
+                "rows.jsonl",
+                "{\"input_ids\": [1, 2, 259], \"attention_mask\": [1, 1, 0], \"loss_mask\": [1, 1, 0],"
+                        + " \"special_tokens_mask\": [0, 0, 1], \"token_type_ids\": [0, 1, 0]}"));
+
+        assertThat(warnings(report)).isEmpty();
+    }
+
+    /** NumPy aligns the values, wraps long lines, and writes a point after floating-point values. */
+    @ParameterizedTest
+    @ValueSource(strings = {"\"[  1  20\n 100]\"", "[  1.  20. 100.]", "1 20 100"})
+    void shouldReadIdsBetweenSpaces(String cell) throws IOException {
+        pack(write("rows.csv", "input_ids,attention_mask\n" + cell + ",[ True  True False]\n[7],[1]\n"));
+
+        assertThat(ids()).containsExactly(1, 20, END, 7, END);
+    }
+
+    @Test
+    void shouldRefuseAListThatNumpyHasShortened() throws IOException {
+        assertRefused(write("rows.csv", "id,input_ids\na,[1 2 3 ... 7 8 9]\n"), "rows.csv", "\"...\"", "Parquet");
+    }
+
+    @Test
+    void shouldRefuseAColumnThatHoldsAMask() throws IOException {
+        assertRefused(writeRows(Collections.nCopies(5, new int[] {1, 1, 0})), "its column input_ids holds a mask");
+    }
+
+    @Test
+    void shouldRefuseMegatronsImages() throws IOException {
+        Path file = copy("megatron-modes.bin", "a.bin");
+        byte[] index = Files.readAllBytes(in.resolve("a.idx"));
+        index[index.length - 2] = 1;
+        Files.write(in.resolve("a.idx"), index);
+
+        assertRefused(file, "a.idx, byte " + (index.length - 2), "sequence 1 has the mode 1");
+    }
+
+    @Test
+    void shouldPrintADecodedSampleAndTheMeanLength() throws IOException {
+        blocksPerShard = PackSpec.AUTO_SIZE;
+        PackReport report = pack(writeRows(List.of(
+                new int[] {'a', '\n', 0x1b, 0xe2, 0x80, 0xae},
+                "b".repeat(1001).chars().toArray())));
+
+        assertThat(report.notes())
+                .contains(
+                        "the mean length of a document is 504.5 tokens",
+                        "a decoded sample, from the start of the shards: a\\n\\x1b\\x202e<|im_end|>" + "b".repeat(186));
     }
 
     @Test
@@ -270,11 +292,7 @@ class TokenConversionTest {
                 .toList();
         Path file;
         if (layout.equals("rows")) {
-            file = write(
-                    "a.jsonl",
-                    documents.stream()
-                            .map(ids -> "{\"input_ids\": " + Arrays.toString(ids) + "}\n")
-                            .collect(Collectors.joining()));
+            file = writeRows(documents);
         } else {
             file = writeIds(
                     "a.bin", documents.stream().flatMapToInt(IntStream::of).toArray());
@@ -480,78 +498,5 @@ class TokenConversionTest {
                 }
             }
         }
-    }
-
-    private void assertRefused(Path file, String... causes) throws IOException {
-        assertThatThrownBy(() -> pack(file)).isInstanceOf(InvalidTokens.class).hasMessageContainingAll(causes);
-        assertThat(Files.exists(out) ? Disk.list(out) : List.of()).isEmpty();
-    }
-
-    private PackSpec spec(Path... inputs) {
-        return new PackSpec(
-                List.of(inputs),
-                tokenizer,
-                out,
-                block,
-                blocksPerShard,
-                rules,
-                2,
-                OptionalInt.empty(),
-                options,
-                type,
-                endToken,
-                part);
-    }
-
-    private PackReport pack(Path... inputs) throws IOException {
-        return PackRun.run(spec(inputs), progress -> {});
-    }
-
-    /** Copies a resource, and the index of a Megatron file with it. */
-    private Path copy(String resource, String name) throws IOException {
-        if (resource.startsWith("megatron") && resource.endsWith(".bin")) {
-            copy(resource.replace(".bin", ".idx"), name.replace(".bin", ".idx"));
-        }
-        try (InputStream content = getClass().getResourceAsStream("/tokens/" + resource)) {
-            return Files.write(in.resolve(name), content.readAllBytes());
-        }
-    }
-
-    private Path write(String name, String text) throws IOException {
-        return Files.writeString(in.resolve(name), text);
-    }
-
-    private Path writeIds(String name, int[] ids) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(2 * ids.length).order(ByteOrder.LITTLE_ENDIAN);
-        IntStream.of(ids).forEach(id -> bytes.putShort((short) id));
-        return Files.write(in.resolve(name), bytes.array());
-    }
-
-    private void writeIndex(List<int[]> documents) throws IOException {
-        int count = documents.size();
-        ByteBuffer bytes = ByteBuffer.allocate(42 + 20 * count).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.put("MMIDIDX\0\0".getBytes(StandardCharsets.US_ASCII)).putLong(1).put((byte) 8);
-        bytes.putLong(count).putLong(count + 1L);
-        documents.forEach(document -> bytes.putInt(document.length));
-        long position = 0;
-        for (int[] document : documents) {
-            bytes.putLong(position);
-            position += 2L * document.length;
-        }
-        IntStream.rangeClosed(0, count).forEach(bytes::putLong);
-        Files.write(in.resolve("a.idx"), bytes.array());
-    }
-
-    /** The ids of the shards, without padding. */
-    private int[] ids() throws IOException {
-        IntStream.Builder ids = IntStream.builder();
-        for (ShardIndex.Shard shard : ShardIndex.read(out).shards()) {
-            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(out.resolve(shard.file())))
-                    .order(ByteOrder.LITTLE_ENDIAN);
-            for (int i = 0; i < shard.tokens(); i++) {
-                ids.add(bytes.getShort(ShardHeader.BYTES + 2 * i));
-            }
-        }
-        return ids.build().toArray();
     }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.steelworks.data.read.format.RawFormat;
 import org.steelworks.data.read.record.ReadingRules;
@@ -16,6 +17,7 @@ import org.steelworks.data.read.record.Split;
 public final class CorpusFiles {
     private static final String REPORT = "report.json";
     private static final String QUARANTINE = "quarantine.jsonl";
+    private static final Pattern MEGATRON_CACHE = Pattern.compile("[0-9a-f]{32}-\\w+-(\\w+-)?description\\.txt");
     private static final Set<String> TOKENIZER_FILES = Set.of(
             "tokenizer.json",
             "tokenizer_config.json",
@@ -69,6 +71,9 @@ public final class CorpusFiles {
                 };
         if (isReport) {
             return Optional.of("steel prepare writes " + name + " next to its documents");
+        }
+        if (MEGATRON_CACHE.matcher(name).matches()) {
+            return Optional.of("it describes the cached sample order of a run of Megatron");
         }
         if (TOKENIZER_FILES.contains(name) && isBeside(file, "tokenizer.json", "tokenizer_config.json")) {
             return Optional.of("it belongs to a tokenizer or a model");

@@ -4,7 +4,8 @@ import java.util.regex.Pattern;
 
 /** Formats file names for messages. Line breaks and other control characters are escaped. */
 public final class DisplayName {
-    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+    /** Control characters, and the bidirectional controls that reorder a line. */
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\u202a-\\u202e\\u2066-\\u2069]");
 
     private DisplayName() {}
 

@@ -40,6 +40,11 @@ public final class SkippedFiles {
         other.partialSkips.values().forEach(part -> part.files().forEach(file -> addPartialSkip(file, part.why())));
     }
 
+    /** The files that are skipped whole. */
+    public List<Path> files() {
+        return causes.values().stream().flatMap(cause -> cause.files().stream()).toList();
+    }
+
     /** Removes the files that pass a test, so that the caller can use them or give another reason. Sorts them by path. */
     public List<Path> take(Predicate<Path> test) {
         Set<Path> taken = new HashSet<>();

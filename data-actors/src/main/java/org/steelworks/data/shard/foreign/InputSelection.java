@@ -82,12 +82,22 @@ public record InputSelection(List<Path> texts, List<TokenFile> tokens) {
         SkippedFiles skipped = new SkippedFiles();
         List<Path> tables = FolderFiles.of(root, TABLES, skipped);
         List<TokenFile> binary = binaryFiles(root, false, skipped);
-        return binary.isEmpty() ? firstColumn(tables, TextField.TEXT) : Optional.of(binary.get(0));
+        return binary.isEmpty() ? firstColumn(tables, TextField.TEXT) : Optional.of(example(binary));
+    }
+
+    /** The file that a message names. */
+    private static TokenFile example(List<TokenFile> files) {
+        return files.stream()
+                .filter(file -> !SidecarNames.isOtherField(file.path()))
+                .findFirst()
+                .orElse(files.get(0));
     }
 
     /** Takes the binary token files of a folder's training split out of its skipped files. */
     private static List<TokenFile> binaryFiles(Path root, boolean typeGiven, SkippedFiles skipped) throws IOException {
         Map<Path, TokenFile> files = new TreeMap<>();
+        skipped.take(SidecarNames::describesDatatrove)
+                .forEach(file -> skipped.add(file, "it describes a token file of datatrove"));
         Path index = root.resolve(TokenFormat.INDEX);
         Optional<TokenFormat> indexed = TokenFormat.ofIndex(index);
         indexed.ifPresent(format -> files.put(index, new TokenFile(index, format, Optional.empty())));
@@ -95,6 +105,11 @@ public record InputSelection(List<Path> texts, List<TokenFile> tokens) {
                 file -> TokenFormat.isNamedAsTokens(file) && Files.isRegularFile(file) && Files.isReadable(file))) {
             if (indexed.isPresent()) {
                 skipped.add(path, "it belongs to " + indexed.get().content() + ", which is not supported");
+                continue;
+            }
+            // These names also have the word "train", which must not make the corpus look held out.
+            if (SidecarNames.isSampleOrder(path)) {
+                skipped.add(path, "it holds the sample order of a run of Megatron or GPT-NeoX");
                 continue;
             }
             Optional<TokenFile> file = TokenFile.ofBinary(path, typeGiven);
@@ -125,7 +140,8 @@ public record InputSelection(List<Path> texts, List<TokenFile> tokens) {
     /** A damaged table counts as text, so that reading it fails instead of leaving it out. */
     private static boolean holdsText(Path file, CorpusOptions options) throws IOException {
         String name = file.getFileName().toString();
-        if (DatasetListing.isDocumentation(name)) {
+        // Megatron's scripts keep GPT-2's tokenizer beside the tokens.
+        if (DatasetListing.isDocumentation(name) || name.endsWith("merges.txt")) {
             return false;
         }
         try {
@@ -143,7 +159,7 @@ public record InputSelection(List<Path> texts, List<TokenFile> tokens) {
                         file -> file.column().filter(TokenColumn::besideProse).isPresent());
         return tokens.isEmpty() || !onlyTokens
                 ? Optional.empty()
-                : Optional.of(tokens.get(0).advice(root));
+                : Optional.of(example(tokens).advice(root));
     }
 
     /** The files for a command that reads only text. Tables stay, because another column may have text. */

@@ -1,6 +1,5 @@
 package org.steelworks.data.shard.foreign;
 
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -27,7 +26,7 @@ import org.steelworks.data.read.input.DisplayName;
  *     i8       optionally, the mode of each sequence
  * </pre>
  */
-public final class MegatronIndex implements Closeable {
+public final class MegatronIndex implements DocumentEnds {
     private static final String MAGIC = "MMIDIDX\0\0";
     private static final String OLD_MAGIC = "TNTIDX\0\0";
     private static final int HEADER_BYTES = 34;
@@ -111,19 +110,36 @@ public final class MegatronIndex implements Closeable {
         return index.resolveSibling(index.getFileName().toString().replaceFirst("\\.(idx|bin)\\z", "") + ".bin");
     }
 
-    /** Checks the whole index, and that it describes a file of this size. */
-    static TokenArray read(Path bin) throws IOException {
+    /** Reads the type of the ids from the index's header. */
+    static IdType typeOf(Path bin) throws IOException {
+        requireBoth(bin);
+        try (MegatronIndex index = open(bin)) {
+            return index.type;
+        }
+    }
+
+    private static void requireBoth(Path bin) throws InvalidTokens {
         if (!Files.isRegularFile(bin) || !Files.isRegularFile(of(bin))) {
             throw new InvalidTokens(DisplayName.of(bin) + " and " + DisplayName.of(of(bin).getFileName())
                     + ": Megatron's tokens need both files; put the missing one beside the other");
         }
+    }
+
+    /** Checks the whole index, and that it describes a file of this size with only text. */
+    static TokenArray read(Path bin) throws IOException {
+        requireBoth(bin);
         long bytes = Files.size(bin);
         try (MegatronIndex index = open(bin)) {
+            index.requireTextModes();
             long wholeDocuments = 0;
+            long longest = 0;
             while (index.hasNext()) {
+                long start = index.tokens;
                 wholeDocuments += index.nextEnd() <= bytes / index.type.bytes() ? 1 : 0;
+                longest = Math.max(longest, index.tokens - start);
             }
-            TokenArray array = new TokenArray(bin, TokenFormat.MEGATRON, index.type, 0, index.tokens);
+            TokenArray array = new TokenArray(
+                    bin, TokenFormat.MEGATRON, index.type, ByteOrder.LITTLE_ENDIAN, 0, index.tokens, 1, longest);
             long expected = array.byteAt(index.tokens);
             if (bytes != expected) {
                 throw new InvalidTokens(DisplayName.of(bin) + ": ends at byte " + bytes + ", after " + wholeDocuments
@@ -136,6 +152,23 @@ public final class MegatronIndex implements Closeable {
         }
     }
 
+    /** A multimodal data set marks text with the mode 0, and images with other modes. */
+    private void requireTextModes() throws IOException {
+        long start = HEADER_BYTES + 12 * sequences + 8 * boundariesLeft;
+        Section modes = new Section(start, IdType.INT8);
+        long count = channel.size() - start;
+        for (long i = 0; i < count; i++) {
+            long mode = modes.next();
+            if (mode != 0) {
+                throw invalid(
+                        modes.lastPosition(),
+                        "sequence " + i + " has the mode " + mode + ", so it holds an image or other data instead of"
+                                + " text; write a data set with only the sequences of mode 0");
+            }
+        }
+    }
+
+    @Override
     public boolean hasNext() {
         return sequence < sequences;
     }
@@ -144,6 +177,7 @@ public final class MegatronIndex implements Closeable {
      * Returns the number of tokens up to the end of the next document, which may have several sequences or none. After
      * the last boundary, each sequence is a document.
      */
+    @Override
     public long nextEnd() throws IOException {
         long end = nextBoundary();
         for (; sequence < end; sequence++) {

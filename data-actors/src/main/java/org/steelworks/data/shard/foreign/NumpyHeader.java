@@ -74,7 +74,8 @@ final class NumpyHeader {
                             integer.group(1).equals(">") ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN,
                             textOffset + (long) length,
                             count,
-                            byColumn ? sizes.get(0) : 1)
+                            byColumn ? sizes.get(0) : 1,
+                            sizes.size() > 1 && count > 0 ? sizes.get(sizes.size() - 1) : 0)
                     .requireSize();
         } catch (NumberFormatException | ArithmeticException e) {
             throw damaged(file, textOffset, "the header's shape is too large");
@@ -83,7 +84,11 @@ final class NumpyHeader {
 
     /** Whether the header gives a type that is no integer, as for embeddings. */
     static boolean hasOtherType(Path file) throws IOException {
-        Matcher type = TYPE.matcher(StandardCharsets.ISO_8859_1.decode(TokenFormat.start(file, MAX_BYTES)));
+        return hasOtherType(TokenFormat.start(file, MAX_BYTES));
+    }
+
+    static boolean hasOtherType(ByteBuffer start) {
+        Matcher type = TYPE.matcher(StandardCharsets.ISO_8859_1.decode(start));
         return type.find()
                 && (type.group(1) == null || !INTEGER.matcher(type.group(1)).matches());
     }

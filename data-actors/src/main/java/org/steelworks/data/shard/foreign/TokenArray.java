@@ -17,13 +17,21 @@ import org.steelworks.data.read.input.DisplayName;
  * @param offset the position of the first id, in bytes
  * @param count the number of ids
  * @param rows the number of rows of a matrix that is stored column by column, or 1 if the ids are stored in order
+ * @param longestRow the length of a matrix's rows or of Megatron's longest document, or 0 if the file marks neither
  */
 public record TokenArray(
-        Path path, TokenFormat format, IdType type, ByteOrder order, long offset, long count, long rows) {
+        Path path,
+        TokenFormat format,
+        IdType type,
+        ByteOrder order,
+        long offset,
+        long count,
+        long rows,
+        long longestRow) {
 
     /** Little-endian ids that are stored in order. */
-    TokenArray(Path path, TokenFormat format, IdType type, long offset, long count) {
-        this(path, format, type, ByteOrder.LITTLE_ENDIAN, offset, count, 1);
+    public TokenArray(Path path, TokenFormat format, IdType type, long offset, long count) {
+        this(path, format, type, ByteOrder.LITTLE_ENDIAN, offset, count, 1, 0);
     }
 
     /**
@@ -38,6 +46,7 @@ public record TokenArray(
                     case MEGATRON -> MegatronIndex.read(file.path());
                     case LLM_C -> LlmcHeader.read(file.path());
                     case NUMPY -> NumpyHeader.read(file.path());
+                    case DATATROVE -> DatatroveMetadata.read(file.path());
                     case HEADERLESS -> HeaderlessIds.read(file.path(), givenType);
                     case COLUMN, LITDATA, MDS -> throw new InvalidTokens(file.advice(file.path()));
                 };
@@ -47,6 +56,25 @@ public record TokenArray(
                     + givenType.get().key() + "; omit the option, which is for files without a header");
         }
         return array;
+    }
+
+    /**
+     * Opens a file to sample its values. It ignores Megatron's documents, and guesses the type of a file without a
+     * header. Returns empty for a file that {@link #open} refuses because of its header.
+     */
+    static Optional<TokenArray> peek(TokenFile file) throws IOException {
+        Path path = file.path();
+        try {
+            if (file.format() == TokenFormat.MEGATRON || file.format() == TokenFormat.HEADERLESS) {
+                IdType type = file.format() == TokenFormat.MEGATRON
+                        ? MegatronIndex.typeOf(path)
+                        : HeaderlessIds.likelyType(path);
+                return Optional.of(new TokenArray(path, file.format(), type, 0, Files.size(path) / type.bytes()));
+            }
+            return file.column().isPresent() ? Optional.empty() : Optional.of(open(file, Optional.empty()));
+        } catch (InvalidTokens e) {
+            return Optional.empty();
+        }
     }
 
     /** Checks that the ids fill the rest of the file. */
@@ -79,16 +107,31 @@ public record TokenArray(
      * @throws InvalidTokens if an id is outside the vocabulary
      */
     public int[] read(long from, int length, int vocabularySize) throws IOException {
+        int[] ids = readUnchecked(from, length);
+        if (allBelow(ids, vocabularySize)) {
+            return ids;
+        }
+        int i = 0;
+        while (ids[i] >= 0 && ids[i] < vocabularySize) {
+            i++;
+        }
+        long stored = storedAt(from + i);
+        try (FileChannel channel = FileChannel.open(path)) {
+            throw unknownId(type.get(readAdjacent(channel, stored, 1), 0), from + i, byteAt(stored), vocabularySize);
+        }
+    }
+
+    /** Reads consecutive values. One that does not fit into an {@code int} is negative. Thread-safe. */
+    public int[] readUnchecked(long from, int length) throws IOException {
         try (FileChannel channel = FileChannel.open(path)) {
             if (rows == 1) {
-                return readAdjacent(channel, from, length, vocabularySize);
+                return type.getAll(readAdjacent(channel, from, length));
             }
             int[] ids = new int[length];
             long columns = count / rows;
             for (int first = 0; first < Math.min(columns, length); first++) {
-                long stored = (from + first) % columns * rows + (from + first) / columns;
-                int[] column =
-                        readAdjacent(channel, stored, (int) ((length - first + columns - 1) / columns), vocabularySize);
+                int[] column = type.getAll(readAdjacent(
+                        channel, storedAt(from + first), (int) ((length - first + columns - 1) / columns)));
                 for (int i = 0; i < column.length; i++) {
                     ids[(int) (first + i * columns)] = column[i];
                 }
@@ -97,22 +140,19 @@ public record TokenArray(
         }
     }
 
+    /** The number of ids that are stored before this one. */
+    private long storedAt(long token) {
+        long columns = count / rows;
+        return token % columns * rows + token / columns;
+    }
+
     /** Reads ids in the order in which they are stored. */
-    private int[] readAdjacent(FileChannel channel, long stored, int length, int vocabularySize) throws IOException {
+    private ByteBuffer readAdjacent(FileChannel channel, long stored, int length) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length * type.bytes()).order(order);
         if (!Disk.read(channel, bytes, byteAt(stored))) {
             throw InvalidTokens.wrongSize(path, channel.size(), byteAt(count), "it had " + count + " tokens");
         }
-        int[] ids = type.getAll(bytes.flip());
-        if (allBelow(ids, vocabularySize)) {
-            return ids;
-        }
-        int i = 0;
-        while (ids[i] >= 0 && ids[i] < vocabularySize) {
-            i++;
-        }
-        long token = (stored + i) % rows * (count / rows) + (stored + i) / rows;
-        throw unknownId(type.get(bytes, i), token, byteAt(stored + i), vocabularySize);
+        return bytes.flip();
     }
 
     /** Collects sign bits instead of branching, so that the loop is vectorized. */

@@ -1,13 +1,16 @@
 package org.steelworks.data.shard.foreign;
 
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,11 +36,19 @@ import org.steelworks.text.encoding.Encoding;
  *
  * @param name the column or key
  * @param besideProse whether another column holds words, so that the table may be meant as text or as examples
+ * @param lossMasks the columns beside {@code labels} that may exclude tokens from the loss
  */
-public record TokenColumn(String name, Container container, boolean besideProse) {
+public record TokenColumn(String name, Container container, boolean besideProse, List<String> lossMasks) {
+    /** The label with which transformers excludes a token from the loss. */
+    static final int IGNORED_LABEL = -100;
+
     private static final List<String> NAMES = List.of("input_ids", "token_ids", "tokens");
     private static final String MASK = "attention_mask";
     private static final String LABELS = "labels";
+    /** The masks of TRL and of transformers, which count even if the first row has none. */
+    private static final List<String> KNOWN_LOSS_MASKS = List.of("completion_mask", "assistant_masks");
+
+    private static final Pattern LOSS_MASK_NAME = Pattern.compile("(?i)mask|loss|weight");
     private static final int PROBE_ROWS = 8;
     private static final int MAX_PROBE_BYTES = 64 << 20;
     private static final Set<Container> CONTAINERS =
@@ -51,10 +62,14 @@ public record TokenColumn(String name, Container container, boolean besideProse)
      *
      * @param ids the ids, or null if the row has none
      * @param mask the attention mask, or null if the row has none
-     * @param labels the labels, or null if the row has no list of them
+     * @param lossMasks the row's labels and loss masks, each with 0 at the positions that it excludes from the loss
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record Row(int[] ids, int[] mask, int[] labels) {}
+    public record Row(int[] ids, int[] mask, List<int[]> lossMasks) {}
+
+    TokenColumn(String name, Container container, boolean besideProse) {
+        this(name, container, besideProse, List.of());
+    }
 
     /** Whether a column of this name usually holds token ids. */
     public static boolean isKnown(String column) {
@@ -90,14 +105,14 @@ public record TokenColumn(String name, Container container, boolean besideProse)
                 }
                 Optional<String> chosen = firstWithIds(field.columns(), row);
                 if (chosen.isPresent()) {
-                    return Optional.of(new TokenColumn(chosen.get(), container, false));
+                    return Optional.of(new TokenColumn(chosen.get(), container, false).withLossMasksOf(row));
                 }
                 if (FormatDetection.of(line, field).isPresent()) {
                     break;
                 }
                 Optional<String> known = firstWithIds(NAMES, row);
                 if (known.isPresent()) {
-                    return Optional.of(new TokenColumn(known.get(), container, hasProse(row)));
+                    return Optional.of(new TokenColumn(known.get(), container, hasProse(row)).withLossMasksOf(row));
                 }
             }
         }
@@ -106,11 +121,47 @@ public record TokenColumn(String name, Container container, boolean besideProse)
 
     private static Optional<String> firstWithIds(List<String> columns, JsonNode row) {
         return columns.stream()
-                // A text that begins with a footnote mark, such as [1], is no list.
-                .filter(column -> row.path(column).isArray()
-                        || row.path(column).asText().matches("\\[[-0-9,\\s\\[\\]]*,[-0-9\\s\\]]*\\]"))
-                .filter(column -> LIST_START.matcher(row.get(column).toString()).lookingAt())
+                .filter(column -> hasIds(column, row.path(column)))
                 .findFirst();
+    }
+
+    private static boolean hasIds(String column, JsonNode value) {
+        String text = value.asText();
+        if (value.isArray() || IntegerCell.isJsonList(text)) {
+            return LIST_START.matcher(value.toString()).lookingAt();
+        }
+        // Numbers between spaces may be a text, so the name or brackets must mark them as ids.
+        boolean isMarked = NAMES.contains(column)
+                || (text.startsWith("[") && !TextField.TEXT.columns().contains(column));
+        return isMarked && IntegerCell.isSpacedList(text);
+    }
+
+    /** Finds loss masks by their names, or as lists of zeros and ones. */
+    private TokenColumn withLossMasksOf(JsonNode row) {
+        Set<String> masks = new TreeSet<>(KNOWN_LOSS_MASKS);
+        row.fieldNames().forEachRemaining(column -> {
+            JsonNode value = row.get(column);
+            boolean mayBeList =
+                    value.isArray() || value.isNull() || value.asText().startsWith("[");
+            boolean isMask = LOSS_MASK_NAME.matcher(column).find()
+                    ? mayBeList || IntegerCell.isSpacedList(value.asText())
+                    : isZerosAndOnes(value);
+            if (isMask && SidecarNames.mayBeLossMask(column) && !column.equals(name) && !column.equals(LABELS)) {
+                masks.add(column);
+            }
+        });
+        return new TokenColumn(name, container, besideProse, List.copyOf(masks));
+    }
+
+    private static boolean isZerosAndOnes(JsonNode list) {
+        int ones = 0;
+        for (JsonNode value : list) {
+            if (value.asInt(-1) != 0 && value.asInt(-1) != 1) {
+                return false;
+            }
+            ones += value.asInt();
+        }
+        return list.isArray() && ones > 0 && ones < list.size();
     }
 
     private static boolean hasProse(JsonNode row) {
@@ -124,7 +175,7 @@ public record TokenColumn(String name, Container container, boolean besideProse)
 
     /** The columns to read. */
     public List<String> columns() {
-        return List.of(name, MASK, LABELS);
+        return Stream.concat(Stream.of(name, MASK, LABELS), lossMasks.stream()).toList();
     }
 
     /**
@@ -138,7 +189,7 @@ public record TokenColumn(String name, Container container, boolean besideProse)
         }
         int[] ids = null;
         int[] mask = null;
-        int[] labels = null;
+        List<int[]> learnt = new ArrayList<>();
         try (JsonParser json = RecordParser.json().createParser(line.bytes())) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw new MalformedRecord("the record is no JSON object");
@@ -149,8 +200,8 @@ public record TokenColumn(String name, Container container, boolean besideProse)
                     ids = integers(json, key);
                 } else if (key.equals(MASK)) {
                     mask = integers(json, key);
-                } else if (key.equals(LABELS) && json.isExpectedStartArrayToken()) {
-                    labels = labels(json);
+                } else if (key.equals(LABELS) || lossMasks.contains(key)) {
+                    learnt.add(lossMask(json, key));
                 } else {
                     json.skipChildren();
                 }
@@ -164,13 +215,15 @@ public record TokenColumn(String name, Container container, boolean besideProse)
         if (ids != null && mask != null && mask.length != ids.length) {
             throw new MalformedRecord(name + " has " + ids.length + " values, but " + MASK + " has " + mask.length);
         }
-        return new Row(ids, mask, labels);
+        int length = ids == null ? 0 : ids.length;
+        learnt.removeIf(values -> values.length != length);
+        return new Row(ids, mask, learnt);
     }
 
     /** Reads a list of integers or Booleans, and concatenates nested lists. Returns null for a missing value. */
     private static int[] integers(JsonParser json, String column) throws IOException, MalformedRecord {
         if (json.hasToken(JsonToken.VALUE_STRING)) {
-            try (JsonParser text = RecordParser.json().createParser(json.getText())) {
+            try (JsonParser text = RecordParser.json().createParser(IntegerCell.toJson(json.getText(), column))) {
                 return text.nextToken() == null ? null : list(text, column);
             }
         }
@@ -210,14 +263,28 @@ public record TokenColumn(String name, Container container, boolean besideProse)
                 : json.hasToken(JsonToken.VALUE_NUMBER_FLOAT) && json.getDoubleValue() == (int) json.getDoubleValue();
     }
 
-    /** Reads the integers of a list, and skips anything else, because a column of this name may hold classes. */
-    private static int[] labels(JsonParser json) throws IOException {
+    /** Reads labels or a loss mask. Anything else gives no values, because a column of this name may hold classes. */
+    private static int[] lossMask(JsonParser json, String column) throws IOException {
+        if (!json.hasToken(JsonToken.VALUE_STRING)) {
+            return lossValues(json, column.equals(LABELS) ? IGNORED_LABEL : 0);
+        }
+        String cell = json.getText();
+        try (JsonParser text = RecordParser.json().createParser(IntegerCell.toJson(cell, column))) {
+            return text.nextToken() == JsonToken.START_ARRAY ? lossMask(text, column) : new int[0];
+        } catch (JsonProcessingException | MalformedRecord e) {
+            return new int[0];
+        }
+    }
+
+    private static int[] lossValues(JsonParser json, int excluded) throws IOException {
         IntStream.Builder values = IntStream.builder();
-        while (json.nextToken() != JsonToken.END_ARRAY) {
-            if (isInt(json)) {
-                values.add(json.getIntValue());
+        for (int depth = json.currentToken().isStructStart() ? 1 : 0; depth > 0; ) {
+            JsonToken token = json.nextToken();
+            if (token.isStructStart() || token.isStructEnd()) {
+                depth += token.isStructStart() ? 1 : -1;
+            } else if (token.isNumeric() || token.isBoolean()) {
+                values.add((isInt(json) || token.isBoolean()) && json.getValueAsInt() == excluded ? 0 : 1);
             }
-            json.skipChildren();
         }
         return values.build().toArray();
     }

@@ -17,6 +17,7 @@ public enum TokenFormat {
     MEGATRON("Megatron's token ids"),
     LLM_C("llm.c's token ids"),
     NUMPY("a NumPy array"),
+    DATATROVE("datatrove's token ids"),
     HEADERLESS("token ids without a header, it seems"),
     COLUMN("a column of token ids"),
     LITDATA("a litdata data set"),
@@ -25,12 +26,12 @@ public enum TokenFormat {
     static final String INDEX = "index.json";
 
     private static final int PROBE_BYTES = 4096;
-    private static final Pattern NAME_IN_FOLDER = Pattern.compile("(?is).*\\.(bin|npy|idx|mds(\\.\\w+)?)");
+    private static final Pattern NAME_IN_FOLDER = Pattern.compile("(?is).*\\.(bin|npy|idx|ds|mds(\\.\\w+)?)");
     private static final Pattern HEADERLESS_NAME =
             Pattern.compile("(?is).*\\.(bin|npy|ds|dat|tok|tokens|ids|u(int)?(16|32)|memmap|mmap)");
-    /** Tables, documents, models, and the archives and pickles of PyTorch. */
-    private static final Pattern OTHER_SIGNATURE =
-            Pattern.compile("PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|GGUF|\\x80\\x02\\x8a\\x0a");
+    /** Tables, documents, models, tar files, and the archives and pickles of PyTorch. */
+    private static final Pattern OTHER_SIGNATURE = Pattern.compile(
+            "(?s).{257}ustar|PAR1|ARROW1|\\xff{4}|PK\\x03\\x04|%PDF-|\\xd0\\xcf\\x11\\xe0|GGUF|\\x80\\x02\\x8a\\x0a");
 
     private static final Pattern CONTROL_BYTE = Pattern.compile("[\\x00-\\x08\\x0e-\\x19]");
     /** Text may have stray control characters. The high bytes of frequent ids make them far more common. */
@@ -82,6 +83,9 @@ public enum TokenFormat {
         if (MegatronIndex.isStartOfIndex(start) || (name.endsWith(".bin") && Files.exists(MegatronIndex.of(file)))) {
             return Optional.of(MEGATRON);
         }
+        if (name.endsWith(".ds") && DatatroveMetadata.beside(file).isPresent()) {
+            return Optional.of(DATATROVE);
+        }
         Optional<TokenFormat> indexed =
                 isNamedAsTokens(file) || name.equals(INDEX) ? ofIndex(file.resolveSibling(INDEX)) : Optional.empty();
         if (indexed.isPresent() || name.endsWith(".mds")) {
@@ -96,6 +100,12 @@ public enum TokenFormat {
                 || CONTROL_BYTE.matcher(start).results().count() > MAX_CONTROL_SHARE * start.length();
         boolean holdsIds = typeGiven ? namedAsIds || binary : namedAsIds && binary;
         return holdsIds && !isOther ? Optional.of(HEADERLESS) : Optional.empty();
+    }
+
+    /** Recognizes a binary token file as {@link #ofBinary} does, but accepts binary content under any name. */
+    static Optional<TokenFormat> ofAnyName(Path file) throws IOException {
+        return ofBinary(
+                file, !HEADERLESS_NAME.matcher(file.getFileName().toString()).matches());
     }
 
     /** Recognizes the {@code index.json} of litdata or of MDS. */
