@@ -8,7 +8,7 @@ import java.util.Set;
  * thread-safe.
  */
 public interface RewardFunction extends AutoCloseable {
-    /** The outcome of checking an answer. */
+    /** The outcome of checking an answer. Whether it was truncated is a separate fact: {@link Answer#hasStopToken}. */
     enum Verdict {
         RIGHT("right"),
         WRONG("wrong"),
@@ -53,6 +53,13 @@ public interface RewardFunction extends AutoCloseable {
      * @throws RewardFailed if the reward rule itself fails. A failure is never turned into a reward of 0
      */
     List<ScoredAnswer> score(int[] prompt, String row, List<Answer> answers, Runnable onProgress);
+
+    /**
+     * Called after the last answers of a job were scored, and before its result counts. Scoring may continue afterwards.
+     *
+     * @throws RewardFailed if a reward program prints a further number as it ends
+     */
+    default void finish(Runnable onProgress) {}
 
     /** Returns the readable text of a prompt. */
     String prompt(int[] prompt, String row);

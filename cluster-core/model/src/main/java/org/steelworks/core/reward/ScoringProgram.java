@@ -1,8 +1,6 @@
 package org.steelworks.core.reward;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +12,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.io.NodeTokens;
 import org.steelworks.core.s3.S3Credentials;
@@ -23,11 +23,25 @@ import org.steelworks.core.s3.S3Credentials;
  * lines. Its standard error is kept for failure messages. Only {@link #close} may be called from another thread.
  */
 public final class ScoringProgram implements AutoCloseable {
-    /** How to treat a program that has replied, and then prints more or ends with an exit code other than 0. */
-    public enum Lapses {
-        /** A further line is taken for the next reply, and a program that has ended starts again. */
-        TOLERATE,
-        FAIL
+    /** How far a reply is checked. In both modes, further output is a failure as soon as it is seen. */
+    public enum Mode {
+        /** A reply counts at once. A program that has replied must not end with an exit code other than 0. */
+        IMMEDIATE,
+        /**
+         * A reply counts once the program has finished with the line, so that no other output can be taken for it. The
+         * proof is that the program waits for more input ({@link InputWait}) or has ended. If it does neither, its input
+         * is closed to make it end. A program that has ended starts again.
+         */
+        CONFIRMED
+    }
+
+    /** The program printed more than its replies. */
+    public static final class StrayOutput extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private StrayOutput(String message, Throwable cause) {
+            super(message, cause);
+        }
     }
 
     /** The program printed nothing in time. The next attempt closes its input if this one did not, and vice versa. */
@@ -45,37 +59,56 @@ public final class ScoringProgram implements AutoCloseable {
     /** The timeout is at least this multiple of the slowest reply so far. */
     private static final int SLOWEST_FACTOR = 10;
 
-    /** Longer than any number, so that a program that never ends its line cannot fill the heap. */
-    private static final int MAX_REPLY_CHARS = 1 << 16;
+    /** How long to look for a program to wait for input. Looking in vain only costs a restart. */
+    private static final Duration INPUT_WAIT = Duration.ofSeconds(3);
 
+    /** After looking in vain this often in a row, the program is taken to be one whose waiting cannot be seen. */
+    private static final int MAX_MISSED_WAITS = 2;
+
+    /** How long {@link #finish} listens to a program that does not end. No reply depends on it. */
+    private static final Duration FINISH_WAIT = Duration.ofSeconds(10);
+
+    private static final long MIN_POLL_NS = 50_000;
+    private static final long MAX_POLL_NS = 20_000_000;
     private static final long HEARTBEAT_MS = 500;
+
+    private static final Pattern NUMBER = Pattern.compile("[-+]?\\.?[0-9][-+.0-9eE]*");
 
     private final List<String> command;
     private final Duration timeout;
     private final boolean confined;
-    private final Lapses lapses;
+    private final Mode mode;
     private final ExecutorService executor = Executors.newCachedThreadPool(task -> {
         Thread thread = new Thread(task, "steel-program");
         thread.setDaemon(true);
         return thread;
     });
     private ChildProcess process;
-    private BufferedReader stdout;
+    private ProgramOutput stdout;
+    private InputWait inputWait;
 
     /** The same process for {@link #close}. Guarded by this object's lock, like {@link #closed}. */
     private ChildProcess latest;
 
     private boolean closed;
-    /** Whether the current process has replied at least once. */
-    private boolean hasReplied;
+    /** The latest reply of the current process, or null. */
+    private String lastReply;
+    /** Whether the program was ever seen to wait for a further line. */
+    private boolean servesManyLines;
     /** Whether to close standard input after each line, for programs that read to EOF before they reply. */
     private boolean readsUntilEof;
 
+    private int missedWaits;
+    private long forcedEnds;
     private long slowestNs;
 
+    private interface Condition {
+        boolean holds() throws IOException;
+    }
+
     /** @param confined whether to remove the node's access tokens and S3 credentials from the program's environment */
-    public ScoringProgram(List<String> command, Duration timeout, boolean confined, Lapses lapses) {
-        this.lapses = lapses;
+    public ScoringProgram(List<String> command, Duration timeout, boolean confined, Mode mode) {
+        this.mode = mode;
         this.confined = confined;
         this.command = command;
         this.timeout = timeout;
@@ -89,14 +122,64 @@ public final class ScoringProgram implements AutoCloseable {
      */
     public double score(String line, Runnable heartbeat) throws IOException {
         try {
-            double number = number(answer(line, heartbeat));
+            String reply = answer(line, heartbeat);
+            if (mode == Mode.CONFIRMED) {
+                confirmReply(heartbeat);
+            }
+            double number = number(reply);
             requireNoFurtherOutput();
             return number;
         } catch (IOException e) {
-            String message = e.getMessage() + stderrSuffix();
-            kill();
-            throw e instanceof Silent ? new Silent(message, e) : new IOException(message, e);
+            throw killAfter(e);
         }
+    }
+
+    /**
+     * Ends the program by closing its input. It may still print text, such as a summary. The next line starts it again.
+     *
+     * @throws StrayOutput if it has printed more than its replies, or prints a further number
+     */
+    public void finish(Runnable heartbeat) throws IOException {
+        if (process == null) {
+            return;
+        }
+        List<ProcessHandle> children = process.handle().descendants().toList();
+        try {
+            requireNoFurtherOutput();
+            closeInput();
+            ProgramOutput output = stdout;
+            CompletableFuture<String> number = CompletableFuture.supplyAsync(() -> nextNumber(output), executor);
+            if (poll(number::isDone, FINISH_WAIT.toNanos(), heartbeat) && number.join() != null) {
+                throw strayOutput(number.join(), " at the end of its input");
+            }
+            kill();
+        } catch (IOException e) {
+            throw killAfter(e);
+        } finally {
+            children.forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
+    /** How often the program was ended only to confirm a reply. */
+    public long forcedEnds() {
+        return forcedEnds;
+    }
+
+    private IOException killAfter(IOException failure) {
+        String message = failure.getMessage() + stderrSuffix();
+        kill();
+        if (failure instanceof StrayOutput) {
+            return new StrayOutput(message, failure);
+        }
+        return failure instanceof Silent ? new Silent(message, failure) : new IOException(message, failure);
+    }
+
+    private static String nextNumber(ProgramOutput output) {
+        String line = output.nextLine();
+        while (line != null && !NUMBER.matcher(line.strip()).matches()) {
+            line = output.nextLine();
+        }
+        return line;
     }
 
     private static double number(String answer) throws IOException {
@@ -114,10 +197,14 @@ public final class ScoringProgram implements AutoCloseable {
     private String answer(String line, Runnable heartbeat) throws IOException {
         if (process != null) {
             requireNoFurtherOutput();
+            if (mode == Mode.CONFIRMED && hasEnded()) {
+                // A process that it left running may still write to its output.
+                kill();
+            }
         }
-        boolean hadReplied = hasReplied;
+        boolean hadReplied = process != null && lastReply != null;
         String answer = sendAndAwaitReply(line, heartbeat);
-        if (answer == null && hadReplied && (lapses == Lapses.TOLERATE || endedWell())) {
+        if (answer == null && hadReplied && (mode == Mode.CONFIRMED || endedWell())) {
             // the program exited after earlier replies, so send this line to a new process
             kill();
             answer = sendAndAwaitReply(line, heartbeat);
@@ -125,7 +212,7 @@ public final class ScoringProgram implements AutoCloseable {
         if (answer == null) {
             throw new IOException("it ended without a number" + exitCode());
         }
-        hasReplied = true;
+        lastReply = answer;
         return answer;
     }
 
@@ -134,26 +221,102 @@ public final class ScoringProgram implements AutoCloseable {
         return !process.waitFor(timeout) || process.waitFor() == 0;
     }
 
-    private void requireNoFurtherOutput() throws IOException {
-        while (lapses == Lapses.FAIL && stdout.ready()) {
-            if (!Character.isWhitespace(stdout.read())) {
-                throw new IOException(
-                        "it printed more than one line for one line of input; other output belongs on standard error");
+    /** Waits until the program has finished with the latest line, and requires that it printed only its reply. */
+    private void confirmReply(Runnable heartbeat) throws IOException {
+        if (!readsUntilEof && awaitInputWait(() -> afterOutputCheck(hasEnded() || inputWait.isWaiting()), heartbeat)) {
+            if (!hasEnded()) {
+                servesManyLines = true;
+            } else if (servesManyLines && process.waitFor() != 0) {
+                throw new IOException("it printed '" + ChildProcess.truncate(lastReply) + "' and crashed" + exitCode());
             }
+            return;
         }
+        forcedEnds += readsUntilEof ? 0 : 1;
+        closeInput();
+        long stderrLines = process.stderrLineCount();
+        while (!poll(() -> afterOutputCheck(hasEnded()), timeoutNs(), heartbeat)) {
+            if (process.stderrLineCount() == stderrLines) {
+                throw new IOException("it replied, but did not end within "
+                        + TimeUnit.NANOSECONDS.toSeconds(timeoutNs()) + " s after the end of its input");
+            }
+            stderrLines = process.stderrLineCount();
+        }
+    }
+
+    /** The output is checked after the state was observed, so it includes all that was printed before. */
+    private boolean afterOutputCheck(boolean state) throws IOException {
+        requireNoFurtherOutput();
+        return state;
+    }
+
+    private boolean hasEnded() {
+        return !process.isAlive();
+    }
+
+    private boolean awaitInputWait(Condition seen, Runnable heartbeat) throws IOException {
+        long limitNs = missedWaits < MAX_MISSED_WAITS ? Math.min(INPUT_WAIT.toNanos(), timeout.toNanos()) : 0;
+        boolean holds = poll(seen, limitNs, heartbeat);
+        missedWaits = holds ? 0 : Math.min(MAX_MISSED_WAITS, missedWaits + 1);
+        return holds;
+    }
+
+    /** Returns whether the condition held within the time limit. It is tested at least once. */
+    private boolean poll(Condition condition, long limitNs, Runnable heartbeat) throws IOException {
+        long startNs = System.nanoTime();
+        for (long pauseNs = MIN_POLL_NS; !condition.holds(); pauseNs = Math.min(2 * pauseNs, MAX_POLL_NS)) {
+            if (System.nanoTime() - startNs >= limitNs) {
+                return false;
+            }
+            if (Thread.currentThread().isInterrupted()) {
+                throw new InterruptedIOException("interrupted while waiting for it");
+            }
+            runHeartbeat(heartbeat);
+            LockSupport.parkNanos(pauseNs);
+        }
+        return true;
+    }
+
+    private void closeInput() {
+        try {
+            process.stdin().close();
+        } catch (IOException alreadyClosed) {
+            // the program stopped reading before the last line was written
+        }
+    }
+
+    private void requireNoFurtherOutput() throws IOException {
+        String line = stdout.pendingLine();
+        if (line != null) {
+            throw strayOutput(line, "");
+        }
+    }
+
+    private StrayOutput strayOutput(String line, String when) {
+        return new StrayOutput(
+                "it printed more than one line for one line of input: '" + ChildProcess.truncate(lastReply)
+                        + "', and then '" + ChildProcess.truncate(line) + "'" + when
+                        + "; other output belongs on standard error",
+                null);
+    }
+
+    private long timeoutNs() {
+        return Math.max(timeout.toNanos(), SLOWEST_FACTOR * slowestNs);
     }
 
     /** @return the reply, or null if the program exited without one */
     private String sendAndAwaitReply(String line, Runnable heartbeat) throws IOException {
         if (process == null) {
             start();
+            if (mode == Mode.CONFIRMED && !readsUntilEof) {
+                awaitInputWait(() -> hasEnded() || stdout.hasPending() || inputWait.isWaitingForFirstLine(), heartbeat);
+            }
         }
         OutputStream input = process.stdin();
-        BufferedReader output = stdout;
+        ProgramOutput output = stdout;
         boolean closeInput = readsUntilEof;
         CompletableFuture<String> reply =
                 CompletableFuture.supplyAsync(() -> exchange(input, output, line, closeInput), executor);
-        long timeoutNs = Math.max(timeout.toNanos(), SLOWEST_FACTOR * slowestNs);
+        long timeoutNs = timeoutNs();
         long sentNs = System.nanoTime();
         long lastOutputNs = sentNs;
         long stderrLines = process.stderrLineCount();
@@ -197,7 +360,7 @@ public final class ScoringProgram implements AutoCloseable {
         }
     }
 
-    private static String exchange(OutputStream input, BufferedReader output, String line, boolean closeInput) {
+    private static String exchange(OutputStream input, ProgramOutput output, String line, boolean closeInput) {
         try {
             input.write((line + "\n").getBytes(StandardCharsets.UTF_8));
             input.flush();
@@ -206,24 +369,9 @@ public final class ScoringProgram implements AutoCloseable {
             }
         } catch (IOException e) {
             // the program stopped reading, but may still have replied
-            return read(output);
+            return output.nextLine();
         }
-        return read(output);
-    }
-
-    private static String read(BufferedReader output) {
-        try {
-            StringBuilder line = new StringBuilder();
-            int c = output.read();
-            // A line feed may be left over from the CR LF of the previous reply.
-            c = c == '\n' ? output.read() : c;
-            for (; c >= 0 && c != '\n' && c != '\r' && line.length() < MAX_REPLY_CHARS; c = output.read()) {
-                line.append((char) c);
-            }
-            return c < 0 && line.isEmpty() ? null : line.toString();
-        } catch (IOException e) {
-            return null;
-        }
+        return output.nextLine();
     }
 
     private void start() throws IOException {
@@ -239,8 +387,9 @@ public final class ScoringProgram implements AutoCloseable {
         } catch (IOException e) {
             throw new IOException("it cannot be started: " + e.getMessage(), e);
         }
-        hasReplied = false;
-        stdout = new BufferedReader(new InputStreamReader(process.stdout(), StandardCharsets.UTF_8));
+        lastReply = null;
+        inputWait = new InputWait(process.handle());
+        stdout = new ProgramOutput(process.stdout());
     }
 
     private synchronized ChildProcess launch(ProcessBuilder builder) throws IOException {

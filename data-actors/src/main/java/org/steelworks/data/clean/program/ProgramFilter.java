@@ -35,7 +35,7 @@ public final class ProgramFilter implements Filter {
         this.command = List.copyOf(command);
         this.range = new StatisticRange("program_score", "min_score", minScore, "max_score", maxScore);
         this.programs = new ProgramPool(
-                maxProcesses, () -> new ScoringProgram(this.command, timeout, confined, ScoringProgram.Lapses.FAIL));
+                maxProcesses, () -> new ScoringProgram(this.command, timeout, confined, ScoringProgram.Mode.IMMEDIATE));
     }
 
     @Override

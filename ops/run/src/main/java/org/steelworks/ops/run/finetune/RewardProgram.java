@@ -3,42 +3,82 @@ package org.steelworks.ops.run.finetune;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.steelworks.core.io.ChildProcess;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.ScoringProgram;
+import org.steelworks.data.finetune.row.InputReport;
 
-/** Asks a user's reward program, and gives it three attempts at each answer. Not thread-safe. */
+/**
+ * Asks a user's reward program, and gives it three attempts at each answer. A reward is returned only when no other
+ * output can have been taken for it, so a later failure casts no doubt on it. Not thread-safe.
+ */
 final class RewardProgram implements AutoCloseable {
     private static final int MAX_ATTEMPTS = 3;
 
+    /** A single forced end may be due to a busy machine. */
+    private static final int FORCED_ENDS_TO_WARN = 3;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RewardProgram.class);
+
     private final List<String> command;
     private final ScoringProgram program;
+    private boolean hasWarned;
 
     /** The parameters are those of {@link ScoringProgram}. */
     RewardProgram(List<String> command, Duration timeout, boolean confined) {
         this.command = command;
-        this.program = new ScoringProgram(command, timeout, confined, ScoringProgram.Lapses.TOLERATE);
+        this.program = new ScoringProgram(command, timeout, confined, ScoringProgram.Mode.CONFIRMED);
     }
 
     /**
      * Returns the program's reward for a line.
      *
      * @param heartbeat called periodically while waiting
-     * @throws RewardFailed after three failed attempts; the message describes the last
+     * @throws RewardFailed after stray output, or after three failed attempts; the message describes the last
      */
     double reward(String line, Runnable heartbeat) {
         String failure = "";
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             try {
-                return program.score(line, heartbeat);
+                double reward = program.score(line, heartbeat);
+                warnAboutRestarts();
+                return reward;
+            } catch (ScoringProgram.StrayOutput e) {
+                throw failed("failed: " + e.getMessage(), "; the last line was: " + ChildProcess.truncate(line));
             } catch (IOException e) {
                 failure = e.getMessage();
             }
         }
-        throw new RewardFailed(
-                "the reward program " + command + " failed " + MAX_ATTEMPTS + " times on one answer: " + failure
-                        + ". It gets one line of JSON on standard input and has to print one number for it; this was the line: "
-                        + ChildProcess.truncate(line));
+        throw failed(
+                "failed " + MAX_ATTEMPTS + " times on one answer: " + failure,
+                "; this was the line: " + ChildProcess.truncate(line));
+    }
+
+    /** @throws RewardFailed if the program prints more than its rewards before it ends */
+    void finish(Runnable heartbeat) {
+        try {
+            program.finish(heartbeat);
+        } catch (IOException e) {
+            throw failed("failed: " + e.getMessage(), "");
+        }
+    }
+
+    private RewardFailed failed(String problem, String input) {
+        return new RewardFailed(InputReport.escapeControlCharacters("the reward program " + command + " " + problem
+                + ". It gets one line of JSON on standard input and has to print one number for it" + input));
+    }
+
+    private void warnAboutRestarts() {
+        if (!hasWarned && program.forcedEnds() >= FORCED_ENDS_TO_WARN) {
+            hasWarned = true;
+            LOG.warn(
+                    "the reward program {} starts again for each completion, because it is not seen to wait for its"
+                            + " next line. If it starts slowly, let its main thread read standard input with a blocking"
+                            + " call, or move the slow part into a server",
+                    command);
+        }
     }
 
     @Override

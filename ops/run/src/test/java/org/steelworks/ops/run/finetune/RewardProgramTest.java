@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.steelworks.core.reward.RewardFailed;
 import org.steelworks.core.reward.ScoringProgram;
 
@@ -97,6 +98,90 @@ class RewardProgramTest {
                     .hasMessageContaining("{\"answer\": 7}");
         }
         assertThat(startCount()).isEqualTo(3);
+    }
+
+    /** The pauses time the fault: the second line arrives after the next input could have been sent. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "while read line; do echo 1; echo 42; done",
+                "while read line; do echo 42; sleep 0.2; echo 1; done",
+                "read line; echo 1; sleep 0.2; echo 42",
+                "echo 42; sleep 0.2; while read line; do echo 1; done",
+                "cat | while read line; do echo 42; sleep 0.2; echo 1; done",
+                "while read line; do sh -c 'echo 42; read more'; echo 1; done",
+                "read line; yes 42"
+            })
+    void shouldReturnNoRewardForALineWithStrayOutput(String script) throws IOException {
+        try (RewardProgram program = program("echo start >> LOG\n" + script)) {
+            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+                    .isInstanceOf(RewardFailed.class)
+                    .hasMessageContainingAll("more than one line", "'42'", "standard error");
+        }
+        assertThat(startCount()).isEqualTo(1);
+    }
+
+    @Test
+    void shouldNotTakeALateLineOfABackgroundProcessForTheNextReward() throws IOException {
+        // The background process prints only once the second input has arrived.
+        String script =
+                """
+                mkfifo LOG
+                (read go < LOG; echo 42) &
+                read line; echo 1
+                read line; echo go > LOG; wait; echo 2
+                read line
+                """;
+        try (RewardProgram program = program(script)) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> program.reward("b", RewardProgramTest::noOp))
+                    .hasMessageContaining("'42', and then '2'");
+        }
+    }
+
+    @Test
+    void shouldFailForAFloodOfBlankLines() throws IOException {
+        try (RewardProgram program = program("read line; echo 1; yes ''")) {
+            assertThatThrownBy(() -> program.reward("a", RewardProgramTest::noOp))
+                    .hasMessageContaining("more than one line");
+        }
+    }
+
+    @Test
+    void shouldNotTakeTheOutputOfCodeThatCrashesTheProgram() throws IOException {
+        try (RewardProgram program =
+                program("while read line; do [ $line = bad ] && echo 42 && exit 9; echo 1; done")) {
+            assertThat(program.reward("a", RewardProgramTest::noOp)).isEqualTo(1);
+            assertThatThrownBy(() -> program.reward("bad", RewardProgramTest::noOp))
+                    .hasMessageContaining("it printed '42' and crashed, exit code 9");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {"sh -c \"$LOOP\" && true; 1", "cat | sh -c \"$LOOP\"; 3"})
+    void shouldRestartAProgramOnlyIfItsWaitingCannotBeSeen(String launcher, int starts) throws IOException {
+        String loop = "LOOP='while read line; do printf \"${#line}\\r\\n\\n\"; done'\n";
+        try (RewardProgram program = program("echo start >> LOG\n" + loop + launcher)) {
+            assertThat(List.of("a", "ab", "abc"))
+                    .map(line -> program.reward(line, RewardProgramTest::noOp))
+                    .containsExactly(1.0, 2.0, 3.0);
+        }
+        assertThat(startCount()).isEqualTo(starts);
+    }
+
+    @Test
+    void shouldAcceptASummaryButNoNumberAtTheEnd() throws IOException {
+        try (RewardProgram program = program("while read line; do echo 1; last=$line; done; echo $last; exit 1")) {
+            program.reward("2 rows done", RewardProgramTest::noOp);
+            program.finish(RewardProgramTest::noOp);
+
+            program.reward("0.5", RewardProgramTest::noOp);
+            assertThatThrownBy(() -> program.finish(RewardProgramTest::noOp))
+                    .isInstanceOf(RewardFailed.class)
+                    .hasMessageContaining("'0.5' at the end of its input");
+        }
     }
 
     @Test
